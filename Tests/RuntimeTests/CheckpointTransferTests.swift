@@ -67,7 +67,7 @@ import WriteAheadLog
 
         let formation = OwnFormation(disk: DiskID(1), formation: Self.formation)
         let network = PeerNetwork(
-            clusterID: Self.cluster, own: Self.receiver, formation: formation, group: loops,
+            clusterID: Self.cluster, own: Self.receiver, formation: formation, loop: loops.next(),
             frameLimit: 1 << 20, times: times, encryption: nil, host: Mailbox(capacity: .max),
             checkpoints: importer, instruments: Instruments(), report: report)
         defer { network.close() }
@@ -85,16 +85,16 @@ import WriteAheadLog
         }
         let handle = Handle()
         let exporter = CheckpointExporter(
-            store: StoreBox(store), group: loops, clusterID: Self.cluster, own: Self.sender,
+            store: StoreBox(store), loop: loops.next(), clusterID: Self.cluster, own: Self.sender,
             formation: formation, times: times, encryption: nil, instruments: Instruments(), report: report
         ) { input in
             guard sent.add(input) < rounds else { return }
-            handle.exporter.withLock { $0 }?.export(to: Self.receiver, urls: [url])
+            handle.exporter.withLock { $0 }?.export(to: Self.receiver, by: .dialling(url))
         }
         handle.exporter.withLock { $0 = exporter }
         defer { exporter.stop() }
 
-        exporter.export(to: Self.receiver, urls: [url])
+        exporter.export(to: Self.receiver, by: .dialling(url))
         #expect(sent.wait(for: rounds), "\(sent.count) of \(rounds) requests were answered")
         #expect(sent.successes == rounds, "a checkpoint was refused beside one that was complete")
     }

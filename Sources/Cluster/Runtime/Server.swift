@@ -106,7 +106,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         let logDirectory = options.logDirectory ?? directory.path(of: "log")
         let found = try DirectoryInventory(directory, logDirectory: logDirectory)
         try found.judge()
-        let loops: any EventLoopGroup = options.peerEventLoops ?? ownLoops!
+        let loop = (options.peerEventLoops ?? ownLoops!).next()
         let first = try directory.read(FirstMembers.fileName).map {
             try FirstMembers(decoding: $0, path: directory.path(of: FirstMembers.fileName))
         }
@@ -142,16 +142,17 @@ public final class Server: CoordinationService, @unchecked Sendable {
         }
         let times = LinkTimes(electionTimeout: options.electionTimeout)
         exporter = CheckpointExporter(
-            store: store, families: options.families, group: loops, clusterID: identity.clusterID,
+            store: store, families: options.families, loop: loop, clusterID: identity.clusterID,
             own: identity.memberID,
             formation: ownFormation, times: times, encryption: options.peerEncryption,
             instruments: instruments, report: report
         ) { inbox.send($0) }
         network = PeerNetwork(
-            clusterID: identity.clusterID, own: identity.memberID, formation: ownFormation, group: loops,
+            clusterID: identity.clusterID, own: identity.memberID, formation: ownFormation, loop: loop,
             frameLimit: 2 * options.limits.commandBytes, times: times, encryption: options.peerEncryption,
             host: inbox,
             checkpoints: importer, instruments: instruments, commands: CommandVersions(of: options.families),
+            hints: AddressHints(members: options.initialCluster),
             report: report)
         keeper = StoreKeeper(
             store: store, folders: folders, host: inbox, instruments: instruments, families: options.families)

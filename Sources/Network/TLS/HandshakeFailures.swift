@@ -16,9 +16,27 @@ final class HandshakeFailures: Sendable {
 
     init(_ notice: @escaping @Sendable (String) -> Void) { self.notice = notice }
 
+    /// Why a handshake has failed, with what the other side's certificate tells of it.
+    ///
+    /// - Parameter host: for which that was to be, where this process has dialled.
+    static func reason(of error: any Error, in encryption: NIOSSLHandler, wanting host: String? = nil)
+        -> String
+    {
+        let words = reason(of: error)
+        if words.contains("wrong version number") { return "it does not speak TLS (\(words))" }
+        guard let bytes = try? encryption.peerCertificate?.toDERBytes(),
+            let certificate = RefusedCertificate(bytes)
+        else { return words }
+        if let host, error as? NIOSSLExtraError == .failedToValidateHostname {
+            return "its certificate is for \(certificate.names), not for \(host)"
+        }
+        guard words.contains("certificate verify failed") else { return words }
+        return "\(words): \(certificate.fault(for: host == nil ? .client : .server))"
+    }
+
     /// Of `error:100000c0:SSL routines:OPENSSL_internal:PEER_DID_NOT_RETURN_A_CERTIFICATE at FILE:LINE` what people want to
     /// know.
-    static func reason(of error: any Error) -> String {
+    private static func reason(of error: any Error) -> String {
         let inner: any Error
         if case NIOSSLError.handshakeFailed(let cause) = error { inner = cause } else { inner = error }
         guard case BoringSSLError.sslError(let causes) = inner else { return "\(inner)" }

@@ -58,7 +58,7 @@ final class HandshakeHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if !hasFailed, !Self.isFarewell(error) {
-            failures.note(context.remoteAddress, HandshakeFailures.reason(of: error))
+            failures.note(context.remoteAddress, HandshakeFailures.reason(of: error, in: encryption))
         }
         hasFailed = true
         context.fireErrorCaught(error)

@@ -42,6 +42,7 @@ public final class TLSCaller: Sendable {
     public func encrypt(_ channel: any Channel, host: String) throws {
         let encryption = try NIOSSLClientHandler(
             context: context, serverHostname: SelfSigned.isAddress(host) ? nil : host)
-        try channel.pipeline.syncOperations.addHandlers([encryption, FailureTranslator()], position: .first)
+        try channel.pipeline.syncOperations.addHandlers(
+            [encryption, FailureTranslator(encryption, host)], position: .first)
     }
 }

@@ -18,7 +18,8 @@ public final class TLSDialler: Sendable {
     public func encrypt(_ channel: any Channel, host: String) throws {
         let encryption = try NIOSSLClientHandler(
             context: identity.current.context, serverHostname: SelfSigned.isAddress(host) ? nil : host)
-        try channel.pipeline.syncOperations.addHandlers([encryption, FailureTranslator()], position: .first)
+        try channel.pipeline.syncOperations.addHandlers(
+            [encryption, FailureTranslator(encryption, host)], position: .first)
     }
 }
 
@@ -27,13 +28,21 @@ final class FailureTranslator: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
 
+    private let encryption: NIOSSLHandler
+    private let host: String
+
+    init(_ encryption: NIOSSLHandler, _ host: String) {
+        self.encryption = encryption
+        self.host = host
+    }
+
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         switch error {
         case NIOSSLError.uncleanShutdown:
             context.fireErrorCaught(TLSFailure(description: "the connection was closed"))
         case is NIOSSLError, is BoringSSLError, is NIOSSLExtraError:
-            context.fireErrorCaught(
-                TLSFailure(description: "no encryption: \(HandshakeFailures.reason(of: error))"))
+            let reason = HandshakeFailures.reason(of: error, in: encryption, wanting: host)
+            context.fireErrorCaught(TLSFailure(description: "no encryption: \(reason)"))
         default: context.fireErrorCaught(error)
         }
     }

@@ -20,7 +20,7 @@ final class CheckpointExporter: Sendable {
 
     private let store: StoreBox
     private let families: [any Space.Type]
-    private let group: any EventLoopGroup
+    private let loop: any EventLoop
     private let clusterID: UInt64
     private let own: ProcessID
     private let formation: OwnFormation
@@ -41,14 +41,14 @@ final class CheckpointExporter: Sendable {
     private let state = Mutex(State())
 
     init(
-        store: StoreBox, families: [any Space.Type] = Ledger.families, group: any EventLoopGroup,
+        store: StoreBox, families: [any Space.Type] = Ledger.families, loop: any EventLoop,
         clusterID: UInt64, own: ProcessID,
         formation: OwnFormation, times: LinkTimes, encryption: PeerEncryption?,
         instruments: Instruments, report: Reporter, tell: @escaping @Sendable (HostInput) -> Void
     ) {
         self.store = store
         self.families = families
-        self.group = group
+        self.loop = loop
         self.clusterID = clusterID
         self.own = own
         self.formation = formation
@@ -59,7 +59,8 @@ final class CheckpointExporter: Sendable {
         self.report = report
     }
 
-    func export(to receiver: ProcessID, urls: [PeerURL]) {
+    /// - Parameter route: nil where the receiver has not been reached.
+    func export(to receiver: ProcessID, by route: PeerRoute?) {
         state.withLock { state in
             // A transfer that is under way has yet to tell how it ended, and answers this request too.
             guard !state.isStopping, !state.underWay.contains(where: { $0.receiver == receiver }) else {
@@ -68,7 +69,7 @@ final class CheckpointExporter: Sendable {
             let earlier = state.ended
             state.ended = []
             let thread = DedicatedThread(name: "synod-export") {
-                self.run(receiver, urls)
+                self.run(receiver, route)
                 for thread in earlier { thread.join() }
             }
             state.underWay.append((receiver, thread))
@@ -84,8 +85,8 @@ final class CheckpointExporter: Sendable {
         for thread in threads { thread.join() }
     }
 
-    private func run(_ receiver: ProcessID, _ urls: [PeerURL]) {
-        let result = Result { try transfer(to: receiver, urls) }
+    private func run(_ receiver: ProcessID, _ route: PeerRoute?) {
+        let result = Result { try transfer(to: receiver, route) }
         state.withLock { state in
             let place = state.underWay.firstIndex { $0.receiver == receiver }!
             state.ended.append(state.underWay.remove(at: place).thread)
@@ -98,14 +99,14 @@ final class CheckpointExporter: Sendable {
             if let damage = HostInput.damage(foundBy: error) { tell(damage) }
             report(.warning, "could not send a checkpoint to \(member: receiver): \(error, as: "error")")
             // The replica asks again at once, and what stood in the way may need a moment to go.
-            group.next().scheduleTask(in: TimeAmount(times.nextTransfer)) { [tell] in
+            loop.scheduleTask(in: TimeAmount(times.nextTransfer)) { [tell] in
                 tell(.checkpointSent(to: receiver, success: false))
             }
         }
     }
 
-    private func transfer(to receiver: ProcessID, _ urls: [PeerURL]) throws {
-        let connection = try connect(to: receiver, urls)
+    private func transfer(to receiver: ProcessID, _ route: PeerRoute?) throws {
+        let connection = try connect(to: receiver, route)
         defer {
             connection.channel.close(promise: nil)
             state.withLock { state in state.channels.removeAll { $0 === connection.channel } }
@@ -151,22 +152,20 @@ final class CheckpointExporter: Sendable {
         return written
     }
 
-    private func connect(to receiver: ProcessID, _ urls: [PeerURL]) throws -> Connection {
-        guard let url = urls.first else { throw PeerProtocolError("its address is not known") }
+    private func connect(to receiver: ProcessID, _ route: PeerRoute?) throws -> Connection {
+        guard let route else { throw PeerProtocolError("it has not been reached") }
         let greeting = PeerGreeting(
             purpose: .checkpoint, clusterID: clusterID, sender: own, receiver: receiver,
             formation: formation.known?.nonce ?? 0)
-        let loop = group.next()
         let welcome = loop.makePromise(of: PeerGreetingAnswer.self)
         let answer = loop.makePromise(of: CheckpointAnswer.self)
         let handler = CheckpointDialHandler(greeting, times: times, welcome: welcome, answer: answer)
         do {
-            let channel = try ClientBootstrap(group: loop)
+            let bootstrap = ClientBootstrap(group: loop)
                 .channelOption(ChannelOptions.tcpOption(.tcp_nodelay), value: 1)
                 .channelOption(.tcpUserTimeout, value: times.unacknowledgedMilliseconds)
                 .connectTimeout(TimeAmount(times.connecting))
-                .channelInitializer { [encryption] in url.prepare($0, for: handler, by: encryption) }
-                .connect(host: url.host, port: url.port).wait()
+            let channel = try route.connect(bootstrap, for: handler, by: encryption).wait()
             let isStopping = state.withLock { state in
                 state.channels.append(channel)
                 return state.isStopping

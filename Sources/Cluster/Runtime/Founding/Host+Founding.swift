@@ -25,8 +25,7 @@ extension Host {
     }
 
     private func ask(_ member: ProcessID) {
-        let urls = (identity.members.first { $0.id == member })?.peerURLs ?? []
-        network.ask(member, at: urls.compactMap { try? PeerURL($0) })
+        if let member = identity.members.first(where: { $0.id == member }) { network.ask(member) }
     }
 
     private func record(_ formation: Formation) {

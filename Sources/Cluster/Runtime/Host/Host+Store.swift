@@ -73,9 +73,8 @@ extension Host {
     // MARK: checkpoints
 
     func sendCheckpoint(to receiver: ProcessID) {
-        let urls = (members.first { $0.id == receiver.rawValue })?.peerURLs ?? []
         report(.info, "sending a checkpoint at \(member.applier.applied, as: "slot") to \(member: receiver)")
-        checkpointExporter.export(to: receiver, urls: urls.compactMap { try? PeerURL($0) })
+        checkpointExporter.export(to: receiver, by: network.link(to: receiver)?.route)
     }
 
     func onCheckpointArrived(_ arrival: CheckpointArrival) {

@@ -32,7 +32,11 @@ public enum Joining {
 
     /// Asks every other member that the options name, once. Blocks, for two seconds at most. Throws
     /// `ServerError.badOptions`.
-    public static func look(_ options: ServerOptions) throws -> Finding {
+    ///
+    /// - Parameter unreached: is told in a sentence of each that could not be asked.
+    public static func look(_ options: ServerOptions, unreached: (String) -> Void = { _ in }) throws
+        -> Finding
+    {
         let own = try options.advertisePeerURLs.map { try PeerURL($0).description }
         let others = try options.initialCluster.flatMap(\.peerURLs).map { try PeerURL($0) }
             .filter { !own.contains($0.description) }
@@ -43,7 +47,13 @@ public enum Joining {
         let asked = others.map {
             PeerInquiry.roster(asking: $0, by: options.peerEncryption, on: loops.next(), within: .seconds(2))
         }
-        return finding(among: asked.compactMap { try? $0.wait() }, at: own)
+        var rosters: [Roster] = []
+        for (url, answer) in zip(others, asked) {
+            do { rosters.append(try answer.wait()) } catch {
+                unreached("cannot ask \(url) who the members are: \(reason(of: error))")
+            }
+        }
+        return finding(among: rosters, at: own)
     }
 
     /// Who has been away knows less: the latest configuration counts.

@@ -7,7 +7,8 @@ import Synchronization
 
 /// One connection that this process makes to a member and keeps, on which only it speaks after the greeting: the
 /// other side says now and then that it is there. (The other's messages arrive on connections that the other has
-/// made, so that nobody has to decide which of two to keep.)
+/// made, so that nobody has to decide which of two to keep.) A member that is heard and cannot be dialled is asked
+/// to call back.
 ///
 /// While there is no connection, and past what it can carry, frames are dropped: the replicated protocol tolerates
 /// loss, and what is late is worth less than what is new.
@@ -21,10 +22,9 @@ final class PeerConnection: @unchecked Sendable {
     /// What the kernel keeps of the bulk beyond what is on its way. More would only hide what the link carries.
     private static let unsentBytes = 128 << 10
 
-    let purpose: PeerGreeting.Purpose
     let times: LinkTimes
     private let greeting: PeerGreeting
-    private let encryption: PeerEncryption?
+    private let network: PeerNetwork
     private let loop: any EventLoop
     private let instruments: Instruments
     /// Told of every change, on the event loop: whether there is a connection, where, and when there is none, why.
@@ -41,6 +41,7 @@ final class PeerConnection: @unchecked Sendable {
         var isConnected = false
         /// As the peer said when it was last reached; nil before.
         var commands: CommandVersions?
+        var route: PeerRoute?
         var isFlushScheduled = false
         var dropped: UInt64 = 0
 
@@ -85,29 +86,29 @@ final class PeerConnection: @unchecked Sendable {
     // The rest belongs to the event loop.
     private var urls: [PeerURL]
     private var nextURL = 0
-    /// Where it connects, or has last tried to.
-    private var address = ""
+    /// Attempts in a row that began while the peer was heard: after one at each URL it is asked to call back.
+    private var attemptsWhileHeard = 0
+    /// Why the first of the URLs has failed last.
+    private var failure: String?
     private var channel: (any Channel)?
     private var attempts = 0
     private var lastAttempt = NIODeadline.uptimeNanoseconds(0)
     private var nextAttempt: Scheduled<Void>?
     private var redial: Redial
-    /// It was connected, and has not reached the peer or its machine since.
-    private var hasLostPeer = false
+    /// Where it was connected, while it has not reached the peer or its machine since.
+    private var lostURL: PeerURL?
     private var isClosed = false
 
     init(
-        purpose: PeerGreeting.Purpose, urls: [PeerURL], greeting: PeerGreeting, encryption: PeerEncryption?,
-        loop: any EventLoop, times: LinkTimes, queueLimitBytes: Int, instruments: Instruments,
+        urls: [PeerURL], greeting: PeerGreeting, in network: PeerNetwork, queueLimitBytes: Int,
         changed: @escaping Changed, foundAbsent: @escaping @Sendable () -> Void
     ) {
-        self.purpose = purpose
         self.urls = urls
         self.greeting = greeting
-        self.encryption = encryption
-        self.loop = loop
-        self.times = times
-        self.instruments = instruments
+        self.network = network
+        loop = network.loop
+        times = network.times
+        instruments = network.instruments
         self.changed = changed
         self.foundAbsent = foundAbsent
         redial = Redial(times)
@@ -133,6 +134,9 @@ final class PeerConnection: @unchecked Sendable {
     var isConnected: Bool { queue.withLock { $0.isConnected } }
     /// Which commands the peer understands, as it said when it was last reached; nil before. Any thread.
     var commands: CommandVersions? { queue.withLock { $0.commands } }
+
+    /// How the peer was last reached; nil before. Any thread.
+    var route: PeerRoute? { queue.withLock { $0.route } }
 
     /// Records how long the peer's system takes to acknowledge what is sent. Any thread.
     func measureRoundTrip(_ histogram: Histogram) {
@@ -213,43 +217,46 @@ final class PeerConnection: @unchecked Sendable {
 
     private func dial() {
         guard !isClosed, channel == nil else { return }
-        guard attempts < LinkTimes.attemptsLimit, !urls.isEmpty else {
-            return schedule(in: TimeAmount(times.nextAttempt))
-        }
-        let url = urls[nextURL % urls.count]
-        nextURL += 1
-        address = "\(url)"
-        attempts += 1
-        lastAttempt = .now()
         // An attempt that nobody answers does not hold up the next; the first that is welcome is kept.
         schedule(in: TimeAmount(times.nextAttempt))
-        ClientBootstrap(group: loop)
-            .channelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)
-            .channelOption(ChannelOptions.tcpOption(.tcp_nodelay), value: 1)
-            .channelOption(ChannelOptions.socketOption(.so_keepalive), value: 1)
-            .channelOption(.tcpUserTimeout, value: times.unacknowledgedMilliseconds)
-            .channelOption(
-                .tcpNotSentLowWater, value: .init(purpose == .bulk ? PeerConnection.unsentBytes : 1 << 20)
-            )
-            .channelOption(
-                ChannelOptions.writeBufferWaterMark,
-                value: .init(low: PeerConnection.sliceBytes / 4, high: PeerConnection.sliceBytes)
-            )
-            .connectTimeout(TimeAmount(times.connecting))
-            .channelInitializer {
-                url.prepare($0, for: PeerConnectionHandler(self, self.greeting), by: self.encryption)
-            }
-            .connect(host: url.host, port: url.port)
-            .whenFailure { error in
-                if self.hasLostPeer, isRefusal(error) {
-                    self.hasLostPeer = false
-                    self.foundAbsent()
-                }
-                self.onAttemptFailed(reason(of: error))
-            }
+        guard attempts < LinkTimes.attemptsLimit, !urls.isEmpty else { return }
+        lastAttempt = .now()
+        let isHeard = network.callBacks.hasLine(to: greeting.receiver)
+        // A peer that has come is not kept waiting for as long as one that is away.
+        if isHeard, attemptsWhileHeard == 0 { redial.succeeded() }
+        attemptsWhileHeard = isHeard ? attemptsWhileHeard + 1 : 0
+        if attemptsWhileHeard > urls.count {
+            let reason = "\(urls[0]): \(failure ?? "no answer")"
+            attempt(.callBack(of: greeting.receiver, network.callBacks, reason: reason))
+        }
+        nextURL += 1
+        attempt(.dialling(urls[(nextURL - 1) % urls.count]))
     }
 
-    func onWelcome(_ channel: any Channel, _ commands: CommandVersions) {
+    private func attempt(_ route: PeerRoute) {
+        attempts += 1
+        route.connect(
+            network.bootstrap, for: PeerConnectionHandler(self, self.greeting, by: route),
+            by: network.encryption
+        ).whenFailure { [self] error in
+            if let url = lostURL, url == route.url, isRefusal(error) {
+                lostURL = nil
+                foundAbsent()
+            }
+            onAttemptFailed(route, reason(of: error))
+        }
+    }
+
+    /// The peer cannot dial this process, and says so on a connection that was made by `route`.
+    func onAskedToCallBack(_ route: PeerRoute, because reason: String) {
+        if let url = route.url, !isClosed { network.callBack(greeting.receiver, at: url, because: reason) }
+    }
+
+    private static func address(of route: PeerRoute) -> String {
+        route.url?.description ?? "the address from which it calls back"
+    }
+
+    func onWelcome(_ channel: any Channel, by route: PeerRoute, _ commands: CommandVersions) {
         attempts -= 1
         guard !isClosed, self.channel == nil else {
             channel.close(promise: nil)
@@ -258,34 +265,42 @@ final class PeerConnection: @unchecked Sendable {
         self.channel = channel
         nextAttempt?.cancel()
         redial.succeeded()
-        hasLostPeer = false
+        (lostURL, failure, attemptsWhileHeard) = (nil, nil, 0)
+        nextURL = urls.firstIndex { $0 == route.url } ?? 0
+        _ = channel.setOption(
+            .tcpNotSentLowWater, value: .init(greeting.purpose == .bulk ? Self.unsentBytes : 1 << 20))
+        _ = channel.setOption(
+            ChannelOptions.writeBufferWaterMark, value: .init(low: Self.sliceBytes / 4, high: Self.sliceBytes)
+        )
         queue.withLock { queue in
             queue.reset()
             queue.isConnected = true
             queue.commands = commands
+            queue.route = route
             queue.isFlushScheduled = false
         }
-        changed(true, address, "")
+        changed(true, Self.address(of: route), "")
     }
 
     /// A connection has ended, which was welcome or was not yet.
-    func onEnded(_ channel: any Channel, wasWelcome: Bool, reason: String) {
-        guard wasWelcome else { return onAttemptFailed(reason) }
+    func onEnded(_ channel: any Channel, by route: PeerRoute, wasWelcome: Bool, reason: String) {
+        guard wasWelcome else { return onAttemptFailed(route, reason) }
         guard self.channel === channel else { return }
         self.channel = nil
-        hasLostPeer = true
+        lostURL = route.url
         queue.withLock { queue in
             queue.reset()
             queue.isConnected = false
         }
-        changed(false, address, reason)
+        changed(false, Self.address(of: route), reason)
         if !isClosed { redialLater() }
     }
 
-    private func onAttemptFailed(_ reason: String) {
+    private func onAttemptFailed(_ route: PeerRoute, _ reason: String) {
         attempts -= 1
         guard !isClosed, channel == nil else { return }
-        changed(false, address, reason)
+        if route.url == urls.first { failure = reason }
+        changed(false, Self.address(of: route), reason)
         // While others are under way, the next begins when it would have begun anyway.
         if attempts == 0 { redialLater() }
     }

@@ -8,6 +8,8 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
 
     private let connection: PeerConnection
     private let greeting: PeerGreeting
+    private let route: PeerRoute
+    private var isRefused = false
     private var reader = PeerFrameReader()
     private var isWelcome = false
     private var commands = CommandVersions.base
@@ -17,7 +19,8 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
     private var greetingTimer: Scheduled<Void>?
     private var ticks: RepeatedTask?
 
-    init(_ connection: PeerConnection, _ greeting: PeerGreeting) {
+    init(_ connection: PeerConnection, _ greeting: PeerGreeting, by route: PeerRoute) {
+        self.route = route
         self.connection = connection
         self.greeting = greeting
     }
@@ -38,6 +41,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
         do {
             let wasWelcome = isWelcome
             while try reader.next(limit: 4096, { kind, body in try onFrame(kind, body) }) {}
+            if isRefused { return context.close(promise: nil) }
             // After the reader, because a write that finds the peer gone reads again before it returns.
             if isWelcome, !wasWelcome, !hasEnded { onWelcome(context) }
         } catch {
@@ -51,11 +55,15 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
         case (.greetingAnswer, false):
             let answer = try PeerGreetingAnswer(decoding: body)
             guard answer.verdict == .welcome else {
-                throw PeerProtocolError(answer.reason(for: greeting))
+                // A request to call back may follow.
+                (isRefused, reason) = (true, answer.reason(for: greeting))
+                return
             }
             isWelcome = true
             commands = answer.commands ?? .base
         case (.alive, true): break
+        case (.callBack, _):
+            connection.onAskedToCallBack(route, because: String(decoding: body, as: UTF8.self))
         default: throw PeerProtocolError("a frame that is out of place")
         }
     }
@@ -67,7 +75,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
         ticks = context.eventLoop.scheduleRepeatedTask(initialDelay: tick, delay: tick) { _ in
             self.onTick(channel)
         }
-        connection.onWelcome(channel, commands)
+        connection.onWelcome(channel, by: route, commands)
     }
 
     private func onTick(_ channel: any Channel) {
@@ -93,6 +101,6 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
         hasEnded = true
         greetingTimer?.cancel()
         ticks?.cancel()
-        connection.onEnded(context.channel, wasWelcome: isWelcome, reason: reason)
+        connection.onEnded(context.channel, by: route, wasWelcome: isWelcome, reason: reason)
     }
 }

@@ -31,10 +31,14 @@ enum PeerFrameKind: UInt8, Sendable {
     case renewals = 13
     /// One `Roster`, to whoever has asked for it.
     case roster = 14
+    /// Asks for a connection, and says why in UTF-8; see `CallBackDesk`.
+    case callBack = 15
 }
 
 /// How a peer broke the protocol.
-struct PeerProtocolError: Error, CustomStringConvertible {
+struct PeerProtocolError: Error, Equatable, CustomStringConvertible {
+    static let unexpectedTLS = PeerProtocolError("TLS, where the peer URL says http")
+
     var description: String
     init(_ description: String) { self.description = description }
 }
@@ -84,6 +88,12 @@ struct PeerFrameReader {
         limit: Int, _ body: (PeerFrameKind, UnsafeRawBufferPointer) throws -> Void
     ) throws -> Bool {
         guard var bytes = buffer else { return false }
+        // An alert or a handshake of TLS 1.0 to 1.3 (RFC 8446, section 5.1) where only a greeting or its answer may be.
+        if limit < 1 << 16, let start: UInt32 = bytes.getInteger(at: bytes.readerIndex),
+            (0x15...0x16).contains(start >> 24), (0x0301...0x0304).contains(start >> 8 & 0xFFFF)
+        {
+            throw PeerProtocolError.unexpectedTLS
+        }
         guard bytes.readableBytes >= 8,
             let length: UInt32 = bytes.getInteger(at: bytes.readerIndex, endianness: .little),
             let checksum: UInt32 = bytes.getInteger(at: bytes.readerIndex + 4, endianness: .little)

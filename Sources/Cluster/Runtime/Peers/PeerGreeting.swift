@@ -24,6 +24,8 @@ struct PeerGreeting: Hashable, Sendable {
         case bulk = 4
         /// Asks who the members are; answered by a `Roster`, whoever asks.
         case roster = 5
+        /// The listening side has asked for this connection, and greets in its turn; see `CallBackDesk`.
+        case callBack = 6
     }
 
     static let magic: UInt32 = 0x5045_5953
@@ -35,7 +37,8 @@ struct PeerGreeting: Hashable, Sendable {
     ///     2   the base
     ///     3   a checkpoint's head says its format, its tables and the versions of its spaces; the answer to a
     ///         greeting says which commands its sender understands
-    static let latestVersion: UInt16 = 3
+    ///     4   a member calls back when it is asked to
+    static let latestVersion: UInt16 = 4
 
     var version = PeerGreeting.baseVersion
     /// The sender's `latestVersion`. It stands where an inquiry has its disk, which members that speak nothing later

@@ -6,7 +6,7 @@ import Replica
 
 /// The listening side of one connection. Whatever arrives, it either is a frame that is in place or ends the
 /// connection.
-final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
+final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
 
     private enum Phase {
@@ -36,7 +36,11 @@ final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
     private var greetingTimer: Scheduled<Void>?
     private var readMeanwhile: [ByteBuffer] = []
 
-    init(_ network: PeerNetwork) {
+    /// With which this process has dialled, where it calls a member back.
+    private let callBack: PeerGreeting?
+
+    init(_ network: PeerNetwork, callingBack greeting: PeerGreeting? = nil) {
+        callBack = greeting
         self.network = network
         watch = TransferWatch(network.times)
     }
@@ -45,6 +49,9 @@ final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
         let channel = context.channel
         network.onOpened(channel)
         greetingTimer = context.eventLoop.scheduleTask(in: .seconds(10)) { channel.close(promise: nil) }
+        guard let callBack else { return }
+        let frame = PeerFrame.encoded(.greeting) { callBack.encode(into: &$0) }
+        context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)), promise: nil)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -67,6 +74,10 @@ final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
                 if case .ended = phase { return }
             }
         } catch {
+            // Bytes that are no TLS tell the other side what is wrong; a bare end would not.
+            if error as? PeerProtocolError == .unexpectedTLS {
+                context.writeAndFlush(NIOAny(ByteBuffer(bytes: PeerFrame.alive)), promise: nil)
+            }
             end(context, "\(error)")
         }
     }
@@ -113,8 +124,18 @@ final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
         if greeting.version == PeerGreeting.baseVersion, greeting.purpose == .roster {
             return tellRoster(context)
         }
+        if let callBack, callBack.receiver != greeting.sender {
+            throw PeerProtocolError("the greeting of another member than the one that was called back")
+        }
+        if greeting.purpose == .callBack { return try handOver(greeting, context) }
         let answer = network.judge(greeting)
-        let frame = PeerFrame.encoded(.greetingAnswer) { answer.encode(into: &$0) }
+        var frame = PeerFrame.encoded(.greetingAnswer) { answer.encode(into: &$0) }
+        // Before the cluster is formed no connection lasts. Members that know no such frame stop reading at the answer.
+        if answer.news != nil || answer.verdict == .notFormed,
+            network.callBacks.isWaiting(for: greeting.sender)
+        {
+            frame += CallBackDesk.frame(because: "")
+        }
         let written = context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)))
         guard answer.verdict == .welcome else {
             network.complain(
@@ -133,6 +154,9 @@ final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
             return
         }
         limit = network.frameLimit
+        if greeting.purpose == .messages, greeting.latest >= 4, callBack == nil {
+            network.callBacks.add(line: context.channel, of: greeting.sender)
+        }
         if greeting.purpose != .inquiry {
             beginTicks(context)
             network.link(to: greeting.sender)?.peerIsThere()
@@ -144,7 +168,7 @@ final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
             window = ReceiveWindow(
                 limit: PeerInboundHandler.waitingBytesLimit, channel: context.channel,
                 changed: { [self] in watch.isReading = $0 })
-        case .inquiry, .roster:
+        case .inquiry, .roster, .callBack:
             phase = .ended
             let channel = context.channel
             written.whenComplete { _ in channel.close(promise: nil) }
@@ -154,6 +178,21 @@ final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
                     from: greeting.sender, channel: context.channel, importer: network.checkpoints,
                     readingChanged: { [self] in watch.isReading = $0 }))
         }
+    }
+
+    /// A member calls back: the connection goes to whoever has asked for that.
+    private func handOver(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) throws {
+        phase = .ended
+        guard greeting.clusterID == network.clusterID, greeting.receiver == network.own,
+            context.channel.isActive,
+            let request = network.callBacks.takeRequest(for: greeting.sender)
+        else { return context.close(promise: nil) }
+        try context.pipeline.syncOperations.addHandler(request.handler)
+        network.onClosed(context.channel)
+        let pipeline = context.pipeline
+        request.connected.succeed(context.channel)
+        context.fireChannelActive()
+        pipeline.syncOperations.removeHandler(self, promise: nil)
     }
 
     private func tellRoster(_ context: ChannelHandlerContext) {
@@ -233,5 +272,6 @@ final class PeerInboundHandler: ChannelInboundHandler, @unchecked Sendable {
         // It tells this handler when it stops reading, and so holds it.
         window = nil
         network.onClosed(context.channel)
+        context.fireChannelInactive()
     }
 }

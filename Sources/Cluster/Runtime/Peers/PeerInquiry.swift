@@ -11,46 +11,48 @@ enum PeerInquiry {
     ) -> EventLoopFuture<Roster> {
         let greeting = PeerGreeting(
             purpose: .roster, clusterID: 0, sender: ProcessID(0), receiver: ProcessID(0))
-        return ask(url, greeting, by: encryption, on: loop, within: time, limit: Roster.bytesLimit) {
+        return ask(.dialling(url), greeting, by: encryption, on: loop, within: time, limit: Roster.bytesLimit)
+        {
             kind, body in
             guard kind == .roster else { throw PeerProtocolError("a frame that is out of place") }
             return try Roster(decoding: body)
         }
     }
 
-    /// One greeting and its answer, on a connection of their own.
+    /// One greeting and its answer, on a connection of their own. `callBack` is told where the other asks for that.
     static func ask(
-        _ url: PeerURL, _ greeting: PeerGreeting, by encryption: PeerEncryption?, on loop: any EventLoop,
-        within time: TimeAmount
+        _ route: PeerRoute, _ greeting: PeerGreeting, by encryption: PeerEncryption?, on loop: any EventLoop,
+        within time: TimeAmount, callBack: @escaping @Sendable () -> Void
     ) -> EventLoopFuture<PeerGreetingAnswer> {
-        ask(url, greeting, by: encryption, on: loop, within: time, limit: 4096) { kind, body in
+        ask(route, greeting, by: encryption, on: loop, within: time, limit: 4096) { kind, body in
+            if kind == .callBack {
+                callBack()
+                return nil
+            }
             guard kind == .greetingAnswer else { throw PeerProtocolError("a frame that is out of place") }
             return try PeerGreetingAnswer(decoding: body)
         }
     }
 
+    /// - Parameter decode: nil for a frame that is in place and no answer.
     private static func ask<Answer: Sendable>(
-        _ url: PeerURL, _ greeting: PeerGreeting, by encryption: PeerEncryption?, on loop: any EventLoop,
+        _ route: PeerRoute, _ greeting: PeerGreeting, by encryption: PeerEncryption?, on loop: any EventLoop,
         within time: TimeAmount, limit: Int,
-        decode: @escaping @Sendable (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer
+        decode: @escaping @Sendable (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer?
     ) -> EventLoopFuture<Answer> {
         let answer = loop.makePromise(of: Answer.self)
         let late = loop.scheduleTask(in: time) { answer.fail(ServerError(.failed, "no answer in time")) }
-        ClientBootstrap(group: loop)
-            .connectTimeout(time)
-            .channelInitializer {
-                url.prepare(
-                    $0, for: PeerInquiryHandler(greeting, answer, limit: limit, decode: decode),
-                    by: encryption)
+        route.connect(
+            ClientBootstrap(group: loop).connectTimeout(time),
+            for: PeerInquiryHandler(greeting, answer, limit: limit, decode: decode), by: encryption
+        )
+        .whenComplete { result in
+            switch result {
+            case .success(let channel):
+                answer.futureResult.whenComplete { _ in channel.close(promise: nil) }
+            case .failure(let error): answer.fail(error)
             }
-            .connect(host: url.host, port: url.port)
-            .whenComplete { result in
-                switch result {
-                case .success(let channel):
-                    answer.futureResult.whenComplete { _ in channel.close(promise: nil) }
-                case .failure(let error): answer.fail(error)
-                }
-            }
+        }
         answer.futureResult.whenComplete { _ in late.cancel() }
         return answer.futureResult
     }
@@ -63,12 +65,12 @@ private final class PeerInquiryHandler<Answer: Sendable>: ChannelInboundHandler,
     private let answer: EventLoopPromise<Answer>
     /// Of a frame, in bytes.
     private let limit: Int
-    private let decode: (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer
+    private let decode: (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer?
     private var reader = PeerFrameReader()
 
     init(
         _ greeting: PeerGreeting, _ answer: EventLoopPromise<Answer>, limit: Int,
-        decode: @escaping (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer
+        decode: @escaping (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer?
     ) {
         self.greeting = greeting
         self.answer = answer
@@ -84,7 +86,9 @@ private final class PeerInquiryHandler<Answer: Sendable>: ChannelInboundHandler,
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         reader.receive(unwrapInboundIn(data))
         do {
-            while try reader.next(limit: limit, { answer.succeed(try decode($0, $1)) }) {}
+            while try reader.next(
+                limit: limit, { if let found = try decode($0, $1) { answer.succeed(found) } })
+            {}
         } catch {
             answer.fail(error)
         }

@@ -24,7 +24,8 @@ final class PeerLink: @unchecked Sendable {
         private struct State {
             var wasConnected = false
             var hasBeenConnected = false
-            var lastReason = ""
+            /// Why each address has failed last, since there was a connection.
+            var reasons: [String: String] = [:]
         }
         private let state = Mutex(State())
         private let peer: ProcessID
@@ -41,21 +42,22 @@ final class PeerLink: @unchecked Sendable {
         func onChanged(_ isConnected: Bool, _ address: String, _ reason: String) {
             let (isNews, isFirst, counts) = state.withLock { state -> (Bool, Bool, Int) in
                 let counts = (isConnected ? 1 : 0) - (state.wasConnected ? 1 : 0)
-                let isNews = isConnected || reason != state.lastReason
+                let isNews = isConnected || reason != state.reasons[address]
                 let isFirst = !state.hasBeenConnected
                 state.wasConnected = isConnected
                 state.hasBeenConnected = state.hasBeenConnected || isConnected
-                state.lastReason = reason
+                if isConnected { state.reasons = [:] } else { state.reasons[address] = reason }
                 return (isNews, isFirst, counts)
             }
             if counts != 0 { instruments.activePeers.add(counts) }
             guard isNews else { return }
             if isConnected {
                 let again: LogLine = isFirst ? "" : " again"
-                report(
-                    .info,
+                let line: LogLine =
                     "connected to \(member: peer, as: "remote-member-id") at \(address, as: "remote-addr")"
-                        + again)
+                // Scripts of container images wait for these words after a restart.
+                let event = "established TCP streaming connection with remote peer"
+                report(.info, (line + again).with("event", .text(event)))
             } else {
                 report(
                     .warning,
@@ -65,16 +67,12 @@ final class PeerLink: @unchecked Sendable {
         }
     }
 
-    /// `changed` is told when `isConnected` may be another, `foundAbsent` when the peer was connected and its machine says
-    /// that nobody listens there any more.
-    init(
-        peer: ProcessID, urls: [PeerURL], greeting: PeerGreeting, encryption: PeerEncryption?,
-        loop: any EventLoop, times: LinkTimes, queueLimitBytes: Int, instruments: Instruments,
-        report: Reporter,
-        changed: @escaping @Sendable () -> Void, foundAbsent: @escaping @Sendable () -> Void
-    ) {
+    /// The host is told when `isConnected` may be another, and when the peer was connected and its machine says that nobody
+    /// listens there any more. The link holds the network until that lets go of it.
+    init(peer: ProcessID, urls: [PeerURL], greeting: PeerGreeting, in network: PeerNetwork) {
         self.peer = peer
-        let standing = Standing(peer, instruments, report)
+        let (host, report) = (network.host, network.report)
+        let standing = Standing(peer, network.instruments, report)
         func connection(
             _ purpose: PeerGreeting.Purpose, foundAbsent: @escaping @Sendable () -> Void = {},
             _ changed: @escaping PeerConnection.Changed
@@ -82,17 +80,18 @@ final class PeerLink: @unchecked Sendable {
             var greeting = greeting
             greeting.purpose = purpose
             return PeerConnection(
-                purpose: purpose, urls: urls, greeting: greeting, encryption: encryption, loop: loop,
-                times: times,
-                queueLimitBytes: purpose == .bulk ? queueLimitBytes : min(queueLimitBytes, 4 << 20),
-                instruments: instruments, changed: changed, foundAbsent: foundAbsent)
+                urls: urls, greeting: greeting, in: network,
+                queueLimitBytes: purpose == .bulk ? 2 * network.frameLimit + (16 << 20) : 4 << 20,
+                changed: changed, foundAbsent: foundAbsent)
         }
-        urgent = connection(.messages, foundAbsent: foundAbsent) {
-            standing.onChanged($0, $1, $2)
-            changed()
-        }
+        urgent = connection(
+            .messages, foundAbsent: { host.send(.absent(peer)) },
+            {
+                standing.onChanged($0, $1, $2)
+                host.send(.linksChanged)
+            })
         bulk = connection(.bulk) { isConnected, address, reason in
-            changed()
+            host.send(.linksChanged)
             guard !isConnected else { return }
             report(
                 .debug,
@@ -114,6 +113,9 @@ final class PeerLink: @unchecked Sendable {
 
     /// Which commands the peer understands, as it said when it was last reached; nil before. Any thread.
     var commands: CommandVersions? { urgent.commands }
+
+    /// How the peer was last reached; nil before. Any thread.
+    var route: PeerRoute? { urgent.route }
 
     func measureRoundTrip() { urgent.measureRoundTrip(roundTrips) }
 

@@ -16,10 +16,16 @@ final class PeerNetwork: @unchecked Sendable {
     let report: Reporter
     let frameLimit: Int
     let times: LinkTimes
-    private let encryption: PeerEncryption?
+    let encryption: PeerEncryption?
     private let commands: CommandVersions
     let checkpoints: CheckpointImporter
-    private let group: any EventLoopGroup
+    /// One for all connections, as one that was accepted may take the place of one that is dialled.
+    let loop: any EventLoop
+    let callBacks: CallBackDesk
+    private let questions = FormationQuestions()
+    private let hints: AddressHints
+    /// Why members have asked to be called back, as the log has it. Belongs to the event loop.
+    private var toldCallBacks: [ProcessID: String] = [:]
     private var listeners: [any Channel] = []
 
     private struct Members {
@@ -34,21 +40,21 @@ final class PeerNetwork: @unchecked Sendable {
     private let inbound = Mutex([ObjectIdentifier: any Channel]())
     /// What members have said that they run; 0 for those that do not say it.
     private let releases = Mutex([ProcessID: UInt64]())
-    /// Who is being asked how the cluster was formed.
-    private let asked = Mutex(Set<ProcessID>())
     private let complaints = Mutex((next: Instant.zero, suppressed: 0))
 
     init(
-        clusterID: UInt64, own: ProcessID, formation: OwnFormation, group: any EventLoopGroup,
+        clusterID: UInt64, own: ProcessID, formation: OwnFormation, loop: any EventLoop,
         frameLimit: Int, times: LinkTimes, encryption: PeerEncryption?, host: Mailbox<HostInput>,
         checkpoints: CheckpointImporter, instruments: Instruments, commands: CommandVersions = .init(),
-        report: Reporter
+        hints: AddressHints = .init(), report: Reporter
     ) {
         self.commands = commands
         self.clusterID = clusterID
         self.own = own
         self.formation = formation
-        self.group = group
+        self.loop = loop
+        self.hints = hints
+        callBacks = CallBackDesk(on: loop, patience: TimeAmount(times.connecting))
         self.frameLimit = frameLimit
         self.times = times
         self.encryption = encryption
@@ -68,7 +74,7 @@ final class PeerNetwork: @unchecked Sendable {
             var added: [PeerLink] = []
             members.links.removeAll { link in ended.contains { $0 === link } }
             for member in all where member.id != own {
-                let urls = member.peerURLs.compactMap { try? PeerURL($0) }
+                let urls = hints.urls(of: member)
                 if let link = members.links.first(where: { $0.peer == member.id }) {
                     link.use(urls: urls)
                 } else {
@@ -78,17 +84,13 @@ final class PeerNetwork: @unchecked Sendable {
                             greeting: PeerGreeting(
                                 purpose: .messages, clusterID: clusterID, sender: own, receiver: member.id,
                                 formation: formation.known?.nonce ?? 0),
-                            encryption: encryption, loop: group.next(), times: times,
-                            queueLimitBytes: 2 * frameLimit + (16 << 20),
-                            instruments: instruments, report: report,
-                            changed: { [host] in host.send(.linksChanged) },
-                            foundAbsent: { [host] in host.send(.absent(member.id)) }))
+                            in: self))
                 }
             }
             members.links += added
             members.links.sort { $0.peer < $1.peer }
             members.known = all.map(\.id).sorted()
-            members.urls = all.filter { $0.id != own }.flatMap(\.peerURLs).compactMap { try? PeerURL($0) }
+            members.urls = all.filter { $0.id != own }.flatMap(hints.urls)
             return (ended, added)
         }
         for link in ended { link.close() }
@@ -144,33 +146,18 @@ final class PeerNetwork: @unchecked Sendable {
     }
 
     /// Asks another process how the cluster was formed. What it says comes to the host; silence does not.
-    /// One question at a time to each.
-    func ask(_ member: ProcessID, at urls: [PeerURL]) {
-        guard let disk = formation.disk, let url = urls.randomElement(),
-            asked.withLock({ $0.insert(member).inserted })
-        else { return }
+    func ask(_ member: Identity.Member) {
+        guard let disk = formation.disk else { return }
         let greeting = PeerGreeting(
-            purpose: .inquiry, clusterID: clusterID, sender: own, receiver: member, disk: disk)
-        let host = host
-        let answered = PeerInquiry.ask(
-            url, greeting, by: encryption, on: group.next(), within: TimeAmount(times.greeting))
-        answered.whenComplete { [self] _ in asked.withLock { _ = $0.remove(member) } }
-        answered.whenSuccess { [self] answer in
-            if let news = answer.news {
-                _ = host.offer(.formation(news, from: member))
-            } else if answer.verdict != .welcome {
-                complain(
-                    "cannot ask \(member: member, as: "remote-member-id") at \(url, as: "remote-addr") how the "
-                        + "cluster was formed: \(answer.reason(for: greeting), as: "error")")
-            }
-        }
+            purpose: .inquiry, clusterID: clusterID, sender: own, receiver: member.id, disk: disk)
+        loop.execute { self.questions.ask(greeting, at: self.hints.urls(of: member), in: self) }
     }
 
     /// Asks one of the others, whoever it is, who the members are. What it says comes to the host; silence does not.
     func askForRoster() {
         guard let url = members.withLock({ $0.urls.randomElement() }) else { return }
         PeerInquiry.roster(
-            asking: url, by: encryption, on: group.next(), within: TimeAmount(times.greeting)
+            asking: url, by: encryption, on: loop, within: TimeAmount(times.greeting)
         ).whenSuccess { [host] in _ = host.offer(.roster($0)) }
     }
 
@@ -211,18 +198,14 @@ final class PeerNetwork: @unchecked Sendable {
     func listen(on urls: [PeerURL]) throws {
         for url in urls {
             do {
-                let channel = try ServerBootstrap(group: group)
+                let channel = try ServerBootstrap(group: loop)
                     .serverChannelOption(ChannelOptions.backlog, value: 128)
                     .serverChannelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)
                     .childChannelOption(ChannelOptions.tcpOption(.tcp_nodelay), value: 1)
                     .childChannelOption(ChannelOptions.socketOption(.so_keepalive), value: 1)
                     .childChannelOption(.tcpUserTimeout, value: times.unacknowledgedMilliseconds)
                     .childChannelOption(ChannelOptions.maxMessagesPerRead, value: 4)
-                    .childChannelOption(
-                        ChannelOptions.recvAllocator,
-                        value: AdaptiveRecvByteBufferAllocator(
-                            minimum: 2048, initial: 16384, maximum: 1 << 18)
-                    )
+                    .childChannelOption(ChannelOptions.recvAllocator, value: Self.receiveBuffers)
                     .childChannelInitializer { [encryption] channel in
                         channel.eventLoop.makeCompletedFuture {
                             try channel.pipeline.syncOperations.addHandler(PeerInboundHandler(self))
@@ -235,6 +218,35 @@ final class PeerNetwork: @unchecked Sendable {
                 throw ServerError(.cannotListen, "cannot listen for peers on \(url): \(reason(of: error))")
             }
         }
+    }
+
+    private static var receiveBuffers: AdaptiveRecvByteBufferAllocator {
+        AdaptiveRecvByteBufferAllocator(minimum: 2048, initial: 16384, maximum: 1 << 18)
+    }
+
+    /// For connections that last.
+    var bootstrap: ClientBootstrap {
+        ClientBootstrap(group: loop)
+            .channelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)
+            .channelOption(ChannelOptions.tcpOption(.tcp_nodelay), value: 1)
+            .channelOption(ChannelOptions.socketOption(.so_keepalive), value: 1)
+            .channelOption(.tcpUserTimeout, value: times.unacknowledgedMilliseconds)
+            .connectTimeout(TimeAmount(times.connecting))
+    }
+
+    /// Dials a member that has asked for it, and listens on that connection; see `CallBackDesk`. Where it fails the member
+    /// asks again. On the event loop.
+    func callBack(_ member: ProcessID, at url: PeerURL, because reason: String) {
+        if !reason.isEmpty, toldCallBacks.updateValue(reason, forKey: member) != reason {
+            report(
+                .warning,
+                "\(member: member, as: "remote-member-id") cannot reach this member at \(reason, as: "error"); "
+                    + "this member calls it back until its peer URLs or the network are put right")
+        }
+        let greeting = PeerGreeting(purpose: .callBack, clusterID: clusterID, sender: own, receiver: member)
+        _ = PeerRoute.dialling(url).connect(
+            bootstrap.channelOption(ChannelOptions.recvAllocator, value: Self.receiveBuffers),
+            for: PeerInboundHandler(self, callingBack: greeting), by: encryption)
     }
 
     var addresses: [SocketAddress] { listeners.compactMap(\.localAddress) }

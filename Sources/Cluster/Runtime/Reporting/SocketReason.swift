@@ -31,9 +31,7 @@ public func reason(of error: any Error) -> String {
                 if !text.contains(other) { text += ", \(other)" }
             }
         }
-        if let failure = error.dnsAError ?? error.dnsAAAAError {
-            return "\(error.host) cannot be resolved: \(reason(of: failure))"
-        }
+        if error.dnsAError != nil || error.dnsAAAAError != nil { return "\(error.host) cannot be resolved" }
         return "it has no address"
     case let error as IOError: return String(cString: strerror(error.errnoCode))
     case ChannelError.connectTimeout(let time):

@@ -11,8 +11,13 @@ extension ServerProcess {
             !DataDirectory.isClaimed(options.dataDirectory)
         else { return nil }
         var told: Joining.Finding?
+        var toldReasons: Set<String> = []
         while true {
-            let finding = try Joining.look(options)
+            let finding = try Joining.look(options) { reason in
+                if options.clusterState == .existing, toldReasons.insert(reason).inserted {
+                    log(.warning, LogLine(reason))
+                }
+            }
             switch finding {
             case .place(let place):
                 options.clusterState = .existing
