@@ -39,7 +39,6 @@ let protobuf = Target.Dependency.product(
     name: "SwiftProtobuf", package: "swift-protobuf", condition: ofServer)
 let arguments = Target.Dependency.product(
     name: "ArgumentParser", package: "swift-argument-parser", condition: ofServer)
-let yaml = Target.Dependency.product(name: "Yams", package: "Yams", condition: ofServer)
 
 /// What a folder of `Sources` is for, and of which others its targets may use what.
 enum Folder: String {
@@ -242,9 +241,9 @@ let command = Floor(
         "GRPC", "HTTP", "TLS", "Endpoints", "EtcdDialect", "ZooKeeperDialect", "ConsulDialect", "Hosting",
         "GroupService",
         "StudyCommands",
-        "TextForms", "CLinux", "CJemalloc", "CResolver",
+        "TextForms", "CLinux", "CJemalloc", "CResolver", "CYaml",
     ],
-    external: [nio, nioPosix, nioHTTP1, arguments, yaml])
+    external: [nio, nioPosix, nioHTTP1, arguments])
 
 let studyProgram = Floor(level: 9, name: "SynodLab", in: .commands, uses: ["StudyCommands"], part: .lab)
 
@@ -455,6 +454,7 @@ let systemLibraries: [Target] = [
         providers: [.apt(["libnghttp2-dev"])]),
     .systemLibrary(
         name: "CZlib", path: "Sources/System/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
+    .systemLibrary(name: "CYaml", path: "Sources/System/CYaml", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CResolver", path: "Sources/System/CResolver"),
     .target(
         name: "CJemalloc", path: "Sources/System/CJemalloc", linkerSettings: [.linkedLibrary("jemalloc")]),
@@ -507,10 +507,10 @@ let package = Package(
         : documentation + [
             .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
             .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.6"),
-            .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
+            // Its traits would bring all of Foundation, with 40 MB of tables for languages.
+            .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
             .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
             .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-            .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
         ],
     targets: floors.filter(isBuilt).map(target) + tests.filter(isBuilt).map(testTarget)
         + testSupport.filter(isBuilt).map(testSupportTarget)

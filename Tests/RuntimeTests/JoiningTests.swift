@@ -90,7 +90,7 @@ struct JoiningTests {
         try cluster.start("n4") { $0.failed = { running.set($0) } }
         #expect(eventually { cluster.servers["n4"]!.status.leaderID != 0 })
         try change(.remove(ProcessID(first)), by: client)
-        #expect(eventually(within: 20) { running.text.contains("was removed from the cluster") })
+        #expect(eventually(within: 20) { running.text.contains("permanently removed from the cluster") })
         cluster.stop("n4")
 
         try FileManager.default.removeItem(atPath: "\(cluster.directory)/n4")
@@ -101,7 +101,7 @@ struct JoiningTests {
         cluster.stop("n4")
         try change(.remove(ProcessID(second)), by: client)
         try cluster.start("n4") { $0.failed = { returning.set($0) } }
-        #expect(eventually(within: 20) { returning.text.contains("was removed from the cluster") })
+        #expect(eventually(within: 20) { returning.text.contains("permanently removed from the cluster") })
     }
 
     @Test("who was away while all others changed finds those that are there now")

@@ -70,7 +70,7 @@ def replaced():
             begin("remove")
             etcdctl(cluster.endpoints, "member", "remove", f"{int(found['ID']):x}")
             expect(old.process.wait(20) == 1, f"{old.name} ended with {old.process.returncode}")
-            expect("was removed from the cluster" in old.log_tail(20), old.log_tail(20))
+            expect("permanently removed from the cluster" in old.log_tail(20), old.log_tail(20))
             cluster.members.remove(old)
             killed = cluster.members[number % 3]
             load.wait_for(20, 20)

@@ -12,6 +12,12 @@ import ZooKeeperDialect
 @main
 enum Synod {
     static func main() {
+        guard !CommandLine.arguments.isEmpty else {
+            writeAll(
+                "synod: cannot read its command line, as /proc is not mounted: mount -t proc proc /proc\n",
+                to: 2)
+            exit(1)
+        }
         let invokedAs = CommandLine.arguments[0].split(separator: "/").last.map(String.init) ?? "synod"
         let arguments = Array(CommandLine.arguments.dropFirst())
         if invokedAs == "etcd" { ServeCommand(personality: .etcd).run(arguments) }

@@ -1,6 +1,6 @@
 /// The parameters behind a path's question mark. A name may stand several times.
 package struct QueryParameters: Equatable, Sendable {
-    private let pairs: [(name: String, value: String)]
+    package let pairs: [(name: String, value: String)]
 
     /// `uri` is a path with or without a query.
     package init(uri: String) {

@@ -7,8 +7,17 @@ struct SelfSigned: Sendable {
     let certificate: NIOSSLCertificate
     let key: NIOSSLPrivateKey
 
+    /// That of an earlier start, which clients may have been given; nil where there is none or it has expired.
+    init?(keptIn folder: String) {
+        guard let certificate = try? StoreContent(.init(path: "\(folder)/cert.pem")).certificates.first,
+            let key = try? StoreContent.key(.init(path: "\(folder)/key.pem")),
+            certificate.notValidAfter > time(nil)
+        else { return nil }
+        (self.certificate, self.key) = (certificate, key)
+    }
+
     /// - Parameter names: host names and addresses for which it is.
-    init(names: [String], years: Int) throws(TLSFailure) {
+    init(names: [String], years: Int, keepingIn folder: String?) throws(TLSFailure) {
         defer { ERR_clear_error() }
         func must<Value>(_ value: Value?) throws(TLSFailure) -> Value {
             guard let value else { throw TLSFailure(description: "libcrypto cannot make a certificate") }
@@ -46,12 +55,34 @@ struct SelfSigned: Sendable {
             try must(X509_add_ext(paper, part, -1))
         }
         try must(X509_sign(paper, pair, EVP_sha256()))
+        if let folder {
+            // The certificate comes last, so that none lies beside another's key.
+            unlink("\(folder)/cert.pem")
+            let secret = try must(
+                writtenByLibrary { PEM_write_bio_PrivateKey($0, pair, nil, nil, 0, nil, nil) })
+            try Self.write(secret, to: "\(folder)/key.pem", mode: 0o600)
+            try Self.write(
+                try must(writtenByLibrary { PEM_write_bio_X509($0, paper) }), to: "\(folder)/cert.pem",
+                mode: 0o644)
+        }
         do {
             certificate = try NIOSSLCertificate(
                 bytes: try must(PKCS12Store.encoded { i2d_X509(paper, $0) }), format: .der)
             key = try NIOSSLPrivateKey(
                 bytes: try must(PKCS12Store.encoded { i2d_PrivateKey(pair, $0) }), format: .der)
         } catch { throw TLSFailure(description: "the certificate that was made cannot be used (\(error))") }
+    }
+
+    /// Makes the folders on the way.
+    private static func write(_ bytes: [UInt8], to path: String, mode: mode_t) throws(TLSFailure) {
+        for slash in path.indices.dropFirst() where path[slash] == "/" {
+            mkdir(String(path[..<slash]), 0o700)
+        }
+        let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
+        defer { if file >= 0 { close(file) } }
+        guard file >= 0, Glibc.write(file, bytes, bytes.count) == bytes.count, fsync(file) == 0 else {
+            throw TLSFailure(description: "cannot write \(path): \(String(cString: strerror(errno)))")
+        }
     }
 
     /// Whether it is one of IPv4 or IPv6, and no host name.

@@ -27,12 +27,17 @@ final class TLSIdentity: Sendable {
     private struct Own: Sendable {
         let certificate: SelfSigned?
 
-        init(_ identity: TLSSettings.Identity) throws(TLSFailure) {
-            guard case .made(let names, let years) = identity else {
+        init(_ settings: TLSSettings) throws(TLSFailure) {
+            guard case .made(let names, let years) = settings.identity else {
                 certificate = nil
                 return
             }
-            certificate = try SelfSigned(names: names, years: years)
+            if let kept = settings.madeIdentityFolder.flatMap(SelfSigned.init(keptIn:)) {
+                certificate = kept
+            } else {
+                certificate = try SelfSigned(
+                    names: names, years: years, keepingIn: settings.madeIdentityFolder)
+            }
         }
     }
 
@@ -45,7 +50,7 @@ final class TLSIdentity: Sendable {
         self.notice = notice
         // Looked at first: what is changed meanwhile is read anew.
         let stamps = Self.settled(Self.stamps(settings))
-        own = try Own(settings.identity)
+        own = try Own(settings)
         state = Mutex(
             State(
                 context: try Self.context(settings, side, own), judge: try ClientJudge(settings.clientLimits),

@@ -36,11 +36,14 @@ public struct TLSSettings: Sendable, Equatable {
     public enum Identity: Sendable, Equatable {
         /// The server's certificate and those between it and its root; `key` where it is in another file.
         case stored(Store, key: Store?)
-        /// A certificate that the server makes itself at each start, for these names and addresses, valid for so many years.
+        /// A certificate that the server makes itself, for these names and addresses, valid for so many years.
         case made(names: [String], years: Int)
     }
 
     public var identity: Identity
+    /// The folder in which a certificate that the server has made stays until it expires, as `cert.pem` and `key.pem`; nil
+    /// where each start makes another.
+    public var madeIdentityFolder: String?
     /// Who signs the clients' certificates; nil for those whom the system trusts.
     public var authorities: Store?
     /// What is asked of a client's certificate besides.

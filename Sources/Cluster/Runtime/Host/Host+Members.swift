@@ -72,8 +72,9 @@ extension Host {
 
     // MARK: what was missed
 
+    /// Scripts of container images look for its first words.
     static let removal =
-        "this member was removed from the cluster; to take part again it is started with an empty data directory and "
+        "the member has been permanently removed from the cluster; to take part again it is started with an empty data directory and "
         + "taken in as a new one"
 
     /// Clients that have asked for the change hear of it before the process stops.

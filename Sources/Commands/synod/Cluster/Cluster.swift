@@ -86,11 +86,15 @@ struct Cluster: ParsableCommand {
         return pid
     }
 
+    /// A member that fails within it has not started, and the others would wait for it for ever.
+    private static let startingTime = Duration.seconds(5)
+
     /// Passes signals on until every member has ended. The first that failed by itself gives the exit code.
     private func waitForAll(_ children: [(name: String, pid: pid_t)], _ signals: Signals) -> Int32 {
         var running = children
         var code: Int32 = 0
         var stopping = false
+        let start = ContinuousClock.now
         while !running.isEmpty {
             let signal = signals.wait()
             if signal != SIGCHLD {
@@ -110,6 +114,13 @@ struct Cluster: ParsableCommand {
                     fflush(nil)
                 }
                 if code == 0, killed == 0 { code = result }
+                guard !stopping, killed == 0, result != 0, ContinuousClock.now - start < Self.startingTime
+                else { continue }
+                print(
+                    "\(child.name) could not start, and the others are stopped; --base-port chooses other ports"
+                )
+                stopping = true
+                for child in running { kill(child.pid, SIGTERM) }
             }
         }
         return code

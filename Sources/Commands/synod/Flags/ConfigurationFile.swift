@@ -1,41 +1,38 @@
 import TextForms
-import Yams
 
 /// A file in YAML or JSON whose keys are the server's flags, as etcd reads it.
 ///
 /// etcd's file differs from its command line in this: durations are whole nanoseconds (here Go's form is taken as
-/// well), the flags about certificates lie in two groups, and so do those of sockets and of discovery.
+/// well), the flags about certificates lie in two groups, and so do those of sockets and of discovery. Of a key that
+/// stands twice the last counts.
 struct ConfigurationFile {
     /// By the flag's own name.
     private(set) var values: [String: String] = [:]
+    /// Sentences for the log.
+    private(set) var notices: [String] = []
     private let path: String
     private let flags: [ServerFlag]
 
     init(text: String, path: String, flags: [ServerFlag]) throws(UsageError) {
         self.path = path
         self.flags = flags
-        let root: Node?
-        do { root = try compose(yaml: text) } catch {
-            // One line, though the parser shows the place in a picture of several.
-            let words = "\(error)".split(whereSeparator: \.isWhitespace).joined(separator: " ")
-            throw UsageError(message: "\(path): \(words)")
-        }
-        guard let root, root.null == nil else { return }
-        guard let mapping = root.mapping else {
+        let root = try YAMLNode(text, path: path)
+        guard !root.isNull else { return }
+        guard case .mapping(let mapping) = root else {
             throw UsageError(message: "\(path): expected a mapping from flag names to values")
         }
         for (key, node) in mapping { try take(try name(key), node) }
     }
 
-    private func name(_ key: Node) throws(UsageError) -> String {
+    private func name(_ key: YAMLNode) throws(UsageError) -> String {
         guard let name = key.string else { throw UsageError(message: "\(path): a key is not a string") }
         return name
     }
 
-    private mutating func take(_ name: String, _ node: Node) throws(UsageError) {
+    private mutating func take(_ name: String, _ node: YAMLNode) throws(UsageError) {
         if let group = Self.groups[name] {
-            if node.null != nil { return }
-            guard let mapping = node.mapping else {
+            if node.isNull { return }
+            guard case .mapping(let mapping) = node else {
                 throw UsageError(message: "\(path): \(name): expected a mapping")
             }
             for (key, value) in mapping { try take(try self.name(key), value, in: name, group) }
@@ -46,11 +43,18 @@ struct ConfigurationFile {
             throw UsageError(message: "\(path): unknown key \(name)\(hint)")
         }
         guard var value = try text(of: node, name) else { return }
-        if flag.kind == .duration, let nanoseconds = Int64(value) { value = "\(nanoseconds)ns" }
+        switch flag.kind {
+        case .duration: value = node.integer.map { "\($0)ns" } ?? value
+        case .unsigned, .integer: value = node.integer.map { "\($0)" } ?? value
+        case .bool: value = node.truth.map { "\($0)" } ?? value
+        case .text, .choice, .urls, .gates: value = flag.spelled(value)
+        }
         if let complaint = flag.complaint(about: value) {
             throw UsageError(message: "\(path): invalid value \"\(value)\" for \(name): \(complaint)")
         }
-        values[flag.name] = value
+        if let earlier = values.updateValue(value, forKey: flag.name), earlier != value {
+            notices.append("\(path): \(name) stands twice, and the last counts")
+        }
     }
 
     // MARK: groups
@@ -89,8 +93,16 @@ struct ConfigurationFile {
     }
 
     private mutating func take(
-        _ key: String, _ node: Node, in name: String, _ group: Group
+        _ key: String, _ node: YAMLNode, in name: String, _ group: Group
     ) throws(UsageError) {
+        // Guides hand on files with the flag's name in place of the key.
+        if group.flags[key] == nil,
+            let own = group.flags.first(where: { $0.value == key && !key.isEmpty })?.key
+        {
+            guard values[key] == nil else { return }
+            notices.append("\(path): \(key) in \(name) is taken for \(own); etcd passes over it")
+            return try take(key, node)
+        }
         guard let flag = group.flags[key] else {
             let hint = NearestName.hint(key, in: group.flags.keys.sorted())
             throw UsageError(message: "\(path): unknown key \(key) in \(name)\(hint)")
@@ -102,21 +114,18 @@ struct ConfigurationFile {
     }
 
     /// Whether any value below a node is more than its zero: files often spell out what is off.
-    private static func asksForSomething(_ node: Node) -> Bool {
+    private static func asksForSomething(_ node: YAMLNode) -> Bool {
         switch node {
-        case .scalar(let scalar): !["", "0", "false", "null", "~"].contains(scalar.string)
+        case .scalar(let text, _): !(node.isNull || text.isEmpty || node.integer == 0 || node.truth == false)
         case .sequence(let sequence): sequence.contains { asksForSomething($0) }
         case .mapping(let mapping): mapping.contains { asksForSomething($0.value) }
-        case .alias: true
         }
     }
 
     /// Nil for a key without a value.
-    private func text(of node: Node, _ name: String) throws(UsageError) -> String? {
+    private func text(of node: YAMLNode, _ name: String) throws(UsageError) -> String? {
         switch node {
-        case .scalar(let scalar):
-            if node.null != nil, scalar.style == .plain { return nil }
-            return scalar.string
+        case .scalar(let text, _): return node.isNull ? nil : text
         case .sequence(let sequence):
             let pieces = sequence.compactMap(\.string)
             if pieces.count == sequence.count { return pieces.joined(separator: ",") }

@@ -64,7 +64,8 @@ struct EncryptionFlags {
             throw UsageError(message: "--tls-min-version must not be above --tls-max-version")
         }
         settings.versions = least...most
-        let suites = values.list("cipher-suites")
+        // Those of TLS 1.3 are offered whatever the list says, as by etcd.
+        let suites = values.list("cipher-suites").filter { !CipherSuites.ofLatestVersion.contains($0) }
         if let unknown = suites.first(where: { !CipherSuites.has($0) }) {
             throw UsageError(
                 message:

@@ -26,7 +26,8 @@ struct FlagValues: Equatable, Sendable {
         }
         let environmentValues = try Self.values(
             in: environment, prefix: prefix, flags: flags, notices: &notices)
-        for flag in flags where line.values[flag.name] != nil && environmentValues[flag.name] != nil {
+        for flag in flags
+        where line.values[flag.name] != nil && environmentValues[flag.name]?.isEmpty == false {
             throw UsageError(
                 message:
                     "conflicting environment variable \"\(prefix)_\(ServerFlag.environmentSuffix(flag.name))\" is shadowed by "
@@ -41,7 +42,9 @@ struct FlagValues: Equatable, Sendable {
                 notices.append(
                     "the configuration file overrides these flags: \(ignored.joined(separator: ", "))")
             }
-            given = try ConfigurationFile(text: try read(path), path: path, flags: flags).values
+            let file = try ConfigurationFile(text: try read(path), path: path, flags: flags)
+            given = file.values
+            notices += file.notices
         }
         try judge(flags)
     }
@@ -70,8 +73,11 @@ struct FlagValues: Equatable, Sendable {
                 notices.append("unrecognized environment variable \(variable)=\(value)")
                 continue
             }
-            // An empty variable is an unset one, as shells and unit files have it.
-            guard !value.isEmpty else { continue }
+            // Where an empty flag means nothing, an empty variable is an unset one; to etcd's scripts it always is.
+            guard !value.isEmpty || flag.emptyMeansNone && prefix != Personality.etcd.environmentPrefix else {
+                continue
+            }
+            let value = flag.spelled(value)
             if let complaint = flag.complaint(about: value) {
                 throw UsageError(
                     message: "invalid value \"\(value)\" for \(variable): \(complaint)", exitCode: 2)

@@ -48,7 +48,7 @@ enum GoSyntax {
                 value = arguments[index]
                 index += 1
             }
-            guard let value else {
+            guard let value = value.map(flag.spelled) else {
                 throw UsageError(message: "flag needs an argument: -\(name)", exitCode: 2)
             }
             if let complaint = flag.complaint(about: value) {

@@ -49,6 +49,8 @@ struct ServerFlag: Sendable {
     var standing: Standing = .used
     /// Older and newer spellings of the same option.
     var aliases: [String] = []
+    /// An empty value switches something off, and so does an empty variable.
+    var emptyMeansNone = false
 
     /// All spellings.
     var names: [String] { [name] + aliases }
@@ -76,6 +78,12 @@ struct ServerFlag: Sendable {
             }
         }
         return nil
+    }
+
+    /// A choice in the letters that the table has, whatever its capitals.
+    func spelled(_ value: String) -> String {
+        guard case .choice(let allowed) = kind else { return value }
+        return allowed.first { $0.lowercased() == value.lowercased() } ?? value
     }
 
     /// Says what is wrong with a value, or nil when it has the form that the flag asks for.

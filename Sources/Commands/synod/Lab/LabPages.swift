@@ -1,4 +1,3 @@
-import Foundation
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -13,15 +12,17 @@ extension LabSite {
         threads.runIfActive(eventLoop: loop) {
             let headers = [("Cache-Control", "no-store"), ("X-Content-Type-Options", "nosniff")]
             guard head.method == .GET || head.method == .HEAD,
-                let target = URLComponents(string: head.uri.replacing("+", with: "%20"))
+                head.uri.hasPrefix("/")
             else {
                 return Page(
                     .methodNotAllowed, text: "Only GET of an address of the lab is answered.\n",
                     headers: headers)
             }
-            let query = (target.queryItems ?? []).map { ($0.name, $0.value ?? "") }
+            let path =
+                if case .path(let path) = RequestTarget(head.method, head.uri) { path } else { head.uri }
+            let query = QueryParameters(uri: head.uri).pairs
             let answer = answer(
-                path: target.path, query: Dictionary(query) { $1 }, isInterrupted: { client.isGone })
+                path: path, query: Dictionary(query) { $1 }, isInterrupted: { client.isGone })
             return Page(
                 HTTPResponseStatus(statusCode: answer.status), type: answer.type, text: answer.body,
                 headers: headers)

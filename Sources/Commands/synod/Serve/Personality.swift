@@ -35,13 +35,21 @@ enum Personality: Sendable {
         }
     }
 
-    /// What the log says when clients are heard. Who starts an etcd to test against it waits for words of its log, and reads
-    /// nothing else; nil where people read what is printed.
-    func readiness(name: String) -> [LogLine]? {
-        guard self == .etcd else { return nil }
+    /// How an operator has a further member taken in.
+    var wayIn: String {
+        self == .zooKeeper
+            ? "start the servers with reconfigEnabled=true, and as the superuser say to zkCli.sh for each new one: "
+                + "reconfig -add server.N=HOST:PORT:ELECTIONPORT;CLIENTPORT"
+            : "etcdctl member add NAME --peer-urls=URL does that"
+    }
+
+    /// What the log says when the member is ready. Who starts an etcd waits for these words.
+    func readiness(name: String) -> [LogLine] {
+        let ready: LogLine = "published \(name, as: "name") to the cluster, ready to serve client requests"
+        guard self == .etcd else { return [ready] }
         return [
             "enabled capabilities for version \(Versions.etcdAPI, as: "cluster-version")",
-            "published \(name, as: "name") to the cluster, ready to serve client requests",
+            ready.with("event", .text("published local member to cluster through raft")),
         ]
     }
 

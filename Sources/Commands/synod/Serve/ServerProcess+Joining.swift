@@ -1,7 +1,22 @@
+import Coordination
 import Runtime
 import WriteAheadLog
 
 extension ServerProcess {
+    /// A longer list of members takes nobody in. Who has grown an ensemble of ZooKeeper's by its files expects that it does.
+    func noteStrangers(among members: [ServiceMember]) {
+        let strangers = settings.server.initialCluster.filter { listed in
+            !members.contains {
+                $0.name == listed.name || $0.peerURLs.contains(where: listed.peerURLs.contains)
+            }
+        }
+        guard settings.joinsWhatRuns, !strangers.isEmpty else { return }
+        log(
+            .warning,
+            "the configuration lists \(strangers.map(\.name).joined(separator: ", "), as: "strangers"), which the "
+                + "cluster does not have, and a list takes nobody in: \(personality.wayIn)")
+    }
+
     /// A process with an empty directory that is to join a cluster waits until somebody has taken it in. Where the operator
     /// has not said whether there is one, the others are asked.
     ///
@@ -34,7 +49,7 @@ extension ServerProcess {
                 if told != finding {
                     log(
                         .info,
-                        "the cluster runs and has no member at \(options.advertisePeerURLs.joined(separator: ","), as: "peer-urls"); waiting until it is taken in"
+                        "the cluster runs and has no member at \(options.advertisePeerURLs.joined(separator: ","), as: "peer-urls"); waiting until it is taken in: \(personality.wayIn)"
                     )
                 }
             }

@@ -87,10 +87,15 @@ struct ServerProcess: Sendable {
             return true
         }
         guard open(waitingForCluster: false) else { return 1 }
-        var signal = waitUntilPublished(server, signals)
+        var signal = waitUntilPublished(server, signals, for: Self.doorPatience)
         if signal == nil {
             guard open(waitingForCluster: true) else { return 1 }
             announce(doors.welcomes)
+            signal = waitUntilPublished(server, signals, for: nil)
+        }
+        if signal == nil {
+            for line in personality.readiness(name: settings.server.name) { log(.info, line) }
+            noteStrangers(among: server.status.members)
             Supervisor.tell(.ready)
             signal = signals.wait()
         }
@@ -117,11 +122,15 @@ struct ServerProcess: Sendable {
     }
 
     /// As etcd does, a server opens its doors when there is a leader and the cluster knows what clients are told about
-    /// it; but not later than after some seconds, so that a member without a quorum can be asked what it lacks.
-    ///
+    /// it; but not later than after some seconds, so that a member without a quorum can be asked what it lacks. It says that
+    /// it is ready only when both hold.
+    private static let doorPatience = Duration.seconds(5)
+
+    /// - Parameter limit: nil for as long as it takes.
     /// - Returns: a signal that came meanwhile.
-    private func waitUntilPublished(_ server: Server, _ signals: Signals) -> Int32? {
-        for _ in 0..<1_000 {
+    private func waitUntilPublished(_ server: Server, _ signals: Signals, for limit: Duration?) -> Int32? {
+        let start = ContinuousClock.now
+        while limit.map({ ContinuousClock.now - start < $0 }) ?? true {
             let status = server.status
             let isKnown =
                 settings.server.advertiseClientURLs.isEmpty
@@ -129,7 +138,7 @@ struct ServerProcess: Sendable {
             if status.leaderID != 0, isKnown {
                 return nil
             }
-            if let signal = signals.wait(milliseconds: 5) { return signal }
+            if let signal = signals.wait(milliseconds: limit == nil ? 20 : 5) { return signal }
         }
         return nil
     }
@@ -157,10 +166,8 @@ struct ServerProcess: Sendable {
         for welcome in welcomes {
             log(.info, "serving \(welcome.clients, as: "clients") on \(welcome.address, as: "address")")
         }
-        if let lines = personality.readiness(name: settings.server.name) {
-            for line in lines { log(.info, line) }
-            return
-        }
+        // Who starts an etcd reads its log and nothing else.
+        guard personality != .etcd else { return }
         for welcome in welcomes {
             print(
                 "Synod \(Versions.synod) serves \(welcome.clients) on \(welcome.address); data in "

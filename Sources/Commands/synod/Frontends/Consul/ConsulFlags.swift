@@ -7,10 +7,12 @@ let consulFlags: [ServerFlag] = [
         name: "listen-consul", section: .consul, kind: .text, standard: "127.0.0.1:8500",
         help:
             "Addresses for Consul's clients over HTTP, HOST:PORT, separated by commas; empty for none. The standard one is "
-            + "passed over where somebody else has it, and under the names of other servers."),
+            + "passed over where somebody else has it, and under the names of other servers.",
+        emptyMeansNone: true),
     ServerFlag(
         name: "listen-consul-dns", section: .consul, kind: .text, standard: "127.0.0.1:8600",
-        help: "Addresses for questions about names below consul., over UDP and TCP; the same holds for them."),
+        help: "Addresses for questions about names below consul., over UDP and TCP; the same holds for them.",
+        emptyMeansNone: true),
     ServerFlag(
         name: "listen-consul-https", section: .consul, kind: .text, standard: "",
         help: "Addresses for Consul's clients over TLS, HOST:PORT, separated by commas."),

@@ -17,17 +17,21 @@ enum EtcdDirectory {
             throw DataDirectoryError(
                 .foreign,
                 "\(data) holds the data of an etcd\(version) (\(found.joined(separator: ", "))), which this program does "
-                    + "not read; \(way)")
+                    + "not start with; \(way(from: data))")
         }
         if let log, let name = try? SystemFiles.shared.names(in: log).first(where: isLog) {
             throw DataDirectoryError(
-                .foreign, "\(log) is the log of an etcd (\(name)), which this program does not read; \(way)")
+                .foreign,
+                "\(log) is the log of an etcd (\(name)), which this program does not read; \(way(from: data))"
+            )
         }
     }
 
-    private static let way =
-        "start on a new directory, and while that etcd serves, let etcdctl --endpoints=ETCD make-mirror HOST:PORT copy its "
-        + "keys here (without their revisions and leases)"
+    private static func way(from data: String) -> String {
+        "once that etcd has been stopped in order, synod restore \(data)/member/snap/db --skip-hash-check "
+            + "--data-dir=NEW, with this member's --name and --initial-… flags, keeps keys, revisions, leases and users; "
+            + "every member takes the same file"
+    }
 
     /// Two numbers of 16 digits with a dash between them.
     private static func isLog(_ name: String) -> Bool {

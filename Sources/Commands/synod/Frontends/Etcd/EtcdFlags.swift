@@ -7,7 +7,7 @@ let etcdFlags: [ServerFlag] = [
     ServerFlag(
         name: "listen-client-urls", section: .member, kind: .urls, standard: "http://localhost:2379",
         help: "List of URLs to listen on for client traffic: gRPC, JSON, /health, /metrics. "
-            + "unix://NAME is a socket file."),
+            + "unix://NAME is a socket file.", emptyMeansNone: true),
     ServerFlag(
         name: "listen-client-http-urls", section: .member, kind: .urls, standard: "",
         help: "List of URLs to listen on for client traffic over HTTP only.",
@@ -74,7 +74,8 @@ let etcdFlags: [ServerFlag] = [
         help: "Path to the authorities that sign client certificates; clients must have one then."),
     ServerFlag(
         name: "auto-tls", section: .security, kind: .bool, standard: "false",
-        help: "Encrypt with a certificate that the server makes itself, at each start another."),
+        help: "Encrypt with a certificate that the server makes itself and keeps in DATA-DIR/fixtures/client."
+    ),
     ServerFlag(
         name: "cors", section: .security, kind: .text, standard: "*",
         help: "Origins of pages in browsers that may read answers, separated by commas; * for all."),

@@ -67,6 +67,7 @@ struct EtcdFrontend: Frontend {
         // What a command says of its client comes on top.
         options.limits.commandBytes = max(options.limits.commandBytes, 2 * requestBytes)
         logThreshold = options.logThreshold
+        encryption?.madeIdentityFolder = "\(options.dataDirectory)/fixtures/client"
     }
 
     func judge(data: String, log: String?) throws { try EtcdDirectory.refuse(data: data, log: log) }

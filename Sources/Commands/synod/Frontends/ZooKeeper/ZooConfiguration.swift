@@ -54,6 +54,9 @@ struct ZooConfiguration {
         func isAmong(_ harmless: [String]) -> Bool {
             harmless.contains { $0.lowercased() == value.lowercased() }
         }
+        if ZooKey.truthValues.contains(name), !isAmong(["true", "false"]) {
+            throw fail("\(name)=\(value): expected true or false")
+        }
         switch ZooKey.named(name) {
         case .used, .idle: break
         case .noted(let harmless, let reason):

@@ -8,7 +8,7 @@ let zooKeeperFlags: [ServerFlag] = [
         name: "listen-zookeeper", section: .zooKeeper, kind: .text, standard: "127.0.0.1:2181",
         help:
             "Addresses for ZooKeeper's clients, HOST:PORT, separated by commas; empty for none. The standard one is "
-            + "passed over where somebody else has it, and under the name etcd."),
+            + "passed over where somebody else has it, and under the name etcd.", emptyMeansNone: true),
     ServerFlag(
         name: "zookeeper-tick-time", section: .zooKeeper, kind: .unsigned, standard: "2000",
         help: "Milliseconds of a tick: sessions last from 2 to 20 of them, as their clients wish."),
@@ -31,7 +31,7 @@ let zooKeeperFlags: [ServerFlag] = [
             + "Java client closes its connection at an answer beyond its own jute.maxbuffer, and asks again."),
     ServerFlag(
         name: "zookeeper-4lw-whitelist", section: .zooKeeper, kind: .text, standard: "srvr",
-        help: "Four-letter words that are answered, separated by commas; * for all."),
+        help: "Four-letter words that are answered, separated by commas; * for all.", emptyMeansNone: true),
     ServerFlag(
         name: "zookeeper-enforce-quota", section: .zooKeeper, kind: .bool, standard: "false",
         help: "Refuse what goes beyond the hard limit of a quota."),
@@ -57,7 +57,7 @@ let zooKeeperFlags: [ServerFlag] = [
         name: "zookeeper-admin-address", section: .zooKeeper, kind: .text, standard: "",
         help:
             "Addresses, HOST:PORT, on which /commands and /metrics are answered over HTTP as ZooKeeper's admin server "
-            + "does."),
+            + "does.", emptyMeansNone: true),
     ServerFlag(
         name: "zookeeper-metrics-address", section: .zooKeeper, kind: .text, standard: "",
         help: "The same for /metrics alone, as ZooKeeper's provider for Prometheus does."),

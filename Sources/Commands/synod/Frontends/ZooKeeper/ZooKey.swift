@@ -18,6 +18,20 @@ enum ZooKey {
 
     static let all = security + others
 
+    /// Keys that are true or false. Java takes every other word for false, so that `yes` would switch a protection off.
+    static let truthValues: Set<String> = [
+        "admin.enableServer", "admin.forceHttps", "admin.needClientAuth", "admin.portUnification",
+        "allowSaslFailedClients",
+        "audit.enable", "client.portUnification", "digest.enabled", "emulate353TTLNodes",
+        "enforce.auth.enabled",
+        "enforceQuota", "extendedTypesEnabled", "localSessionsEnabled", "localSessionsUpgradingEnabled",
+        "multiAddress.enabled", "portUnification", "quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl",
+        "quorum.auth.serverRequireSasl", "quorumListenOnAllIPs", "readonlymode.enabled", "reconfigEnabled",
+        "sessionRequireClientSASLAuth", "ssl.clientHostnameVerification", "ssl.crl",
+        "ssl.hostnameVerification", "ssl.ocsp",
+        "sslQuorum", "sslQuorumReloadCertFiles", "standaloneEnabled", "syncEnabled", "tcpKeepAlive",
+    ]
+
     private static let others: [(names: [String], key: ZooKey)] = [
         (
             [
