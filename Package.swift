@@ -154,7 +154,9 @@ let floors: [Floor] = [
         external: [nio, nioPosix, nioHTTP1, nioWebSocket, protobuf, tracing]),
     Floor(
         level: 6, name: "ZooKeeperDialect", in: .dialects,
-        uses: ["Automata", "Coordination", "Endpoints", "Listening", "HTTP", "TextForms", "CCrypto"],
+        uses: [
+            "Automata", "Coordination", "Endpoints", "Listening", "HTTP", "TextForms", "CCrypto", "CZlib",
+        ],
         external: [nio, nioPosix, nioHTTP1]),
     Floor(
         level: 6, name: "ConsulDialect", in: .dialects,

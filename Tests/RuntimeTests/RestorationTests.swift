@@ -128,11 +128,11 @@ struct RestorationTests {
         #expect(throws: ServerError.self) { try cluster.start("n1") }
     }
 
-    @Test("a backup of a directory is refused where a member runs, or none ever did")
+    @Test("a backup of a directory is refused where no member ever ran")
     func directories() throws {
         let cluster = TestCluster()
         try cluster.startAll()
-        for path in [cluster.options("n1").dataDirectory, cluster.directory, cluster.directory + "/nothing"] {
+        for path in [cluster.directory, cluster.directory + "/nothing"] {
             #expect(throws: (any Error).self) { try DirectoryBackup.write(of: path) { _ in } }
         }
         #expect(!FileManager.default.fileExists(atPath: cluster.directory + "/nothing"))

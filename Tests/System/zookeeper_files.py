@@ -113,13 +113,16 @@ def taken_admin_port():
 
 
 def data_of_an_apache():
-    """Who starts Synod on the directory of a real ZooKeeper is told so, and nothing is written there."""
+    """Who starts a member of an ensemble on the directory of a real ZooKeeper is told so, and nothing is written there."""
     with servers.start("apache") as cluster:
         member = cluster.members[0]
         ask(member.address, "create", "/theirs", b"x", OPEN, 0)
         member.stop()
         before = sorted(os.listdir(member.directory))
-        done = run(places.synod(), "zookeeper", os.path.join(cluster.directory, f"{member.name}.cfg"))
+        path = os.path.join(cluster.directory, f"{member.name}.cfg")
+        with open(path, "a") as file:
+            file.writelines(f"server.{number}=127.0.0.1:{free_port()}:{free_port()}\n" for number in (1, 2, 3))
+        done = run(places.synod(), "zookeeper", path)
         expect(done.returncode == 1 and "holds the data of an Apache ZooKeeper" in done.stderr, str(done))
         expect(sorted(os.listdir(member.directory)) == before, "nothing is written there")
 

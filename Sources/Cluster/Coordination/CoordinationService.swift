@@ -294,3 +294,10 @@ public struct ServiceLimits: Hashable, Sendable {
 
     public init() {}
 }
+
+extension ServiceMember {
+    /// Whether these are the peer URLs of a member that began alone, on any port. It takes real ones when it is given some.
+    package static func areUnreachable(_ peerURLs: [String]) -> Bool {
+        !peerURLs.isEmpty && peerURLs.allSatisfy { $0.hasSuffix(":0") }
+    }
+}

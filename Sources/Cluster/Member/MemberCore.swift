@@ -267,7 +267,10 @@ public struct MemberCore: Automaton, Sendable {
         else { return }
         let known = applier.members.first { $0.id == me.rawValue }
         // Where others reach it somebody may have changed since it was told.
-        guard let urls = known.flatMap({ $0.peerURLs.isEmpty ? nil : $0.peerURLs }) ?? settings.peerURLs,
+        guard
+            let urls = known.flatMap({
+                $0.peerURLs.isEmpty || ServiceMember.areUnreachable($0.peerURLs) ? nil : $0.peerURLs
+            }) ?? settings.peerURLs,
             known?.name != settings.name || known?.peerURLs != urls
                 || known?.clientURLs != settings.clientURLs
         else { return }

@@ -59,6 +59,7 @@ final class Instruments: Sendable {
             }
         }
         if let row { operations[row.operation]?.add(row.count) }
+        for incident in batch.consequences.incidents { operations[incident.operation]?.add(1) }
         for change in batch.consequences.leases {
             switch change {
             case .granted: leasesGranted.add(1)

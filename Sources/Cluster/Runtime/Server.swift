@@ -16,6 +16,7 @@ import WriteAheadLog
 ///     watch thread     every watcher                                   (`WatchThread`)
 ///     store thread     makes the store durable, and anew               (`StoreKeeper`)
 ///     apply thread     batches that take long                          (`ApplyThread`)
+///     backup thread    backups for commands on this machine            (`LocalBackups`)
 ///     event loops      the peers' connections                          (`PeerNetwork`)
 public final class Server: CoordinationService, @unchecked Sendable {
     public let options: ServerOptions
@@ -39,6 +40,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
     private var hubThread: DedicatedThread?
     private var keeperThread: DedicatedThread?
     private var applyDedicated: DedicatedThread?
+    private var backups: (socket: LocalBackups, thread: DedicatedThread)?
     private let isStopped = Mutex(false)
     private let lastPort = Atomic<UInt64>(0)
 
@@ -217,6 +219,9 @@ public final class Server: CoordinationService, @unchecked Sendable {
         logDedicated = DedicatedThread(name: "synod-log") { log.value.run() }
         hubThread = DedicatedThread(name: "synod-watch") { hub.value.run() }
         hostThread = DedicatedThread(name: "synod-replica") { host.value.run() }
+        backups = LocalBackups(directory: directory.path).map { [store, families = options.families] socket in
+            (socket, DedicatedThread(name: "synod-backup") { socket.run(store, families, report) })
+        }
     }
 
     /// Hands leadership over, when this member has it and another can take it, and returns when no member sends
@@ -236,6 +241,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
             return !isStopped
         }
         guard isFirst else { return }
+        backups?.socket.stop()
+        backups?.thread.join()
         inbox.send(.stop)
         hostThread?.join()
         importer.stop()

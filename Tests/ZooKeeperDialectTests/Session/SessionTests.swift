@@ -90,11 +90,15 @@ import Testing
         #expect(try harness.client().ask(.children("/")) == ["zookeeper"])
     }
 
-    @Test("a client that has seen what this cluster never had is sent elsewhere")
+    @Test(
+        "a client that has seen what this cluster never had is told that its session is over, and begins anew"
+    )
     func fromElsewhere() throws {
-        let client = try SessionHarness().client(lastZxidSeen: 1_000)
-        #expect(client.session == nil)
+        let harness = try SessionHarness()
+        let client = try harness.client(try harness.client().session, lastZxidSeen: 1_000)
+        #expect(client.session?.timeout == 0)
         #expect(!client.isOpen)
+        #expect(try harness.client(lastZxidSeen: 1_000).isOpen)
     }
 
     @Test("watches that last are told what they missed, once they are set again")

@@ -98,6 +98,14 @@ public struct Consequences: Sendable {
         case expired(LeaseID)
     }
 
+    /// Something that no client has asked for, and that an operator will look for.
+    public struct Incident: Hashable, Sendable {
+        /// Which of `Space.operations` counts it.
+        public let operation: String
+        public let text: String
+    }
+
+    public var incidents: [Incident] = []
     /// Every change, in order.
     public var changes: [Change] = []
     public var leases: [LeaseChange] = []

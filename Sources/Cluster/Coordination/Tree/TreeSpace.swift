@@ -6,7 +6,9 @@ import Automata
 /// Apache's numbers have 32 bits where these have 64, which on the wire are the same until they would overflow.
 public struct TreeSpace: Space {
     public static var id: SpaceID { .tree }
-    public static var operations: [String] { ["tree_changes_total", "tree_attachments_total"] }
+    public static var operations: [String] { ["tree_changes_total", "tree_attachments_total", expiries] }
+    /// Counts the sessions that were not heard in time.
+    package static var expiries: String { "tree_sessions_expired_total" }
 
     public static func compactRevision(in reader: any OrderedReader) throws -> Int64 {
         let floor = try TreeState(from: reader).window.floor
@@ -80,12 +82,25 @@ public struct TreeSpace: Space {
 
     public mutating func ended(_ lease: LeaseID, in turn: inout Turn) throws {
         guard lease.space == .tree else { return }
-        try end(SessionID(of: lease), in: &turn)
+        let short = SessionID(of: lease)
+        let session = try short.rawValue < 0 ? TreeImport.session(short: short, in: turn.transaction) : short
+        let milliseconds = try SessionRecord(of: session, in: turn.transaction)?.milliseconds ?? 0
+        let before = state.ephemerals
+        try end(session, in: &turn)
+        turn.consequences.incidents.append(
+            .init(
+                operation: Self.expiries,
+                text:
+                    "session \(session.hexadecimal) has expired: its client was not heard for \(milliseconds) ms; "
+                    + "ephemeral nodes deleted: \(before - state.ephemerals)"))
     }
 
     /// The session is over, and what went with it goes in one revision.
     private mutating func end(_ session: SessionID, in turn: inout Turn) throws {
         try TreeTable.sessions.remove(session.tableKey, in: turn.transaction)
+        if session.short != session {
+            try TreeTable.adopted.remove(session.short.tableKey, in: turn.transaction)
+        }
         let paths = try TreeReader(turn.transaction).ephemerals(of: session)
         try turn.allowance?.spend(Self.unitsPerOperation * paths.count)
         var execution = execution(by: .nobody, at: 0, in: turn)
@@ -199,7 +214,7 @@ public struct TreeSpace: Space {
         try execution.quotas.write(to: turn.transaction, within: turn.allowance)
         var mirror = try state.mirror.isEmpty ? nil : TreeMirror(at: state.mirror, from: turn.transaction)
         for (kind, change, node) in execution.changes {
-            try keep(kind, change.key, node, in: turn.transaction)
+            try Self.keep(kind, change.key, node, in: turn.transaction)
             try turn.record(change)
             try mirror?.follow(kind, change.key, node, in: &turn)
         }
@@ -214,7 +229,7 @@ public struct TreeSpace: Space {
     }
 
     /// Nodes that go by themselves are found without a look at all others.
-    private func keep(
+    static func keep(
         _ kind: TreeChange.Kind, _ path: [UInt8], _ node: NodeRecord, in transaction: any OrderedTransaction
     ) throws {
         let isThere: Bool

@@ -69,6 +69,9 @@ public struct SessionID: Hashable, Comparable, Sendable {
     public let rawValue: Int64
     public init(_ rawValue: Int64) { self.rawValue = rawValue }
     public static func < (a: SessionID, b: SessionID) -> Bool { a.rawValue < b.rawValue }
+
+    /// As clients write it in their logs.
+    package var hexadecimal: String { "0x" + String(UInt64(bitPattern: rawValue), radix: 16) }
 }
 
 /// When a node goes without being deleted.

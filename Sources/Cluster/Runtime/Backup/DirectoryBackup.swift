@@ -2,7 +2,7 @@ import Coordination
 import LMDBStore
 import WriteAheadLog
 
-/// Reads a backup out of the data directory of a member that does not run, however it has ended.
+/// Reads a backup out of the data directory of a member that does not run, however it has ended. One that runs is asked.
 ///
 /// The backup holds what the store held at its last durable point, and behind that what stands in the log. All that the member
 /// had accepted counts, also entries that it did not know to be chosen: a client may have been told of them. The store stays
@@ -17,6 +17,7 @@ public enum DirectoryBackup {
         guard DataDirectory.isClaimed(path) else {
             throw ServerError(.foreignDirectory, "\(path) is not the data directory of a member")
         }
+        if try LocalBackups.read(from: path, to: write) { return }
         let directory = try DataDirectory.open(path)
         defer { directory.close() }
         var options = ServerOptions(dataDirectory: path)

@@ -54,6 +54,9 @@ extension Host {
         instruments.entriesApplied.add(batch.entries)
         if TimeSpan.milliseconds(100) < took { instruments.slowApplies.add(1) }
         instruments.count(batch)
+        if !batch.consequences.incidents.isEmpty, member.glance.isLeading {
+            say(batch.consequences.incidents)
+        }
         hold { tell(.applied(batch)) }
         publishState()
         publishEvents(batch)

@@ -92,6 +92,17 @@ extension Host {
         }
     }
 
+    /// Of one batch: thousands may come together, as when a network was cut.
+    func say(_ incidents: [Consequences.Incident]) {
+        let told = incidents.prefix(16)
+        for incident in told { report(.info, LogLine(incident.text)) }
+        guard incidents.count > told.count else { return }
+        report(
+            .info,
+            "and \(incidents.count - told.count, as: "suppressed") more like it, which the level debug lists")
+        for incident in incidents[told.endIndex...] { report(.debug, LogLine(incident.text)) }
+    }
+
     /// A cluster that does not start is most often one whose members do not reach each other.
     private func sayWhoIsMissing(_ reached: [ProcessID], _ voters: [ProcessID]) {
         let awaited = reached.count > voters.count / 2 ? "a leader" : "a quorum"

@@ -126,6 +126,9 @@ struct HostRecovery {
         settings.name = options.name
         settings.clientURLs = options.advertiseClientURLs
         settings.peerURLs = identity.members.first { $0.id == identity.memberID }?.peerURLs
+        if settings.peerURLs.map(ServiceMember.areUnreachable) == true {
+            settings.peerURLs = options.advertisePeerURLs
+        }
         return settings
     }
 

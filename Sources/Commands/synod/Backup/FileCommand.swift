@@ -96,8 +96,10 @@ extension FileCommand {
         FileCommand(
             name: "restore", abstract: "Make the data directory of a member of a new cluster from a backup.",
             discussion: """
-                FILE is what synod backup has written, or etcdctl snapshot save, from a Synod or an etcd; - is the standard
-                input, for a backup. Run it for each first member of the cluster, with the same FILE, then start the members
+                FILE is what synod backup has written, or etcdctl snapshot save, from a Synod or an etcd, or the dataDir of an
+                Apache ZooKeeper; - is the standard input, for a backup.
+
+                Run it for each first member of the cluster, with the same FILE, then start the members
                 with the same flags of \(personality.command). Members and alarms of the cluster that it is of are not taken
                 over. Without --data-dir the directory is NAME.\(personality.directorySuffix).
 
@@ -108,37 +110,58 @@ extension FileCommand {
     }
 
     private static func restore(_ file: String, _ values: FlagValues, _ personality: Personality) throws {
-        let settings = try ServeSettings(values, personality: personality)
-        let source = try BackupSource(file)
+        var (values, log) = (values, values.given["data-log-dir"])
+        if let path = values.given["zoo-cfg"] {
+            let configuration = try ZooConfiguration(
+                text: try ServeCommand.contents(path), path: path, .system)
+            values.supply(configuration.flags.filter { name, _ in restoreFlags.contains { $0.name == name } })
+            let own = configuration.apacheDirectories
+            if log == nil, own.data.split(separator: "/") == file.split(separator: "/") { log = own.log }
+        }
+        let options = try ServeSettings(values, personality: personality).server
         let restored: Restoration
+        if access("\(file)/.", F_OK) == 0 {
+            try refuseSnapshotFlags(values, for: file)
+            restored = try ApacheDirectories(data: file, log: log).restore(options) {
+                writeAll("synod restore: \($0)\n", to: 2)
+            }
+        } else {
+            restored = try restoreFile(file, values, options)
+        }
+        print(
+            "\(options.dataDirectory) is the data directory of \"\(options.name)\", member "
+                + "\(String(restored.memberID, radix: 16)) of a new cluster "
+                + "\(String(restored.clusterID, radix: 16)): revision \(restored.contents.revision), "
+                + "\(restored.contents.entries) entries")
+    }
+
+    private static func refuseSnapshotFlags(_ values: FlagValues, for file: String) throws {
+        guard let flag = ["skip-hash-check", "bump-revision", "mark-compacted"].first(where: values.isGiven)
+        else { return }
+        throw UsageError(message: "--\(flag) is for snapshots of etcd, and \(file) is none")
+    }
+
+    private static func restoreFile(_ file: String, _ values: FlagValues, _ options: ServerOptions) throws
+        -> Restoration
+    {
+        let source = try BackupSource(file)
         do {
             let beginning = try source.read()
-            if EtcdSnapshot.isOne(beginning) {
-                restored = try restore(file, values, settings.server)
-            } else if let flag = ["skip-hash-check", "bump-revision", "mark-compacted"].first(
-                where: values.isGiven)
-            {
-                throw UsageError(message: "--\(flag) is for snapshots of etcd, and \(file) is none")
-            } else {
-                var next: [UInt8]? = beginning
-                restored = try Restoration.restore(settings.server) {
-                    defer { next = nil }
-                    return try next ?? source.read()
-                }
+            if EtcdSnapshot.isOne(beginning) { return try restoreSnapshot(file, values, options) }
+            try refuseSnapshotFlags(values, for: file)
+            var next: [UInt8]? = beginning
+            return try Restoration.restore(options) {
+                defer { next = nil }
+                return try next ?? source.read()
             }
         } catch let error as CheckpointError {
             throw UsageError(message: "\(file == "-" ? "the standard input" : file) is \(error)")
         } catch let error as EtcdSnapshotError {
             throw UsageError(message: "\(file) is \(error)")
         }
-        print(
-            "\(settings.server.dataDirectory) is the data directory of \"\(settings.server.name)\", member "
-                + "\(String(restored.memberID, radix: 16)) of a new cluster "
-                + "\(String(restored.clusterID, radix: 16)): revision \(restored.contents.revision), "
-                + "\(restored.contents.entries) entries")
     }
 
-    private static func restore(
+    private static func restoreSnapshot(
         _ file: String, _ values: FlagValues, _ options: ServerOptions
     ) throws -> Restoration {
         func isSet(_ flag: String) -> Bool { values.given[flag].flatMap(GoSyntax.bool) == true }

@@ -24,7 +24,7 @@ let backupFlags: [ServerFlag] = [
         help: "Password of the user."),
     ServerFlag(
         name: "data-dir", section: .member, kind: .text, standard: "",
-        help: "Data directory of a member that does not run, instead of an endpoint."),
+        help: "Data directory of a member on this machine, whether it runs or not, instead of an endpoint."),
     ServerFlag(
         name: "wal-dir", section: .member, kind: .text, standard: "",
         help: "Where that member's log lies, if not in its data directory."),
@@ -39,6 +39,14 @@ let restoreFlags: [ServerFlag] =
             "initial-advertise-peer-urls", "wal-dir",
         ].contains($0.name)
     } + [
+        ServerFlag(
+            name: "zoo-cfg", section: .member, kind: .text, standard: "",
+            help:
+                "The zoo.cfg with which the member is started afterwards, in place of the flags that say who it is."
+        ),
+        ServerFlag(
+            name: "data-log-dir", section: .member, kind: .text, standard: "",
+            help: "Where the transaction logs of an Apache ZooKeeper lie, if not beside its snapshots."),
         ServerFlag(
             name: "skip-hash-check", section: .member, kind: .bool, standard: "false",
             help:

@@ -56,6 +56,9 @@ struct FlagValues: Equatable, Sendable {
         return given[name] ?? standard
     }
 
+    /// Adds what holds where nothing is given.
+    mutating func supply(_ beneath: [String: String]) { given.merge(beneath) { own, _ in own } }
+
     func isGiven(_ name: String) -> Bool { given[name] != nil }
 
     private static func values(

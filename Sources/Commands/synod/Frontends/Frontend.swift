@@ -24,9 +24,9 @@ protocol Frontend: Sendable {
     /// Says what these clients need of the member, and notes what they are told about it.
     mutating func fit(_ options: inout ServerOptions)
 
-    /// Refuses directories that the server which these clients had before has left, so that nobody who starts this program in
-    /// its place finds an empty store.
-    func judge(data: String, log: String?) throws
+    /// Takes over or refuses what the server which these clients had before has left, so that nobody who starts this program in
+    /// its place finds an empty store. Called once the addresses are taken, which that server would hold if it still ran.
+    func inherit(_ options: ServerOptions, notice: (String) -> Void) throws
 
     /// Takes all its addresses or none. The member takes part in nothing before, so that an address which is taken costs the
     /// cluster nothing. `notice` hears sentences for the log.
@@ -36,7 +36,7 @@ protocol Frontend: Sendable {
 }
 
 extension Frontend {
-    func judge(data: String, log: String?) throws {}
+    func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {}
 }
 
 /// What a frontend is told beside the flags.

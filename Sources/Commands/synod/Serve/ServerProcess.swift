@@ -61,7 +61,7 @@ struct ServerProcess: Sendable {
         let server: Server
         do {
             for frontend in settings.frontends {
-                try frontend.judge(data: options.dataDirectory, log: options.logDirectory)
+                try frontend.inherit(options) { log(.warning, LogLine($0)) }
             }
             if let signal = try waitForPlace(&options, signals) {
                 log(.info, "stopping on signal \(signal, as: "signal")")

@@ -44,6 +44,9 @@ enum MetricNames {
         "tree_attachments_total": .init(
             "synod_tree_attachments_total",
             "Sessions of ZooKeeper's clients that were opened, or went on over another connection."),
+        "tree_sessions_expired_total": .init(
+            "synod_tree_sessions_expired_total",
+            "Sessions of ZooKeeper's clients that were not heard in time."),
         "keys": .init("etcd_debugging_mvcc_keys_total", "Keys that there are."),
         "compacted_keys_total": .init(
             "etcd_debugging_mvcc_db_compaction_keys_total", "Versions of keys that compactions have removed."),

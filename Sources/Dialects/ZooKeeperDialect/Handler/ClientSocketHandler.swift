@@ -39,6 +39,12 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
     func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
 
     func channelInactive(context: ChannelHandlerContext) {
+        if connection.isOpen {
+            endpoint.traffic.lostConnections += 1
+            connection.note(
+                .lostConnection,
+                "has lost its connection; the session waits \(connection.sessionTimeout) ms for it")
+        }
         connection.end()
         context.fireChannelInactive()
     }
@@ -79,6 +85,11 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
             return false
         }
         guard length <= endpoint.settings.maxFrameBytes else {
+            endpoint.traffic.largeRequests += 1
+            connection.note(
+                .tooLarge,
+                "is hung up on: its request has \(length) bytes, and jute.maxbuffer is \(endpoint.settings.maxFrameBytes)"
+            )
             connection.end()
             return false
         }

@@ -197,6 +197,10 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
                     else {
                         // It may have asked for this end, and is answered first.
                         guard connection.requests.isSettled else { continue }
+                        if connection.lastRevision == nil {
+                            connection.note(
+                                .lostConnection, "is hung up on: the session has ended or goes on elsewhere")
+                        }
                         // What went with the session its client may watch: it is told of that first.
                         let last = try connection.lastRevision ?? tree.revision()
                         connection.lastRevision = last
@@ -215,7 +219,11 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     func endSilentStrangers(at now: Int64) {
         for connection in Array(connections.values) where now - connection.heardAt > settings.introductionTime
         {
-            if case .connecting = connection.phase { connection.end() }
+            guard case .connecting = connection.phase else { continue }
+            traffic.silentStrangers += 1
+            connection.note(
+                .handshake, "is hung up on: it has asked for no session in \(settings.introductionTime) ms")
+            connection.end()
         }
     }
 

@@ -22,6 +22,7 @@ public final class ZooKeeperServer: Sendable {
     let lists = ListCache()
     let operators: OperatorDesk
     let addresses: AddressLimit
+    let log: ClientLog
     private let endpoints = EndpointTable<ZooKeeperEndpoint>()
     private let tasks = Mutex<[RepeatedTask]>([])
     let readOnlyMode: Mutex<ReadOnlyMode>
@@ -35,6 +36,7 @@ public final class ZooKeeperServer: Sendable {
         self.settings = settings
         operators = OperatorDesk(installation: installation)
         addresses = AddressLimit(settings.maxClientConnections)
+        log = ClientLog(settings.notice)
         reads = ReadPool(background, limit: Self.concurrentReads)
         readOnlyMode = Mutex(ReadOnlyMode(tickTime: settings.tickTime))
     }
@@ -42,7 +44,13 @@ public final class ZooKeeperServer: Sendable {
     /// Adds what serves a client; called on the channel's event loop.
     public func configure(_ channel: any Channel) throws {
         if let address = channel.remoteAddress?.ipAddress {
-            guard addresses.enter(address) else { return channel.close(promise: nil) }
+            guard addresses.enter(address) else {
+                log.note(
+                    .tooManyConnections,
+                    "refused a client at \(address): too many connections from there, maxClientCnxns is "
+                        + "\(settings.maxClientConnections)")
+                return channel.close(promise: nil)
+            }
             channel.closeFuture.whenComplete { [addresses] _ in addresses.leave(address) }
         }
         try channel.pipeline.syncOperations.addHandler(
@@ -81,6 +89,7 @@ public final class ZooKeeperServer: Sendable {
             let interval = TimeAmount.milliseconds(max(1, settings.tickTime / 4))
             let task = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
                 endpoint.lookAfterSessions()
+                endpoint.server.log.endPeriods()
             }
             tasks.withLock { $0.append(task) }
             return endpoint

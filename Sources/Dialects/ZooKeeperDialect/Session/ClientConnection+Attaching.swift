@@ -3,7 +3,10 @@ import Coordination
 // The handshake, with which a session begins or goes on.
 extension ClientConnection {
     func connect(_ reader: inout JuteReader) {
-        guard let request = try? ConnectRequest(reading: &reader) else { return end() }
+        guard let request = try? ConnectRequest(reading: &reader) else {
+            note(.handshake, "is hung up on: its first request is no handshake")
+            return end()
+        }
         phase = .attaching(request)
         if endpoint.server.isReadOnly { return attachReadOnly(request) }
         // What the client has seen elsewhere it must find here.
@@ -17,6 +20,21 @@ extension ClientConnection {
     // Of what is asked for the session; requests have numbers far below.
     static let catchUp = UInt32.max
     static let attachment = UInt32.max - 1
+
+    /// A quorum was asked, so what the client has seen beyond this revision was in a cluster that is no more, as before a
+    /// restore. Its session there is over, and once it is told so it begins anew.
+    func onCaughtUp(_ request: ConnectRequest) {
+        guard request.lastZxidSeen > endpoint.revision, request.session != nil else { return attach(request) }
+        refuse(
+            request,
+            "it has seen zxid 0x\(String(request.lastZxidSeen, radix: 16)), which this cluster never had")
+    }
+
+    private func refuse(_ request: ConnectRequest, _ reason: String) {
+        note(.handshake, "is told that the session has expired: \(reason)")
+        output.connected(.refusal(to: request))
+        end()
+    }
 
     func attach(_ request: ConnectRequest) {
         let timeout = endpoint.settings.sessionTimeout(wanted: request.timeout)
@@ -34,8 +52,8 @@ extension ClientConnection {
         guard case .outcome(let outcome as TreeOutcome, _) = answer else { return end() }
         guard case .attached(let session, let attachment, let timeout, let revision) = outcome else {
             // Only who is told that its session is over begins another; for want of room it is to ask again.
-            if case .refused(.sessionExpired, _, _) = outcome { output.connected(.refusal(to: request)) }
-            return end()
+            guard case .refused(.sessionExpired, _, _) = outcome else { return end() }
+            return refuse(request, "there is none of that id and password")
         }
         // Clients take 0 for nothing.
         counters.lastRevision = max(1, revision)

@@ -12,8 +12,8 @@ extension ClientConnection {
     {
         guard endpoint.settings.allowsReconfiguration else { return .refused(.reconfigurationDisabled) }
         let status = endpoint.server.service.status
-        // As at Apache's: who is alone has no address at which others could reach it.
-        guard status.members.count > 1 else { return .refused(.unimplemented) }
+        // As at Apache's: who stands alone has no address at which others could reach it.
+        guard status.isEnsemble(file: endpoint.settings.servers) else { return .refused(.unimplemented) }
         let node = try view.node(at: ClusterConfiguration.path)
         do throws(ZooKeeperError) {
             let plan = try plan(wanted, status, node)

@@ -113,9 +113,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
             return end()
         }
         switch (phase, number) {
-        case (.attaching(let request), Self.catchUp):
-            // It has seen what this cluster never had.
-            request.lastZxidSeen > endpoint.revision ? end() : attach(request)
+        case (.attaching(let request), Self.catchUp): onCaughtUp(request)
         case (.attaching(let request), Self.attachment): onAttachment(answer, request)
         default: onReply(number, answer)
         }

@@ -1,6 +1,6 @@
 import Coordination
 
-/// What `/zookeeper/config` says of the members, as Apache's servers write it: nothing where one is alone.
+/// What `/zookeeper/config` says of the members, as Apache's servers write it: nothing where one stands alone.
 ///
 /// Who the members are the cluster knows, and with whom they vote. The node holds what else was said of them when they were
 /// taken in, and its last change is the version of the configuration; so whoever watches it hears of every change.
@@ -10,6 +10,7 @@ struct ClusterConfiguration {
     /// In ascending order of their numbers.
     let servers: [EnsembleServer]
     let version: Int64
+    private let isEnsemble: Bool
 
     /// - Parameters:
     ///   - node: as it is stored.
@@ -33,6 +34,7 @@ struct ClusterConfiguration {
             server.isObserver = member.isLearner
             return server
         }
+        isEnsemble = status.isEnsemble(file: file)
         version = max(1, node?.stat.modRevision ?? 0)
     }
 
@@ -48,7 +50,7 @@ struct ClusterConfiguration {
     }
 
     var text: [UInt8] {
-        guard servers.count > 1 else { return [] }
+        guard isEnsemble, !servers.isEmpty else { return [] }
         return Self.lines(servers) + Array("version=\(String(version, radix: 16))".utf8)
     }
 
@@ -88,5 +90,12 @@ struct ClusterConfiguration {
         let node = try tree.node(at: path)
         let lines = lines(ClusterConfiguration(status, node, file: file).servers)
         return lines == node?.data ? nil : lines
+    }
+}
+
+extension ServiceStatus {
+    /// Whether there are several members, or one that listens for others where the operator's file says.
+    func isEnsemble(file: [EnsembleServer]) -> Bool {
+        members.count > 1 || !file.isEmpty && members.contains { !ServiceMember.areUnreachable($0.peerURLs) }
     }
 }

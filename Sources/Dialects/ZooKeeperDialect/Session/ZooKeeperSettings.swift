@@ -36,6 +36,8 @@ public struct ZooKeeperSettings: Sendable {
     private(set) var servers: [EnsembleServer] = []
     /// Which of the four-letter words are answered; "*" for all.
     public var answeredWords: [String] = ["srvr"]
+    /// Is told sentences about clients, for the log.
+    public var notice: @Sendable (String) -> Void = { _ in }
 
     public init() {}
 

@@ -21,6 +21,9 @@ package enum TreeTable {
     /// One row: the revision (8 bytes, big-endian) up to which what history gave up is removed.
     static let progress = FamilyTable(8, of: .tree)
 
+    /// For a session that another server began: its `SessionID.short` (8 bytes, big-endian), to its id (the same).
+    static let adopted = FamilyTable(9, of: .tree)
+
     /// All that follow from the log alone, but for the sessions.
     package static let ofNodes = [state, nodes, tallies, counts, owned, passing, quotas]
     /// See `StoreDigest`. Counts that a member has made anew may be divided in another way.
@@ -35,10 +38,17 @@ extension SessionID {
     /// What counts the session's time while it goes on over this connection. Over another one it is another lease: so an end
     /// for which the leader has asked by then ends nothing.
     public func lease(over attachment: Int64) -> LeaseID {
-        LeaseID(rawValue << 24 | attachment & 0xFF_FFFF, of: .tree)
+        LeaseID(short.rawValue << 24 | attachment & 0xFF_FFFF, of: .tree)
     }
 
-    /// The session of which the lease counts the time.
+    /// The id in the 40 bits that a lease has for it. One that was given here fits. One of Apache's has 64, of which the first
+    /// 8 are its server's: it is folded into a negative number, which `TreeTable.adopted` leads back from.
+    var short: SessionID {
+        let high = rawValue >> 39
+        return high == 0 ? self : SessionID((rawValue &+ high &* 0x4F_1BBC_DCBF) | -1 << 39)
+    }
+
+    /// The session of which the lease counts the time, as `short` names it.
     package init(of lease: LeaseID) { self.init(lease.rawValue >> 24) }
 
     var tableKey: [UInt8] {

@@ -70,7 +70,9 @@ struct EtcdFrontend: Frontend {
         encryption?.madeIdentityFolder = "\(options.dataDirectory)/fixtures/client"
     }
 
-    func judge(data: String, log: String?) throws { try EtcdDirectory.refuse(data: data, log: log) }
+    func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {
+        try EtcdDirectory.refuse(data: options.dataDirectory, log: options.logDirectory)
+    }
 
     func listen(
         on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void

@@ -22,6 +22,11 @@ struct ZooConfiguration {
     /// The lines of its servers.
     private(set) var ensemble: [String] = []
 
+    /// Where Apache's server would keep its data by this file.
+    var apacheDirectories: ApacheDirectories {
+        ApacheDirectories(data: properties["dataDir"] ?? "", log: properties["dataLogDir"])
+    }
+
     let path: String
     let properties: JavaProperties
     let surroundings: Surroundings
@@ -84,19 +89,27 @@ struct ZooConfiguration {
     private mutating func takeDirectories() throws(UsageError) {
         guard let data = properties["dataDir"], !data.isEmpty else { throw fail("dataDir is not set") }
         let log = properties["dataLogDir"] ?? data
-        let own = "\(data)/synod"
-        if surroundings.names(own).isEmpty {
-            for directory in Set([data, log]).sorted() {
-                let names = surroundings.names("\(directory)/version-2").sorted()
-                guard let file = names.first(where: { $0.hasPrefix("snapshot.") || $0.hasPrefix("log.") })
-                else { continue }
-                throw fail(
-                    "\(directory)/version-2 holds the data of an Apache ZooKeeper (\(file)), which this program does not "
-                        + "read: name an empty dataDir, and copy the nodes while that server serves")
-            }
-        }
-        flags["data-dir"] = own
+        flags["data-dir"] = "\(data)/synod"
         if log != data { flags["wal-dir"] = "\(log)/synod-log" }
+    }
+
+    /// What Apache's server has left for a member that starts for the first time; nil where there is nothing. Only a server
+    /// that is alone takes it over by itself: those of an ensemble may each have stopped at another transaction.
+    func inheritance() throws(UsageError) -> ApacheDirectories? {
+        let found = apacheDirectories
+        let names = [found.data, found.log].compactMap(\.self).flatMap {
+            surroundings.names("\($0)/version-2")
+        }
+        guard surroundings.names("\(found.data)/synod").isEmpty,
+            names.contains(where: { $0.hasPrefix("snapshot.") || $0.hasPrefix("log.") })
+        else { return nil }
+        guard ensemble.count <= 1 else {
+            throw fail(
+                "\(found.data) holds the data of an Apache ZooKeeper. To take them over stop all its servers, copy "
+                    + "version-2 of the last leader to each machine, and run there: synod restore COPY --zoo-cfg=\(path)"
+            )
+        }
+        return found
     }
 
     // MARK: Members
@@ -136,7 +149,11 @@ struct ZooConfiguration {
             throw fail("no server has a vote: all are observers")
         }
         noteRole(own)
-        guard members.count > 1 else {
+        // As at Apache's, a server that is alone is an ensemble where the file says so, and can grow.
+        let mayGrow =
+            own?.peerURLs.contains { ["0.0.0.0", "::"].contains($0.host) } == false
+            && own?.number == number && !isTrue("standaloneEnabled", standard: true)
+        guard members.count > 1 || mayGrow else {
             // Nobody else is there to be heard.
             for flag in ["listen-peer-urls", "initial-advertise-peer-urls"] {
                 flags[flag] = "http://127.0.0.1:0"

@@ -30,6 +30,7 @@ enum ZooKeeperCommand {
             let text = try ServeCommand.contents(path)
             let file = try ZooConfiguration(
                 text: text, path: path, flags: JVMFlags.properties(in: ServeCommand.environment), .system)
+            let inheritance = try file.inheritance()
             let flags = Array(arguments.dropFirst())
             try serve.start(flags, beneath: file.flags) { settings in
                 settings.notices = file.notices + settings.notices
@@ -38,6 +39,7 @@ enum ZooKeeperCommand {
                 settings.adjust(ZooKeeperFrontend.self) { frontend in
                     frontend.installation.initialConfiguration = text
                     frontend.server.ensemble = file.ensemble
+                    frontend.inheritance = inheritance
                     frontend.installation.initLimit = file.initLimit
                     frontend.installation.syncLimit = file.syncLimit
                     let address = frontend.adminAddresses.map { "\($0.host):\($0.port)" }.joined()

@@ -1,6 +1,7 @@
 import NIOCore
 import Runtime
 import TLS
+import WriteAheadLog
 import ZooKeeperDialect
 
 /// ZooKeeper's clients, and their operators over HTTP.
@@ -22,6 +23,8 @@ struct ZooKeeperFrontend: Frontend {
     var needsAdminAddresses = true
     var server = ZooKeeperSettings()
     var installation = Installation()
+    /// What the member begins with, where Apache's server was alone in its place.
+    var inheritance: ApacheDirectories?
 
     var isWanted: Bool { needsAddresses && !addresses.isEmpty || !secureAddresses.isEmpty }
 
@@ -66,10 +69,20 @@ struct ZooKeeperFrontend: Frontend {
         options.limits.commandBytes = max(options.limits.commandBytes, 2 * server.maxFrameBytes)
     }
 
+    func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {
+        guard let inheritance, !DataDirectory.isClaimed(options.dataDirectory) else { return }
+        let taken = try inheritance.restore(options, notice: notice).contents
+        notice(
+            "took over \(taken.entries) nodes up to zxid 0x\(String(taken.revision, radix: 16)) from the Apache ZooKeeper in "
+                + "\(inheritance.data), whose files stay as they are and are not read again")
+    }
+
     func listen(
         on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void
     ) async throws -> any FrontDoor {
-        try await ZooKeeperListeners.listen(self, on: loops, notice: notice)
+        var settings = self
+        settings.server.notice = notice
+        return try await ZooKeeperListeners.listen(settings, on: loops, notice: notice)
     }
 
     private static func takeSessionTimeouts(

@@ -38,7 +38,7 @@ enum ZooKey {
                 "clientPort", "clientPortAddress", "dataDir", "dataLogDir", "tickTime", "initLimit",
                 "syncLimit",
                 "minSessionTimeout", "maxSessionTimeout", "maxClientCnxns", "snapCount", "jute.maxbuffer",
-                "enforceQuota", "peerType", "readonlymode.enabled", "reconfigEnabled",
+                "enforceQuota", "peerType", "standaloneEnabled", "readonlymode.enabled", "reconfigEnabled",
                 "4lw.commands.whitelist", "DigestAuthenticationProvider.superDigest", "dynamicConfigFile",
                 "server.",
                 "quorumListenOnAllIPs", "admin.enableServer", "admin.serverAddress", "admin.serverPort",
@@ -92,7 +92,7 @@ enum ZooKey {
             [
                 "connectToLearnerMasterLimit", "electionAlg", "electionPortBindRetry", "cnxTimeout",
                 "leaderServes",
-                "observerMasterPort", "multiAddress.", "quorum.", "standaloneEnabled", "digest.enabled",
+                "observerMasterPort", "multiAddress.", "quorum.", "digest.enabled",
                 "learner.", "leader.", "tcpKeepAlive",
             ], .idle(because: "members agree and elect in another way")
         ),

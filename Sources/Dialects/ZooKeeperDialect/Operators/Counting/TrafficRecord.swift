@@ -20,6 +20,10 @@ struct TrafficRecord: Sendable {
     var failedAuthentications: Int64 = 0
     /// Connections that ended before they were encrypted.
     var failedHandshakes: Int64 = 0
+    /// Connections that ended while their session went on, that never asked for one, and whose request was too large.
+    var lostConnections: Int64 = 0
+    var silentStrangers: Int64 = 0
+    var largeRequests: Int64 = 0
 
     static var clock: Int64 { Int64(NIODeadline.now().uptimeNanoseconds / 1_000_000) }
 
@@ -39,6 +43,9 @@ struct TrafficRecord: Sendable {
         sentBytes += other.sentBytes
         failedAuthentications += other.failedAuthentications
         failedHandshakes += other.failedHandshakes
+        lostConnections += other.lostConnections
+        silentStrangers += other.silentStrangers
+        largeRequests += other.largeRequests
         changes.merge(other.changes)
         reads.merge(other.reads)
         guard other.lastAnswerBytes >= 0 else { return }

@@ -69,6 +69,9 @@ struct MonitorPage {
             MonitorReading("secure_connections", .gauge(Int64(clients.encryptedCount))),
             MonitorReading("outstanding_tls_handshake", .gauge(Int64(clients.handshakeCount))),
             MonitorReading("unsuccessful_handshake", .counter(traffic.failedHandshakes)),
+            MonitorReading("connection_drop_count", .counter(traffic.lostConnections)),
+            MonitorReading("sessionless_connections_expired", .counter(traffic.silentStrangers)),
+            MonitorReading("large_requests_rejected", .counter(traffic.largeRequests)),
             MonitorReading("outstanding_requests", .gauge(Int64(clients.outstanding))),
             MonitorReading("watch_count", .gauge(Int64(clients.watchCount))),
             MonitorReading("min_latency", .gauge(latency.least)),
@@ -91,7 +94,7 @@ struct MonitorPage {
     private static let names = [
         "wal_sync_seconds": "fsynctime", "store_sync_seconds": "snapshottime",
         "leader_changes_total": "election_time",
-        "checkpoints_sent_total": "snap_count",
+        "checkpoints_sent_total": "snap_count", TreeSpace.expiries: "stale_sessions_expired",
     ]
 
     static func hasName(_ metric: ServiceMetric) -> Bool { names[metric.name] != nil }

@@ -12,6 +12,8 @@ struct ServerReport: Sendable {
     var metrics: [ServiceMetric] = []
     /// Whether reads are served without a leader.
     var isReadOnly = false
+    /// The servers in the operator's file.
+    var file: [EnsembleServer] = []
     var clients = EndpointReport()
     var store = StoreReport()
     /// Connections that were one too many of their address.
@@ -24,7 +26,7 @@ struct ServerReport: Sendable {
 
     var role: Role {
         if isReadOnly { return .readOnly }
-        if status.members.count <= 1 { return .standalone }
+        if !status.isEnsemble(file: file) { return .standalone }
         if status.isLearner { return .observer }
         return status.leaderID == status.memberID ? .leader : .follower
     }
@@ -55,13 +57,13 @@ extension ZooKeeperServer {
         let scope =
             status.leaderID == 0 && !isReadOnly && needsService
             ? [] : isAsked ? wanted.union(.expiry) : wanted
-        let refused = addresses.refusals
+        let (refused, file) = (addresses.refusals, settings.servers)
         let clients = EventLoopFuture.whenAllSucceed(
             allEndpoints.map { endpoint in endpoint.eventLoop.submit { endpoint.report(scope) } },
             on: eventLoop)
         return storeReport(scope, on: eventLoop).and(clients).map { store, clients in
             var report = ServerReport(
-                status: status, metrics: metrics, isReadOnly: isReadOnly, store: store,
+                status: status, metrics: metrics, isReadOnly: isReadOnly, file: file, store: store,
                 refusedConnections: refused)
             for part in clients { report.clients.merge(part) }
             return report

@@ -1,0 +1,123 @@
+import Coordination
+import Glibc
+import Synchronization
+
+/// Gives backups of a running member to `synod backup --data-dir` on the same machine, whatever ports the member has open.
+///
+/// The socket has a name and no file (unix(7), abstract), so that the data directory can be copied and nothing is left behind.
+/// Such a socket has no permissions: each side asks the system who the other is, and speaks only with the directory's owner,
+/// its own user and root. One backup is made at a time.
+final class LocalBackups: Sendable {
+    /// A client that takes nothing for so long is given up: while its view is open the store cannot use freed room again.
+    private static let patience = timeval(tv_sec: 600, tv_usec: 0)
+
+    private let place: Place
+    private let listener: Int32
+    private let state = Mutex<(client: Int32?, isStopping: Bool)>((nil, false))
+
+    /// Nil where the system gives no such socket.
+    init?(directory: String) {
+        guard let place = Place(directory),
+            let listener = place.socket({ bind($0, $1, $2) == 0 && listen($0, 8) == 0 })
+        else { return nil }
+        (self.place, self.listener) = (place, listener)
+    }
+
+    /// Until `stop`.
+    func run(_ store: StoreBox, _ families: [any Space.Type], _ report: Reporter) {
+        while true {
+            let client = accept(listener, nil, nil)
+            let isStopping = state.withLock { state in
+                state.client = client < 0 ? nil : client
+                return state.isStopping
+            }
+            if client >= 0 {
+                do { if !isStopping, place.trusts(client) { try send(store, families, to: client) } } catch {
+                    report(.warning, "a backup was broken off: \(error, as: "error")")
+                }
+                state.withLock { $0.client = nil }
+                close(client)
+            }
+            if isStopping { break }
+            // The process may have no descriptor left.
+            if client < 0 { pause(.milliseconds(100)) }
+        }
+        close(listener)
+    }
+
+    func stop() {
+        state.withLock { state in
+            state.isStopping = true
+            for socket in [listener, state.client].compactMap(\.self) { shutdown(socket, Int32(SHUT_RDWR)) }
+        }
+    }
+
+    private func send(_ store: StoreBox, _ families: [any Space.Type], to client: Int32) throws {
+        var patience = Self.patience
+        setsockopt(client, SOL_SOCKET, SO_SNDTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
+        _ = fcntl(client, F_SETFD, FD_CLOEXEC)
+        let view = try store.openView()
+        defer { view.close() }
+        var writer = try CheckpointWriter(of: view, families: families)
+        while var rest = try writer.next()?.enveloped[...] {
+            while !rest.isEmpty {
+                let count = rest.withUnsafeBytes {
+                    Glibc.send(client, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+                }
+                guard count >= 0 || errno == EINTR else {
+                    throw ServerError(.failed, String(cString: strerror(errno)))
+                }
+                rest.removeFirst(max(0, count))
+            }
+        }
+    }
+
+    /// Calls `write` with what the member in that directory sends; a backup says by itself whether it is whole. False where no
+    /// member answers.
+    static func read(from directory: String, to write: ([UInt8]) throws -> Void) rethrows -> Bool {
+        guard let place = Place(directory),
+            let member = place.socket({ connect($0, $1, $2) == 0 && place.trusts($0) })
+        else { return false }
+        defer { close(member) }
+        var piece = [UInt8](repeating: 0, count: 1 << 18)
+        while case let count = recv(member, &piece, 1 << 18, 0), count > 0 || count < 0 && errno == EINTR {
+            if count > 0 { try write(Array(piece[..<count])) }
+        }
+        return true
+    }
+
+    /// The socket of a directory, by whatever path that is named.
+    private struct Place {
+        private let name: [UInt8]
+        private let owner: uid_t
+
+        init?(_ directory: String) {
+            var status = stat()
+            guard stat(directory, &status) == 0 else { return nil }
+            name = Array("\0synod-backup-\(status.st_dev)-\(status.st_ino)".utf8)
+            owner = status.st_uid
+        }
+
+        /// Nil where `prepare`, which is given the socket and the address, fails.
+        func socket(_ prepare: (Int32, UnsafePointer<sockaddr>, socklen_t) -> Bool) -> Int32? {
+            let socket = Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+            guard socket >= 0 else { return nil }
+            var address = sockaddr_un()
+            address.sun_family = sa_family_t(AF_UNIX)
+            withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: name) }
+            let length = socklen_t(MemoryLayout<sa_family_t>.size + name.count)
+            let isReady = withUnsafePointer(to: address) {
+                $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { prepare(socket, $0, length) }
+            }
+            if !isReady { close(socket) }
+            return isReady ? socket : nil
+        }
+
+        func trusts(_ socket: Int32) -> Bool {
+            var other: (process: pid_t, user: uid_t, group: gid_t) = (0, 0, 0)
+            var size = socklen_t(MemoryLayout.size(ofValue: other))
+            return getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &other, &size) == 0
+                && [0, owner, geteuid()].contains(other.user)
+        }
+    }
+}

@@ -1,0 +1,210 @@
+import Automata
+import Coordination
+
+/// The data directory of an Apache ZooKeeper from 3.4 on: its newest snapshot that is whole, and the transactions behind
+/// that. The files are only read, and the whole tree is in memory meanwhile, as it was in that server's.
+public struct ApacheData {
+    /// The latest zxid that clients can have seen.
+    public private(set) var revision: Int64 = 0
+    /// Sentences for the operator.
+    public private(set) var notices: [String] = []
+    private var tree = ApacheTree()
+
+    /// Throws `ApacheDataError`.
+    ///
+    /// - Parameter logDirectory: its `dataLogDir`; nil where it has none.
+    public init(directory: String, logDirectory: String?) throws {
+        let snapshots = try ApacheFile.all("snapshot", in: directory)
+        let logs = try ApacheFile.all("log", in: logDirectory ?? directory)
+        guard !snapshots.isEmpty || !logs.isEmpty else {
+            throw ApacheDataError(
+                "\(directory) holds no snapshot and no transaction log of an Apache ZooKeeper")
+        }
+        let hasSnapshot = snapshots.reversed().contains { load($0) }
+        // Only a server of 3.4 begins without one, and then its first log begins with the first transaction.
+        guard hasSnapshot || logs.first.map({ [1, 1 << 32 + 1].contains($0.zxid) }) == true else {
+            throw failure("\(directory) has no snapshot that is whole")
+        }
+        let first = logs.lastIndex { $0.zxid <= revision } ?? 0
+        for log in logs[first...] { try replay(log) }
+        // A snapshot at the beginning of an epoch has a zxid that no transaction has.
+        if let newest = snapshots.last, newest.zxid > revision,
+            logs.isEmpty || Self.counter(of: newest.zxid) > 0
+        {
+            throw failure("the transactions end at \(Self.text(revision)), before \(newest.path)")
+        }
+        if logs.isEmpty {
+            notices.append(
+                "\(logDirectory ?? directory) has no transaction log: what came after the snapshot is missing if the "
+                    + "server had a dataLogDir, which --data-log-dir names")
+        }
+        revision = max(1, revision, Self.epochBeginning(in: directory))
+    }
+
+    private func failure(_ sentence: String) -> ApacheDataError {
+        ApacheDataError((notices + [sentence]).joined(separator: "; "))
+    }
+
+    /// A zxid is the number of an epoch and, in its last 32 bits, that of a transaction in it.
+    private static func counter(of zxid: Int64) -> UInt32 { UInt32(truncatingIfNeeded: zxid) }
+    private static func text(_ zxid: Int64) -> String { "0x" + String(zxid, radix: 16) }
+
+    /// A new leader tells its clients this zxid before anything is written.
+    private static func epochBeginning(in directory: String) -> Int64 {
+        let bytes = (try? ApacheFile.contents(of: ApacheFile.folder(of: directory) + "/currentEpoch")) ?? []
+        let zxid = Int64(Int32(String(decoding: bytes, as: UTF8.self).filter(\.isNumber)) ?? 0) << 32
+        return zxid.isZxid ? zxid : 0
+    }
+
+    // MARK: Reading
+
+    private mutating func load(_ snapshot: ApacheFile) -> Bool {
+        do {
+            tree = try ApacheFile.contents(of: snapshot.path).withUnsafeBytes { try ApacheTree(snapshot: $0) }
+            revision = snapshot.zxid
+            return true
+        } catch {
+            notices.append(
+                (error as? ApacheDataError)?.description
+                    ?? "\(snapshot.path) is torn or damaged, and passed over")
+            return false
+        }
+    }
+
+    private mutating func replay(_ log: ApacheFile) throws {
+        let bytes = try ApacheFile.contents(of: log.path)
+        // The server has ended before it wrote anything.
+        guard bytes.contains(where: { $0 != 0 }) else { return }
+        do {
+            try bytes.withUnsafeBytes { bytes in
+                var reader = JuteReader(bytes)
+                try reader.header("ZKLG")
+                while let record = try Self.nextRecord(&reader) {
+                    try record.withUnsafeBytes { try apply($0, of: log) }
+                }
+            }
+        } catch is RequestFault {
+            throw failure(
+                "\(log.path) is damaged behind \(Self.text(revision)): take the files of another server")
+        }
+    }
+
+    /// A record is a checksum, counted bytes and the letter B; zeros fill the file. Nil at the end, also where a crash has torn
+    /// the last record.
+    private static func nextRecord(_ reader: inout JuteReader) throws -> [UInt8]? {
+        guard reader.remaining >= 12 else { return nil }
+        let checksum = try reader.long()
+        let record = try reader.buffer() ?? []
+        guard !record.isEmpty, reader.skip([UInt8(ascii: "B")]) else {
+            guard reader.rest().allSatisfy({ $0 == 0 }), !isWhole(record, by: checksum) else {
+                throw RequestFault.malformed
+            }
+            return nil
+        }
+        guard record.withUnsafeBytes({ ApacheFile.checksum($0) }) == checksum else {
+            throw RequestFault.malformed
+        }
+        return record
+    }
+
+    /// Whether a whole record stands at the beginning of these bytes: then its length is damaged, and has swallowed others.
+    private static func isWhole(_ bytes: [UInt8], by checksum: Int64) -> Bool {
+        bytes.withUnsafeBytes { bytes in
+            var (sum, start): (Int64, Int) = (1, 0)
+            for end in bytes.indices.dropFirst() where bytes[end] == UInt8(ascii: "B") {
+                sum = ApacheFile.checksum(UnsafeRawBufferPointer(rebasing: bytes[start..<end]), after: sum)
+                start = end
+                if sum == checksum { return true }
+            }
+            return false
+        }
+    }
+
+    private mutating func apply(_ record: UnsafeRawBufferPointer, of log: ApacheFile) throws {
+        var reader = JuteReader(record)
+        let header = try ApacheTree.Header(&reader)
+        guard header.zxid > revision else { return }
+        guard header.zxid != log.zxid || header.zxid == revision + 1 || Self.counter(of: header.zxid) == 1
+        else {
+            throw failure("the transactions between \(Self.text(revision)) and \(log.path) are missing")
+        }
+        try tree.apply(header, &reader)
+        revision = header.zxid
+    }
+
+    // MARK: Writing
+
+    private static let nodesPerTransaction = 1_000
+    private static let bytesPerSync = 64 << 20
+
+    /// Fills an empty store. Throws `ApacheDataError`, and what the store throws.
+    ///
+    /// - Returns: how many nodes there are, and what tells these data from all others.
+    public mutating func fill(_ store: any OrderedStore) throws -> (nodes: Int, digest: UInt64) {
+        var importer = TreeImport()
+        var ended = tree.lostOwners
+        try store.write { transaction in
+            for (session, milliseconds) in tree.sessions.sorted(by: { $0.key < $1.key }) {
+                let isAdded = try importer.add(
+                    session, milliseconds: milliseconds, password: Self.password(of: session), to: transaction
+                )
+                if !isAdded { ended.append(session) }
+            }
+        }
+        for session in ended.sorted() {
+            tree.end(session, at: revision)
+            notices.append(
+                "session \(session.hexadecimal) does not go on, and its ephemeral nodes are left out")
+        }
+        let counts = try childCounts()
+        var rest = tree.nodes.sorted { $0.key.lexicographicallyPrecedes($1.key) }[...]
+        while !rest.isEmpty {
+            var bytes = 0
+            while !rest.isEmpty, bytes < Self.bytesPerSync {
+                try store.write { transaction in
+                    for _ in 0..<Self.nodesPerTransaction where bytes < Self.bytesPerSync {
+                        guard case (let path, var node)? = rest.popFirst() else { break }
+                        node.stat.childCount = counts[path] ?? 0
+                        try importer.add(node, at: path, to: transaction)
+                        bytes += path.count + (node.data?.count ?? 0)
+                    }
+                }
+            }
+            try store.synchronize()
+        }
+        try store.write { try importer.finish(revision: revision, in: $0) }
+        var hash = StableHash()
+        try store.read { try TreeSpace.digest($0, into: &hash) }
+        return (tree.nodes.count, hash.value.low)
+    }
+
+    /// Throws where the nodes are no tree.
+    private func childCounts() throws -> [[UInt8]: Int64] {
+        var counts: [[UInt8]: Int64] = [:]
+        for (path, node) in tree.nodes where path != TreePath.root {
+            let parent = TreePath.parent(of: path)
+            guard path.starts(with: TreePath.root), !path.contains(0), tree.nodes[parent] != nil,
+                !node.access.isEmpty
+            else {
+                throw failure(
+                    "\(String(decoding: path, as: UTF8.self)) lacks its parent or its access list: transactions "
+                        + "behind the snapshot are missing")
+            }
+            counts[parent, default: 0] += 1
+        }
+        return counts
+    }
+
+    /// Apache's servers keep no passwords: each draws the same 16 bytes from a `java.util.Random`, whose generator Java's
+    /// documentation fixes, seeded with the session's id and a constant.
+    static func password(of session: SessionID) -> [UInt8] {
+        let multiplier: Int64 = 0x5_DEEC_E66D
+        var seed = session.rawValue ^ 0xB341_5C00 ^ multiplier
+        var bytes: [UInt8] = []
+        for _ in 0..<4 {
+            seed = seed &* multiplier &+ 11
+            bytes.appendLittleEndian(UInt32(truncatingIfNeeded: seed >> 16))
+        }
+        return bytes
+    }
+}
