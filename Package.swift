@@ -161,7 +161,7 @@ let floors: [Floor] = [
     Floor(
         level: 6, name: "ConsulDialect", in: .dialects,
         uses: [
-            "Automata", "Coordination", "Endpoints", "Listening", "HTTP", "TLS", "DNS", "TextForms",
+            "Automata", "Coordination", "Endpoints", "Listening", "HTTP", "GRPC", "TLS", "DNS", "TextForms",
             "CCrypto", "CLinux",
         ],
         external: [nio, nioPosix, nioHTTP1]),

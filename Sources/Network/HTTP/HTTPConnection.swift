@@ -237,6 +237,9 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         beginResponse(to: head, status, type: type, extra: extra, byteCount: nil)
     }
 
+    /// Lets the client have the beginning of a response whose first piece may be long in coming.
+    package func flush() { context?.flush() }
+
     package func writeStream(_ bytes: [UInt8]) {
         guard let context, head != nil else { return }
         let count = bytes.count

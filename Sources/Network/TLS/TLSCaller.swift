@@ -11,10 +11,13 @@ public final class TLSCaller: Sendable {
     ///   - authorities: who may vouch for the server; nil for those whom the system trusts.
     ///   - key: nil where it stands beside the certificate.
     ///   - verifies: whether anybody has to vouch for the server, and for its name.
+    ///   - protocols: spoken on top of it, by their names in ALPN.
     public init(
-        authorities: String?, certificate: String?, key: String?, verifies: Bool = true
+        authorities: String?, certificate: String?, key: String?, verifies: Bool = true,
+        protocols: [String] = []
     ) throws(TLSFailure) {
         var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.applicationProtocols = protocols
         if !verifies { configuration.certificateVerification = .none }
         if let authorities {
             configuration.trustRoots = .certificates(

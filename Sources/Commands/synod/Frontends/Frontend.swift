@@ -28,6 +28,9 @@ protocol Frontend: Sendable {
     /// its place finds an empty store. Called once the addresses are taken, which that server would hold if it still ran.
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws
 
+    /// A line of the log, for clients that follow it. Any thread.
+    func onLogged(_ record: LogRecord)
+
     /// Takes all its addresses or none. The member takes part in nothing before, so that an address which is taken costs the
     /// cluster nothing. `notice` hears sentences for the log.
     func listen(
@@ -36,6 +39,7 @@ protocol Frontend: Sendable {
 }
 
 extension Frontend {
+    func onLogged(_ record: LogRecord) {}
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {}
 }
 

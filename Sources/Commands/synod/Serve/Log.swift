@@ -4,6 +4,8 @@ import Runtime
 /// The log of a server: each line goes to every output with one write, so that lines of several threads never mix.
 struct Log: Sendable {
     var form = LogForm.console
+    /// They hear every line as well.
+    var frontends: [any Frontend] = []
     private var descriptors: [Int32] = [2]
 
     init() {}
@@ -30,10 +32,15 @@ struct Log: Sendable {
         }
     }
 
-    @Sendable func write(_ record: LogRecord) {
+    static var now: timespec {
         var now = timespec()
         clock_gettime(CLOCK_REALTIME, &now)
-        let line = form.line(record, at: now) + "\n"
+        return now
+    }
+
+    @Sendable func write(_ record: LogRecord) {
+        for frontend in frontends { frontend.onLogged(record) }
+        let line = form.line(record, at: Self.now) + "\n"
         for descriptor in descriptors { writeAll(line, to: descriptor) }
     }
 }

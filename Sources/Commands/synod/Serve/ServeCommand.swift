@@ -46,7 +46,8 @@ struct ServeCommand: Sendable {
             beneath: beneath, read: Self.contents)
         var settings = try ServeSettings(values, personality: personality, hasData: DataDirectory.isClaimed)
         complete(&settings)
-        let output = try Log(settings.logOutputs, form: settings.logForm)
+        var output = try Log(settings.logOutputs, form: settings.logForm)
+        output.frontends = settings.frontends
         let log = Reporter(from: settings.server.logThreshold, log: output.write)
         let process = ServerProcess(settings: settings, personality: personality, log: log, output: output)
         exit(process.run())

@@ -102,8 +102,12 @@ final class ConsulRequests: HTTPRequests {
         let call = call
         self.call = nil
         call?.abandon()
+        endpoint.server.settings.logReaders.remove(connection)
     }
 
     /// Its answer says that the connection ends.
-    func onDraining() { call?.endWait() }
+    func onDraining() {
+        call?.endWait()
+        if endpoint.server.settings.logReaders.remove(connection) { connection.endResponse() }
+    }
 }

@@ -17,6 +17,8 @@ public struct ConsulSettings: Sendable {
     public var scripts = Scripts.none
     /// Whom to ask for names of other domains, in their order.
     public var nameServers: [SocketAddress] = []
+    /// Whoever writes the log tells them.
+    public let logReaders = LogReaders()
     /// Ends the process, as an operator would.
     public var stop: @Sendable () -> Void = {}
     /// Of a key, and of the operations of a transaction together.

@@ -1,7 +1,6 @@
 import NIOCore
 import NIOHTTP1
 import NIOPosix
-import TLS
 
 /// A request over HTTP, whose status says how well its server is: 2xx well, 429 a warning.
 struct HTTPProbe: Sendable {
@@ -10,9 +9,8 @@ struct HTTPProbe: Sendable {
     private let method: HTTPMethod
     private let headers: [(String, String)]
     private let body: String
-    private let verifies: Bool
-    /// Whose certificate is shown, where that is not the host.
-    private let certifiedName: String?
+    private let encryption: ProbeEncryption
+    private let followsMoves: Bool
 
     private struct Place: Sendable {
         let (host, port, path): (String, Int, String)
@@ -55,12 +53,6 @@ struct HTTPProbe: Sendable {
 
     private static let mostMoves = 10
 
-    /// Whom the system trusts takes long to read.
-    private static let verifying = Result { try TLSCaller(authorities: nil, certificate: nil, key: nil) }
-    private static let believing = Result {
-        try TLSCaller(authorities: nil, certificate: nil, key: nil, verifies: false)
-    }
-
     init(_ fields: RequestFields) throws(ConsulFault) {
         url = try fields.text("HTTP") ?? ""
         guard let place = Place(url) else {
@@ -69,8 +61,8 @@ struct HTTPProbe: Sendable {
         self.place = place
         method = HTTPMethod(rawValue: try fields.text("Method").flatMap { $0.isEmpty ? nil : $0 } ?? "GET")
         body = try fields.text("Body") ?? ""
-        verifies = fields.value["TLSSkipVerify"] != .flag(true)
-        certifiedName = try fields.text("TLSServerName").flatMap { $0.isEmpty ? nil : $0 }
+        encryption = try ProbeEncryption(fields)
+        followsMoves = fields.value["DisableRedirects"] != .flag(true)
         var headers: [(String, String)] = []
         if case .members(let members)? = fields.value["Header"] {
             for member in members {
@@ -85,7 +77,8 @@ struct HTTPProbe: Sendable {
     /// Goes where it is sent.
     func run(on loop: any EventLoop, timeout: TimeAmount, moves: Int = 0) -> EventLoopFuture<Probe.Result> {
         ask(on: loop, timeout: timeout).flatMap { answer in
-            guard moves < Self.mostMoves, let place = answer.location.flatMap(place.moved) else {
+            guard followsMoves, moves < Self.mostMoves, let place = answer.location.flatMap(place.moved)
+            else {
                 return loop.makeSucceededFuture(answer.result)
             }
             var next = self
@@ -103,10 +96,7 @@ struct HTTPProbe: Sendable {
         }
         ClientBootstrap(group: loop).connectTimeout(timeout).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
-                if place.isEncrypted {
-                    let caller = verifies ? Self.verifying : Self.believing
-                    try caller.get().encrypt(channel, host: certifiedName ?? host)
-                }
+                if place.isEncrypted { try encryption.encrypt(channel, host: host) }
                 try channel.pipeline.syncOperations.addHTTPClientHandlers()
                 try channel.pipeline.syncOperations.addHandler(AnswerReader(named, answer))
             }

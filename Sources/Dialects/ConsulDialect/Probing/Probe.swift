@@ -10,6 +10,7 @@ struct Probe: Sendable {
         case connection(host: String, port: Int)
         case packet(PacketProbe)
         case request(HTTPProbe)
+        case call(GRPCProbe)
         case script(ScriptProbe)
         /// What the catalog says of somebody else, which whoever runs this looks up.
         case alias(AliasProbe)
@@ -38,6 +39,8 @@ struct Probe: Sendable {
             way = .connection(host: host, port: port)
         } else if let (host, port) = try Self.address("UDP", fields) {
             way = .packet(PacketProbe(host: host, port: port))
+        } else if let target = try fields.text("GRPC"), !target.isEmpty {
+            way = .call(try GRPCProbe(target, fields))
         } else if !arguments.isEmpty {
             way = .script(ScriptProbe(arguments: arguments))
         } else if !node.isEmpty || !service.isEmpty {
@@ -52,6 +55,11 @@ struct Probe: Sendable {
         _ field: String, _ fields: RequestFields
     ) throws(ConsulFault) -> (host: String, port: Int)? {
         guard let address = try fields.text(field), !address.isEmpty else { return nil }
+        return try Self.address(address, in: field)
+    }
+
+    static func address(_ address: String, in field: String) throws(ConsulFault) -> (host: String, port: Int)
+    {
         guard let colon = address.lastIndex(of: ":"), let port = Int(address[address.index(after: colon)...]),
             (1...65_535).contains(port)
         else { throw ConsulFault(.badRequest, "Invalid check: \(field) is no address: \(address)") }
@@ -71,6 +79,7 @@ struct Probe: Sendable {
                     Result(status: "critical", output: "dial tcp \(address): \(Self.reason(of: $0))")
                 }
         case .request(let request): return request.run(on: loop, timeout: timeout)
+        case .call(let call): return call.run(on: loop, timeout: timeout)
         case .packet(let packet): return packet.run(on: loop, timeout: timeout)
         case .script(let script): return script.run(on: loop, timeout: timeout)
         case .alias: preconditionFailure("what the catalog says is not run")

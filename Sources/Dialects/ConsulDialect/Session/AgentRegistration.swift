@@ -204,11 +204,11 @@ extension RequestFields {
         check.endsServiceAfter = try milliseconds("DeregisterCriticalServiceAfter")
         check.interval = try span("Interval")
         check.timeout = try span("Timeout")
-        var kinds = ["HTTP", "TCP", "UDP"].filter { (try? text($0)) ?? "" != "" }
+        var kinds = ["HTTP", "TCP", "UDP", "GRPC"].filter { (try? text($0)) ?? "" != "" }
         if try !arguments().isEmpty { kinds.append("script") }
         let (aliasNode, aliasService) = (try text("AliasNode") ?? "", try text("AliasService") ?? "")
         let isAlias = !aliasNode.isEmpty || !aliasService.isEmpty
-        let later = ["GRPC", "H2PING", "DockerContainerID", "OSService"]
+        let later = ["H2PING", "DockerContainerID", "OSService"]
         if let kind = later.first(where: { value[$0] != nil && value[$0] != .null && value[$0] != .text("") })
         {
             throw ConsulFault(.badRequest, "Invalid check: \(kind) checks are not run here")

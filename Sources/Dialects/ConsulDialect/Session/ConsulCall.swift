@@ -333,9 +333,14 @@ final class ConsulCall: ServiceCaller, TurnReader {
         respond(answer)
     }
 
+    /// The call is over, and whoever asks answers on the connection. Nil where the client has gone.
+    func takeConnection() -> HTTPConnection? {
+        defer { end() }
+        return connection
+    }
+
     func respond(_ answer: ConsulAnswer) {
-        guard let connection else { return }
-        end()
+        guard let connection = takeConnection() else { return }
         let headers =
             answer.tellsNoPolicy
             ? answer.headers

@@ -32,14 +32,17 @@ extension ConsulCall {
                 ])))
     }
 
-    /// The log stays where the server writes it.
+    /// Of what the server logs: a level below its `--log-level` brings no more.
     func monitor() throws(ConsulFault) {
-        let level = query.values("loglevel").first ?? "info"
-        guard ["trace", "debug", "info", "warn", "err", "error"].contains(level.lowercased()) else {
-            throw ConsulFault(.badRequest, "Bad request: Unknown log level: \(level)")
+        let name = query.values("loglevel").first ?? ""
+        guard let level = LogReaders.Level(name: name) else {
+            throw ConsulFault(.badRequest, "Bad request: Unknown log level: \(name)")
         }
-        throw ConsulFault(
-            .notImplemented, "the log is not told to clients; the server writes it where --log-outputs says")
+        // The right to read an agent is not that to read the member behind it.
+        guard agent == nil else { throw ConsulFault(.notImplemented, "only members tell their log") }
+        guard let connection = takeConnection() else { return }
+        endpoint.server.settings.logReaders.add(
+            connection, from: level, wantsJSON: query.contains("logjson"), on: endpoint.eventLoop)
     }
 
     /// As after SIGTERM; the member stays one of the cluster.

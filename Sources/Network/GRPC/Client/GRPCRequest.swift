@@ -2,25 +2,40 @@ import CNghttp2
 import NIOCore
 import NIOPosix
 
-/// One call of this process to somebody else's server: HTTP/2 in the clear on a connection of its own, one message each way.
+/// One call of this process to somebody else's server: HTTP/2 on a connection of its own, one message each way.
 public enum GRPCRequest {
-    /// How the call ended. Fails where there was no end within the limit.
+    package struct Answer: Sendable {
+        package let status: GRPCStatus
+        /// Its first 64 KiB.
+        package let message: [UInt8]
+    }
+
+    /// How the call ended, which is made in the clear. Fails where there was no end within the limit.
     public static func send(
         _ message: [UInt8], to path: String, host: String, port: Int, on group: any EventLoopGroup,
         within limit: TimeAmount
     ) -> EventLoopFuture<GRPCStatus> {
-        let loop = group.next()
-        let ending = loop.makePromise(of: GRPCStatus.self)
+        ask(message, of: path, host: host, port: port, on: group.next(), within: limit, encrypt: nil).map(
+            \.status)
+    }
+
+    /// The same with what the server has answered. `encrypt` puts TLS before the handlers of a new connection.
+    package static func ask(
+        _ message: [UInt8], of path: String, host: String, port: Int, on loop: any EventLoop,
+        within limit: TimeAmount, encrypt: (@Sendable (any Channel) throws -> Void)?
+    ) -> EventLoopFuture<Answer> {
+        let ending = loop.makePromise(of: Answer.self)
         ClientBootstrap(group: loop)
             .connectTimeout(limit)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let fields = [
-                        (":method", "POST"), (":scheme", "http"), (":path", path),
-                        (":authority", "\(host):\(port)"),
+                        (":method", "POST"), (":scheme", encrypt == nil ? "http" : "https"), (":path", path),
+                        (":authority", host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"),
                         ("content-type", "application/grpc"), ("te", "trailers"),
                     ]
                     try channel.pipeline.syncOperations.addHandler(RequestHandler(fields, message, ending))
+                    try encrypt?(channel)
                 }
             }
             .connect(host: host, port: port)
@@ -47,12 +62,15 @@ private final class RequestHandler: ChannelInboundHandler {
     /// With the prefix that gRPC has before each message.
     private let body: [UInt8]
     private var sent = 0
-    private let ending: EventLoopPromise<GRPCStatus>
+    private static let prefixBytes = 5
+    private static let answerLimit = prefixBytes + 64 << 10
+    private var answer: [UInt8] = []
+    private let ending: EventLoopPromise<GRPCRequest.Answer>
     private var session: OpaquePointer?
     private var code: Int?
     private var text = ""
 
-    init(_ fields: [(String, String)], _ message: [UInt8], _ ending: EventLoopPromise<GRPCStatus>) {
+    init(_ fields: [(String, String)], _ message: [UInt8], _ ending: EventLoopPromise<GRPCRequest.Answer>) {
         self.fields = fields
         self.ending = ending
         body = [0] + withUnsafeBytes(of: UInt32(message.count).bigEndian) { Array($0) } + message
@@ -135,10 +153,15 @@ private final class RequestHandler: ChannelInboundHandler {
     }
 
     private func onClosed() {
-        guard let code = code.flatMap({ GRPCStatus.Code(rawValue: $0) }) else {
-            return ending.succeed(GRPCStatus(.unknown, "the server ended the call without a status"))
-        }
-        ending.succeed(GRPCStatus(code, text))
+        let status = code.flatMap { GRPCStatus.Code(rawValue: $0) }.map { GRPCStatus($0, text) }
+        ending.succeed(
+            .init(
+                status: status ?? GRPCStatus(.unknown, "the server ended the call without a status"),
+                message: Array(answer.dropFirst(Self.prefixBytes))))
+    }
+
+    private func onData(_ bytes: UnsafeBufferPointer<UInt8>) {
+        answer += bytes.prefix(Self.answerLimit - answer.count)
     }
 
     private static func from(_ user: UnsafeMutableRawPointer?) -> RequestHandler {
@@ -155,6 +178,10 @@ private final class RequestHandler: ChannelInboundHandler {
                 String(decoding: UnsafeBufferPointer(start: start, count: count), as: UTF8.self)
             }
             from(user).onField(text(name, count), text(value, valueCount))
+            return 0
+        }
+        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(table) { _, _, _, bytes, count, user in
+            from(user).onData(UnsafeBufferPointer(start: bytes, count: count))
             return 0
         }
         nghttp2_session_callbacks_set_on_stream_close_callback(table) { _, _, _, user in

@@ -96,6 +96,17 @@ struct ConsulFrontend: Frontend {
         options.limits.commandBytes = max(options.limits.commandBytes, 2 * server.maxBodyBytes)
     }
 
+    func onLogged(_ record: LogRecord) {
+        let level: LogReaders.Level =
+            switch record.level {
+            case .debug: .debug
+            case .info: .info
+            case .warning: .warning
+            case .error, .fatal: .error
+            }
+        server.logReaders.tell(level) { ($0 ? LogForm.json : .console).line(record, at: Log.now) }
+    }
+
     /// A file that an operator has put there, for one request.
     private static func takeReset(from path: String) -> UInt64? {
         guard let text = try? ServeCommand.contents(path) else { return nil }
