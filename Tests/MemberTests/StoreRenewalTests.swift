@@ -68,6 +68,31 @@ extension MemberDesk {
 }
 
 @Suite("The store made anew, as the member decides it") struct StoreRenewalTests {
+    @Test(
+        "a copy takes the store's place only when a restart would find as much in it as at the last durable point"
+    )
+    func asDurableAsThePoint() throws {
+        var desk = try MemberDesk.busy()
+        desk.tell(.stored(upTo: Slot(desk.applied)))
+        desk.ask(.defragment, token: 9)
+        _ = desk.wants()
+        desk.tell(.storeCopied(desk.standing(desk.applied, durable: desk.applied - 1)))
+        #expect(desk.wants() == ["catch up 0"])
+    }
+
+    @Test("a durable point that was under way in the store before a checkpoint does not hold up the next")
+    func pointAfterCheckpoint() throws {
+        var desk = try MemberDesk.busy()
+        let reading = StoreReading(bytesInUse: 0, bytesWrittenSincePoint: 1 << 30)
+        desk.pass(.seconds(1))
+        desk.beat(reading)
+        #expect(desk.wants() == ["make durable"])
+        try desk.install(upTo: 90)
+        desk.pass(.seconds(1))
+        desk.beat(reading)
+        #expect(desk.wants().contains("make durable"))
+    }
+
     private let reading = StoreReading(bytesInUse: 0, bytesWrittenSincePoint: 0, isSpaceLow: false)
 
     @Test("who asks for defragmentation is answered once the copy is in place, and so is who asked meanwhile")

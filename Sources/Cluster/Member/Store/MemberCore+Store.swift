@@ -56,9 +56,16 @@ extension MemberCore {
     // MARK: compaction
 
     /// Physically removes a little of what was compacted; like `nextBatch`.
-    public mutating func nextCompaction(in transaction: any OrderedTransaction) throws -> CompactionStep {
-        try applier.compaction(in: transaction, limit: 256)
+    ///
+    /// - Parameter limit: of the records that are looked at.
+    public mutating func nextCompaction(in transaction: any OrderedTransaction, limit: Int = 256) throws
+        -> CompactionStep
+    {
+        try applier.compaction(in: transaction, limit: limit)
     }
+
+    /// Whether there may be something to remove, also while something else comes first.
+    package var hasCompactionLeft: Bool { compaction.hasWork || isStoreSuspended }
 
     mutating func onCompacted(_ step: CompactionStep, _ outputs: inout [MemberOutput]) {
         applier.adopt(step)

@@ -8,7 +8,7 @@ extension MemberRun {
     /// No client waits longer, by the clock of the member that it asked, and then hears within the next beats.
     private static let requestTimeout = TimeSpan.seconds(3)
     /// A watcher that reads a long history event by event may take more than a minute.
-    private static let patience = TimeSpan.seconds(120)
+    static let patience = TimeSpan.seconds(120)
 
     /// Of the configuration in force, ascending.
     var members: [ProcessID] {
@@ -17,7 +17,7 @@ extension MemberRun {
     }
 
     /// Whoever is no member does not come to hold what a client waits for that is not bounded in time.
-    private var awaited: [MemberClients.Operation] {
+    var awaited: [MemberClients.Operation] {
         clients.pending.values.filter { $0.kind != .other || members.contains($0.process) }
     }
 

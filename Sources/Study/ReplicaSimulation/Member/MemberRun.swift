@@ -63,6 +63,8 @@ public struct MemberRun {
     var comingLoss: (process: ProcessID, part: LostPart, away: [ProcessID])?
     var operations = 0
     var reign: Reign?
+    /// Requests that have failed while nothing was wrong; nil while something may be.
+    var unserved: [String]?
     private var struck = TimeSpan.zero
 
     public static func run(_ options: Options) -> Outcome {
@@ -72,6 +74,7 @@ public struct MemberRun {
         do {
             try run.strike()
             try run.recover()
+            try run.serveCalmly()
             try run.judge.searchLinearizations()
         } catch {
             violation = error
@@ -253,7 +256,9 @@ public struct MemberRun {
         var leaving: [ProcessID] = []
         for (process, news) in cluster.takeReports() {
             switch news {
-            case .passed(let point): statistics.note(point)
+            case .passed(let point):
+                statistics.note(point)
+                noteUnrest(point)
             case .found(let records):
                 witness.onStarted(process, from: records)
                 try onStarted(process)
@@ -283,6 +288,7 @@ public struct MemberRun {
                     throw Violation(.invariant, "\(process) answered \(client.token) twice, or unasked")
                 }
                 if case .failure = result { statistics.failed += 1 } else { statistics.answered += 1 }
+                if case .failure(let error) = result { noteUnserved(operation, error) }
                 if case .success(.ready) = result { noteRead(at: process) }
                 try judge.onAnswer(
                     operation, result, at: slot, seen: seen, place: clients.place())

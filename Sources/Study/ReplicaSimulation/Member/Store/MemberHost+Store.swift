@@ -42,7 +42,9 @@ extension MemberHost {
                 }
                 apply(try store.layers.write { try member!.nextBatch(in: $0) }, &outputs)
             } else if member!.glance.isCompactionDue {
-                let step = try store.layers.write { try member!.nextCompaction(in: $0) }
+                // Small pieces end in the middle of a key.
+                let limit = random.element([3, 20, 256])
+                let step = try store.layers.write { try member!.nextCompaction(in: $0, limit: limit) }
                 if step.removed > 0 { pass(.compacted, &outputs) }
                 tell(.compacted(step), &outputs)
             }
@@ -54,12 +56,13 @@ extension MemberHost {
     /// That a batch is more than one thread may do is seen when a part of it is written, of which nothing stays.
     private mutating func writeTooMuch() throws {
         struct TooMuch: Error {}
+        let allowance = WorkAllowance(units: random.element([0, 2, 10, 5_000]))
         do {
             try store.layers.write {
-                _ = try member!.nextBatch(in: $0)
+                _ = try member!.nextBatch(in: $0, within: allowance)
                 throw TooMuch()
             }
-        } catch is TooMuch {}
+        } catch is TooMuch, is WorkAllowance.Spent {}
     }
 
     mutating func onBatchBack(_ outputs: inout [Output]) {

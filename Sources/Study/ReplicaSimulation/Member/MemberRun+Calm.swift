@@ -1,0 +1,85 @@
+import Automata
+import Coordination
+import Member
+import Simulation
+
+// Amid faults any request may fail. In a cluster that has come to rest none does, and compaction has done all its work.
+extension MemberRun {
+    /// Writes and reads at every member, once connections that faults have left half open are given up.
+    mutating func serveCalmly() throws(Violation) {
+        let begin = cluster.now + plan.host.replica.electionTimeout * 4
+        try advance { $0.cluster.now >= begin }
+        let before = leaders
+        unserved = []
+        for process in servants {
+            try submit(clients.put(to: process, knowing: judge.known, at: cluster.now), to: process)
+            try submit(clients.read(at: process, knowing: judge.known, at: cluster.now), to: process)
+        }
+        try advance { run in run.awaited.isEmpty && run.members.allSatisfy { run.isAtRest($0) } }
+        if let first = unserved?.first, leaders == before {
+            throw Violation(.liveness, "all members hear one leader, and \(first)")
+        }
+        for process in members { try judgeLeftovers(at: process) }
+    }
+
+    /// Of a request that has ended for want of a leader or of an answer.
+    mutating func noteUnserved(_ operation: MemberClients.Operation, _ error: ServiceError) {
+        switch error {
+        case .noLeader, .leaderChanged, .timedOut, .timedOutLeaderFailure, .timedOutConnectionLost:
+            unserved?.append("\(operation.kind) at \(operation.process) ends as \(error)")
+        default: break
+        }
+    }
+
+    /// Two things still make requests fail. Syncs of stores fail to the very end, and a member serves nobody until it has made
+    /// its store anew. And where a log keeps but a few entries, a checkpoint may bring a member its own write without the outcome.
+    mutating func noteUnrest(_ point: MemberPoint) {
+        if point == .syncFailed || point == .storeMadeAnew || point == .checkpointInstalled { unserved = nil }
+    }
+
+    /// The round of the ballot that each member follows.
+    private var leaders: [UInt64?] { members.map { cluster[$0]?.member?.glance.ballotRound } }
+
+    private func isAtRest(_ process: ProcessID) -> Bool {
+        judge.applied(at: process) == judge.last && cluster[process]?.member?.hasCompactionLeft == false
+    }
+
+    private mutating func advance(until isDone: (borrowing MemberRun) -> Bool) throws(Violation) {
+        let end = cluster.now + Self.patience
+        repeat {
+            cluster.wake(Wake.probe, after: .milliseconds(100))
+            while let occurrence = cluster.advance() {
+                try onOccurrence(occurrence)
+                if occurrence == .woke(Wake.probe) { break }
+            }
+            guard cluster.now < end else {
+                throw Violation(.liveness, "without any fault the members do not come to rest")
+            }
+        } while !isDone(self)
+    }
+
+    /// Below the compact revision a store keeps of each key the put that a read at that revision finds, and nothing else.
+    private func judgeLeftovers(at process: ProcessID) throws(Violation) {
+        let compacted = judge.compactRevision
+        guard compacted > 1, let layers = cluster[process]?.store.layers else { return }
+        var last: [[UInt8]: Change] = [:]
+        for change in judge.history where change.space == .keyValue && change.revision <= compacted {
+            last[change.key] = change
+        }
+        let expected = last.values.filter { $0.kind == .put && $0.revision < compacted }.map(\.revision)
+            .sorted()
+        var kept: [Change] = []
+        do {
+            _ = try layers.read {
+                try LedgerReader($0).changes(
+                    from: 1, through: compacted - 1, byteLimit: .max,
+                    matching: { space, _ in space == .keyValue }, into: &kept)
+            }
+        } catch { throw Violation(.state, "the history of \(process) cannot be read: \(error)") }
+        guard kept.map(\.revision) == expected else {
+            throw Violation(
+                .state,
+                "compacted at \(compacted), \(process) keeps \(kept.map(\.revision)) and needs \(expected)")
+        }
+    }
+}
