@@ -1,8 +1,8 @@
-# run | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs; also faults and upgrade, and what they build on.
+# run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs; also faults and upgrade, and what they build on.
 # `check` and `test` never write to the tree; `format` and `docs` do.
 
 .DEFAULT_GOAL := run
-.PHONY: run test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load group-bench faults group-faults upgrade format docs bootstrap release
+.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load group-bench faults group-faults upgrade format docs bootstrap release
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
@@ -24,6 +24,10 @@ run: release
 RELEASE_FLAGS = --static-swift-stdlib -Xswiftc -gnone -Xswiftc -enforce-exclusivity=unchecked
 release: bootstrap
 	$(SWIFT_BUILD) -c release --product synod $(RELEASE_FLAGS)
+
+# What people install, in .build-package: a Debian package and a tarball.
+package: release
+	scripts/package .build/release/synod .build-package
 
 bootstrap:
 	@scripts/bootstrap

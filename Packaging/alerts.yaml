@@ -2,6 +2,9 @@
 groups:
   - name: synod
     rules:
+      # Targets that have answered as members, whatever their job is called, for as long as they are scraped.
+      - record: synod:up
+        expr: up and on (job, instance) (etcd_server_has_leader or on (job, instance) last_over_time(synod:up[1h]))
       - alert: SynodHasNoLeader
         expr: etcd_server_has_leader == 0
         for: 1m
@@ -9,7 +12,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows no leader: it answers no writes, and reads only with consistency s"
       - alert: SynodLosesQuorum
-        expr: sum by (job) (up{job=~".*(synod|etcd).*"}) < (count by (job) (up{job=~".*(synod|etcd).*"}) / 2 + 1)
+        expr: sum by (job) (synod:up) < count by (job) (synod:up) and sum by (job) (synod:up) <= floor(count by (job) (synod:up) / 2) + 1
         for: 3m
         labels: {severity: critical}
         annotations:
@@ -45,7 +48,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} needs {{ $value }} s to {{ $labels.To }} and back"
       - alert: SynodRunsOutOfDescriptors
-        expr: process_open_fds{job=~".*(synod|etcd).*"} / process_max_fds > 0.8
+        expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) synod:up
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -83,7 +83,7 @@ extension MemberDesk {
     @Test("a durable point that was under way in the store before a checkpoint does not hold up the next")
     func pointAfterCheckpoint() throws {
         var desk = try MemberDesk.busy()
-        let reading = StoreReading(bytesInUse: 0, bytesWrittenSincePoint: 1 << 30)
+        let reading = StoreReading(bytesInUse: 0, bytesWrittenSincePoint: 1 << 30, isSpaceLow: false)
         desk.pass(.seconds(1))
         desk.beat(reading)
         #expect(desk.wants() == ["make durable"])

@@ -38,7 +38,7 @@ import Testing
         try write(store, to: "member/snap/db")
         let message = try #require(complaint())
         #expect(message.contains("whose cluster has version 3.10.0 (member/wal, member/snap/db)"))
-        #expect(message.contains("make-mirror"))
+        #expect(message.contains("member/snap/db --skip-hash-check"))
         #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: "\(path)/member/wal") }
         #expect(complaint() != nil, "the log of an etcd may lie elsewhere")
     }

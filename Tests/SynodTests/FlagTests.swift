@@ -319,3 +319,47 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
         #expect(page == FlagHelp.markdown, "run make docs")
     }
 }
+
+@Suite("Files and variables as people write them") struct WrittenFormTests {
+    @Test(
+        "YAML's truth values and numbers, capitals, keys that stand twice, flags' names in a section",
+        arguments: [
+            ("enable-pprof: yes", "enable-pprof", "true"),
+            ("client-cert-auth: Off", "client-cert-auth", "false"),
+            ("quota-backend-bytes: 8.589934592e+09", "quota-backend-bytes", "8589934592"),
+            ("quota-backend-bytes: 8_589_934_592", "quota-backend-bytes", "8589934592"),
+            ("snapshot-count: 0x10", "snapshot-count", "16"), ("log-level: WARN", "log-level", "warn"),
+            ("name: a\r\nname: b\r\n", "name", "b"), ("name: no", "name", "no"), ("name: 1_0", "name", "1_0"),
+            ("data-dir: &x d\nname: *x", "name", "d"),
+            ("peer-transport-security: {peer-cert-file: a}", "peer-cert-file", "a"),
+            ("peer-transport-security: {cert-file: b, peer-cert-file: a}", "peer-cert-file", "b"),
+        ])
+    func forms(file: String, flag: String, value: String) throws {
+        #expect(try values(["--config-file=c"], file: file)[flag] == value)
+    }
+
+    @Test(
+        "what has no such meaning is refused",
+        arguments: ["snapshot-count: 1.5", "enable-pprof: maybe", "name: &a [*a]", "name: 'a"])
+    func refused(file: String) {
+        #expect(
+            complaint { _ = try values(["--config-file=c"], file: file) }?.message.hasPrefix("c: ") == true)
+    }
+
+    @Test("a mark at the beginning of a file says its encoding and is no part of it")
+    func marks() {
+        for bytes: [UInt8] in [
+            [0xC3, 0xA4], [0xEF, 0xBB, 0xBF, 0xC3, 0xA4], [0xFF, 0xFE, 0xE4, 0], [0xFE, 0xFF, 0, 0xE4],
+        ] {
+            #expect(ServeCommand.text(of: bytes) == "ä")
+        }
+    }
+
+    @Test("an empty variable switches off what an empty flag does, and is unset otherwise")
+    func emptyVariables() throws {
+        let empty = ["SYNOD_LISTEN_ZOOKEEPER": "", "SYNOD_LISTEN_CONSUL": "", "SYNOD_NAME": ""]
+        let found = try values(["--listen-consul=127.0.0.1:1"], environment: empty)
+        #expect(found.given == ["listen-zookeeper": "", "listen-consul": "127.0.0.1:1"])
+        #expect(try values(environment: ["ETCD_LISTEN_CLIENT_URLS": ""], prefix: "ETCD").given.isEmpty)
+    }
+}

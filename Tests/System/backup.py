@@ -156,8 +156,7 @@ def stopped_directory(folder, options):
         member = source.members[0]
         fill(source)
         revision = backup(path, member)
-        refused = run("backup", other, f"--data-dir={member.directory}")
-        expect(refused.returncode == 1 and "is in use by process" in refused.stderr, refused.stderr)
+        expect(backup(other, member, f"--data-dir={member.directory}") == revision, "another revision while it runs")
         expect(member.stop() == 0, "it does not stop in order")
         expect(backup(other, member, f"--data-dir={member.directory}") == revision, "another revision")
         member.start()

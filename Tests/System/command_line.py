@@ -285,9 +285,16 @@ def another_etcds_data():
             done = run(f"--data-dir={member.directory}", program=link)
             last = json.loads(done.stderr.strip().splitlines()[-1])
             expect(done.returncode == 1 and last["level"] == "fatal", str(done))
-            for word in ("holds the data of an etcd whose cluster has version 3.4.0", "member/wal", "make-mirror"):
+            for word in ("holds the data of an etcd whose cluster has version 3.4.0", "member/wal", "--skip-hash-check"):
                 expect(word in last["msg"], last["msg"])
             expect(sorted(os.listdir(member.directory)) == before, "nothing is written there")
+            new = Cluster("synod", directory=folder)
+            heir = new.members[0]
+            advised = re.search(r"synod (restore \S+ \S+)", last["msg"])[1].split()
+            done = run(*advised, f"--data-dir={heir.directory}", f"--name={heir.name}", f"--initial-cluster={heir.name}={heir.peer_url}")
+            expect(done.returncode == 0, str(done))
+            with new:
+                expect(heir.gateway.range("kept/19")["kvs"][0]["mod_revision"] == "21", "the revisions are others")
 
 
 def log_lines():

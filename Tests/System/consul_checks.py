@@ -2,18 +2,20 @@
 """What a member finds out by itself for Consul's clients: the checks that it runs, and names that other servers know."""
 
 import http.server
+import json
 import os
 import socket
 import ssl
 import struct
 import sys
 import threading
+import urllib.request
 from typing import Any
 
-from harness.certificates import Authority
+from harness.certificates import Authority, OwnCertificate
 from harness.consul import Agents, Client
 from harness.report import Report, expect
-from harness.servers import free_port, until
+from harness.servers import Cluster, Member, free_port, until
 
 
 def status(client: Client, name: str) -> str:
@@ -63,6 +65,33 @@ def sends_packets(client: Client) -> str:
         register(client, "unheard", UDP=f"127.0.0.1:{free_port()}", Interval="1s", Timeout="1s", Status="passing")
         until(20, lambda: status(client, "heard") == "passing", "a port that listens is critical")
         until(20, lambda: status(client, "unheard") == "critical", "a port where nobody listens is well")
+    return ""
+
+
+def calls(client: Client, plain: str, folder: str) -> str:
+    """The servers are members, which say how well they are to etcd's clients by gRPC's own protocol for that."""
+    with Cluster("synod", directory=folder, encryption=OwnCertificate) as secure:
+        for name, wanted, output, fields in (
+                ("call", "passing", "success", {"GRPC": plain}),
+                ("unknown service", "critical", "rpc error", {"GRPC": f"{plain}/{'long' * 40}"}),
+                ("nobody", "critical", "refused", {"GRPC": f"127.0.0.1:{free_port()}"}),
+                ("secure call", "passing", "success", {"GRPC": secure.endpoints, "GRPCUseTLS": True, "TLSSkipVerify": True}),
+                ("doubted call", "critical", "unknown authority", {"GRPC": secure.endpoints, "GRPCUseTLS": True})):
+            register(client, name, Interval="1s", Status="warning", **fields)
+            until(20, lambda: status(client, name) == wanted, f"{name} is not {wanted}")  # noqa: B023
+            check = client.get("agent/checks")[name]
+            expect(output in check["Output"] and check["Type"] == "grpc", str(check))
+    return ""
+
+
+def follows_log(client: Client, member: Member) -> str:
+    """Who follows the log hears of a stranger at the peers' port, and the answer ends when the member stops."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{client.port}/v1/agent/monitor?loglevel=warn&logjson", timeout=20) as log:
+        with socket.create_connection(("127.0.0.1", member.peer_port)) as stranger:
+            stranger.sendall(b"no greeting at all")
+            line = json.loads(log.readline())
+        expect(line["level"] == "warn" and "closed the connection of a peer" in line["msg"], str(line))
+        expect(member.stop() == 0 and b"stopping" not in log.read(), "a line below the level is told")
     return ""
 
 
@@ -164,6 +193,8 @@ def main() -> int:
         report.check("checks by packets", sends_packets, client)
         report.check("checks over TLS", speaks_tls, client, os.path.join(cluster.directory, "authority"))
         report.check("names that others know", hands_on, names, without)
+        report.check("checks over gRPC", calls, client, plain.endpoints, os.path.join(cluster.directory, "authority"))
+        report.check("a client that follows the log", follows_log, refusing, plain.members[0])
     server.packets.close()
     return report.close()
 

@@ -124,10 +124,35 @@ def metrics():
     return f"{len(names)} metrics"
 
 
+def quorum_alert():
+    """By Prometheus's own tool: of one to five members any number is down for hours, beside a target that is no member."""
+    tool = shutil.which("promtool")
+    if not tool:
+        raise Skip("promtool is not on this machine")
+    alarming = {1: [1], 2: [1, 2], 3: [1, 2, 3], 4: [1, 2, 3, 4], 5: [2, 3, 4, 5]}
+    tests = []
+    for size, counts in alarming.items():
+        for down in range(size + 1):
+            series = [{"series": 'up{job="kv",instance="other"}', "values": "0+0x130"}]
+            for number in range(size):
+                labels = f'{{job="kv",instance="m{number}"}}'
+                series += [{"series": "up" + labels, "values": "1 1 0+0x130" if number < down else "1+0x130"},
+                           {"series": "etcd_server_has_leader" + labels, "values": "1 1" if number < down else "1+0x130"}]
+            firing = [{"labels": '{alertname="SynodLosesQuorum"}', "value": 1}] * (down in counts)
+            tests.append({"name": f"{down} of {size}", "interval": "1m", "input_series": series, "promql_expr_test": [
+                {"expr": 'sum by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "2h", "exp_samples": firing}]})
+    with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+        json.dump({"rule_files": [os.path.join(FOLDER, "alerts.yaml")], "tests": tests}, file)
+        file.flush()
+        done = subprocess.run([tool, "test", "rules", file.name], capture_output=True, text=True, timeout=120)
+    expect(done.returncode == 0, done.stdout + done.stderr)
+    return f"{len(tests)} cases"
+
+
 def main():
     report = Report("packaging")
     for name, test in (("unit file", unit), ("libraries of the image", libraries), ("manifest", manifest),
-                       ("metrics of rules and board", metrics)):
+                       ("metrics of rules and board", metrics), ("the alert for the quorum", quorum_alert)):
         report.check(name, test)
     return report.close()
 

@@ -235,13 +235,26 @@ private let three = """
     }
 
     @Test("the data of an Apache ZooKeeper are not passed over")
-    func foreignData() {
+    func foreignData() throws {
         let files = ["/data/version-2/log.1": "", "/data/version-2/snapshot.0": ""]
         #expect(
-            complaint(minimal, files: files)?.contains("holds the data of an Apache ZooKeeper (log.1)")
-                == true)
-        #expect(complaint(minimal, files: ["/data/version-2/acceptedEpoch": ""]) == nil)
+            try configuration(minimal, files: files).inheritance()
+                == ApacheDirectories(data: "/data", log: nil))
+        let ensemble = try configuration(three, id: "1", files: files)
+        let refusal = #expect(throws: UsageError.self) { try ensemble.inheritance() }
+        #expect(refusal?.message.contains("synod restore COPY --zoo-cfg=zoo.cfg") == true)
+        #expect(try configuration(minimal, files: ["/data/version-2/acceptedEpoch": ""]).inheritance() == nil)
         // Who has served from here before has his own.
-        #expect(complaint(minimal, files: files.merging(["/data/synod/identity": ""]) { $1 }) == nil)
+        #expect(
+            try configuration(minimal, files: files.merging(["/data/synod/identity": ""]) { $1 })
+                .inheritance() == nil)
+    }
+
+    @Test(
+        "what is neither true nor false is refused",
+        arguments: ["sessionRequireClientSASLAuth", "enforceQuota", "syncEnabled"])
+    func truthValues(key: String) {
+        #expect(complaint(minimal + "\(key)=yes") == "zoo.cfg: \(key)=yes: expected true or false")
+        #expect(complaint(minimal + "\(key)=TRUE ") == nil)
     }
 }

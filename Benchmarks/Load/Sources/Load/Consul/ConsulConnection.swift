@@ -58,13 +58,27 @@ final class ConsulConnection: Connection {
     private func answer() throws(Failure) -> (Int, UnsafeRawBufferPointer)? {
         let bytes = socket.input.bytes
         guard let head = Self.end(of: bytes) else { return nil }
-        let lines = String(decoding: bytes.part(0, head), as: UTF8.self).split(separator: "\r\n")
-        let length = lines.first { $0.lowercased().hasPrefix("content-length:") }
-        guard lines.first?.contains(" 200 ") == true, let length,
-            let count = Int(length.drop { $0 != ":" }.dropFirst().drop { $0 == " " })
-        else { throw Failure("\(operation) got \(lines.first ?? "nothing")") }
+        // By bytes: as text the head takes longer to read than a server takes to answer.
+        guard bytes.starts(with: Self.success), let count = Self.length(in: bytes.part(0, head)) else {
+            throw Failure("\(operation) got \(String(decoding: bytes.prefix { $0 != 0x0D }, as: UTF8.self))")
+        }
         guard bytes.count >= head + count else { return nil }
         return (head + count, bytes.part(head, count))
+    }
+
+    private static let success = Array("HTTP/1.1 200 ".utf8)
+    private static let lengthName = Array("content-length:".utf8)
+
+    private static func length(in head: UnsafeRawBufferPointer) -> Int? {
+        for place in head.indices where head[place] == 0x0A {
+            let line = head[(place + 1)...]
+            guard line.starts(with: lengthName, by: { $0 | 0x20 == $1 }) else { continue }
+            let digits = line.dropFirst(lengthName.count).drop { $0 == 0x20 }.prefix {
+                (0x30...0x39).contains($0)
+            }
+            return (1...9).contains(digits.count) ? digits.reduce(0) { 10 * $0 + Int($1 - 0x30) } : nil
+        }
+        return nil
     }
 
     private static func end(of bytes: UnsafeRawBufferPointer) -> Int? {

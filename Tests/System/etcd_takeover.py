@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+"""What scripts and operators of an etcd rely on: when it says that it is ready, why it refuses a client, where its files lie."""
+
+import contextlib
+import os
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from unittest import mock
+
+from harness import places
+from harness.certificates import NAMES, Authority, OwnCertificate
+from harness.gateway import Gateway
+from harness.report import Report, Skip, expect
+from harness.servers import Cluster, free_port, until
+from moved_members import QUIET, says, unstarted
+
+READY = "ready to serve client requests"
+
+
+def ready_with_cluster():
+    """The first of two answers questions, and is ready for nobody until the second is there."""
+    with unstarted(2) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        first, second = cluster.members
+        first.flags = ["--log-format=json"]
+        manager.bind(os.path.join(cluster.directory, "notify"))
+        with mock.patch.dict(os.environ, NOTIFY_SOCKET=manager.getsockname()):
+            first.start()
+        until(30, lambda: first.gateway.get("/readyz")[0] == 503, "it does not say that it is not ready")
+        with contextlib.suppress(BlockingIOError):
+            expect(False, f"the service manager is told {manager.recv(100, socket.MSG_DONTWAIT)}")
+        expect(READY not in Path(first.log).read_text(), "the log says that it is ready")
+        second.start()
+        manager.settimeout(30)
+        expect(manager.recv(100) == b"READY=1" and first.gateway.get("/readyz")[0] == 200, "it is not ready for all")
+        says(first, READY)
+        says(first, "established TCP streaming connection with remote peer")
+
+
+def refused_certificates():
+    with tempfile.TemporaryDirectory() as folder:
+        authority = Authority(folder)
+        for name in ("server", "client"):
+            authority.sign(name)
+        authority.sign("old", days=-1)
+        authority.sign("web", names=NAMES + "\nextendedKeyUsage=serverAuth")
+        Authority(folder, "stranger").sign("foreign")
+        with Cluster("synod", 1, QUIET, encryption=authority) as cluster:
+            member = cluster.members[0]
+            for name, reason in (("old", "has expired on"), ("web", "is for another use"), ("foreign", "is signed by CN=stranger")):
+                def is_told():
+                    with contextlib.suppress(OSError):
+                        Gateway("127.0.0.1", member.client_port, context=authority.context(name)).get("/health")
+                        expect(False, f"{name} is let in")
+                    return f"(CN={name}) {reason}" in member.log_tail()
+                until(20, is_told, f"the log does not say that {name} {reason}")
+
+
+def own_certificate():
+    """Clients that were given it trust the server after a restart too."""
+    with Cluster("synod", 1, [*QUIET, "--cipher-suites=TLS_AES_128_GCM_SHA256"], encryption=OwnCertificate) as cluster:
+        member = cluster.members[0]
+        folder = Path(member.directory, "fixtures", "client")
+        context = ssl.create_default_context(cafile=folder / "cert.pem")
+        context.load_cert_chain(folder / "cert.pem", folder / "key.pem")
+        expect((folder / "key.pem").stat().st_mode & 0o077 == 0, "others may read the key")
+        member.stop()
+        member.start()
+        cluster.wait_ready()
+        Gateway("127.0.0.1", member.client_port, context=context).put("a", "b")
+
+
+def cluster_without_port():
+    base = free_port()
+    with tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1", base + 10)):
+        done = subprocess.run([places.synod(), "cluster", f"--base-port={base}", "--", *QUIET], cwd=folder,
+                              capture_output=True, text=True, timeout=30)
+    expect(done.returncode == 1 and "s2 could not start" in done.stdout, str(done))
+
+
+def without_proc():
+    hidden = ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none /proc && exec "$@"', "sh"]
+    if subprocess.run([*hidden, "true"], capture_output=True).returncode != 0:
+        raise Skip("/proc cannot be hidden here")
+    done = subprocess.run([*hidden, places.synod(), "version"], capture_output=True, text=True, timeout=30)
+    expect(done.returncode == 1 and "/proc is not mounted" in done.stderr, str(done))
+
+
+def main():
+    report = Report("in an etcd's place")
+    report.check("ready only with a cluster", ready_with_cluster)
+    report.check("why a client's certificate is refused", refused_certificates)
+    report.check("the certificate that a server makes itself", own_certificate)
+    report.check("a cluster on one machine whose member has no port ends", cluster_without_port)
+    report.check("without /proc the program says so", without_proc)
+    return report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""The package and the tarball, installed outside of the tree: the program serves, is upgraded with its data, and goes again."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from harness import places
+from harness.report import Report, Skip, expect
+from harness.servers import Cluster
+
+PROGRAM_BYTES_LIMIT = 50_000_000
+
+
+def run(*command, **variables):
+    done = subprocess.run(list(map(str, command)), env={**os.environ, **variables}, capture_output=True, text=True, timeout=300)
+    expect(done.returncode == 0, str(done))
+    return done.stdout
+
+
+def package(folder, revision):
+    """The paths of the tarball and of the Debian package."""
+    return run(Path(places.ROOT, "scripts", "package"), places.synod(), folder, revision).splitlines()
+
+
+def tarball(folder, file):
+    run("tar", "-C", folder, "-xf", file)
+    [program] = folder.glob("synod-*/synod")
+    expect(run(program, "version") == run(places.synod(), "version"), "it is another program")
+    expect(program.stat().st_size < PROGRAM_BYTES_LIMIT, f"the program has {program.stat().st_size} bytes")
+    return f"{program.stat().st_size / 1e6:.1f} MB"
+
+
+def debian(folder, files):
+    """By dpkg into a root of its own, with this machine's libraries."""
+    if not shutil.which("dpkg"):
+        raise Skip("this is no Debian")
+    root = folder / "root"
+    (root / "var/lib/dpkg").mkdir(parents=True)
+    dpkg = ["dpkg", f"--root={root}", f"--log={folder}/log", "--force-depends,script-chrootless,not-root,bad-path"]
+    run(*dpkg, "--install", files[1], SYNOD_LINKS="etcd zkServer.sh")
+    depends = re.findall(r"lib[\w+.-]+|zlib1g", run("dpkg-deb", "--field", files[1], "Depends"))
+    for library in re.findall(r"(\S+) => /", run("ldd", root / "usr/bin/synod")):
+        owners = {line.split(":")[0] for line in run("dpkg-query", "--search", f"*/{library}").splitlines()}
+        expect(owners & set(depends), f"the package does not ask for {library}")
+    expect(run(root / "usr/local/bin/etcd", "--version").startswith("etcd Version"), "the link is no etcd")
+    enabled = root / "etc/systemd/system/multi-user.target.wants/synod.service"
+    expect(enabled.is_symlink(), "the unit is not enabled")
+    settings = root / "etc/synod/environment"
+    settings.write_text("SYNOD_NAME=mine\n")
+    cluster = Cluster("synod")
+    member = cluster.members[0]
+    member.binary = root / "usr/bin/synod"
+    with cluster:
+        revision = member.gateway.put("kept", "1")
+        run(*dpkg, "--install", package(folder, 2)[1])
+        expect(member.stop() == 0, "it does not stop in order")
+        member.start()
+        cluster.wait_ready()
+        expect(member.gateway.put("next", "1") == revision + 1, "its data are gone")
+    expect(settings.read_text() == "SYNOD_NAME=mine\n" and (root / "usr/local/bin/etcd").exists(), "the upgrade undoes settings")
+    run(*dpkg, "--purge", "synod")
+    expect(not enabled.is_symlink() and not list(root.glob("usr/**/bin/*")), "something is left")
+
+
+def main():
+    report = Report("installing")
+    with tempfile.TemporaryDirectory(prefix="synod-package-") as folder:
+        files = package(folder, 1)
+        report.check("the tarball", tarball, Path(folder), files[0])
+        report.check("the Debian package", debian, Path(folder), files)
+    return report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

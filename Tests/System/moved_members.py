@@ -1,0 +1,156 @@
+#!/usr/bin/env python3
+"""Members that cannot be dialled where the others believe them to be take part all the same, and the logs say what is wrong."""
+
+import contextlib
+import os
+import sys
+import time
+from pathlib import Path
+
+from harness.certificates import Authority
+from harness.put_load import Load, verify
+from harness.report import Report, expect
+from harness.servers import Cluster, free_port, until
+
+QUIET = ["--listen-zookeeper=", "--listen-consul=", "--listen-consul-dns="]
+
+
+def says(member, *words):
+    """Waits for a line with all these words."""
+    def found():
+        return any(all(word in line for word in words) for line in Path(member.log).read_text().splitlines())
+    until(20, found, f"{member.name} does not say {words}")
+
+
+def update(member, url):
+    number = member.gateway.status()["header"]["member_id"]
+    member.gateway.call("/v3/cluster/member/update", {"ID": number, "peerURLs": [url]})
+
+
+@contextlib.contextmanager
+def unstarted(size):
+    with contextlib.ExitStack() as stack:
+        yield stack.push(Cluster("synod", size, QUIET))
+
+
+def one_way():
+    """Each member in turn listens elsewhere from the beginning, so that once it is the one that forms the cluster."""
+    with unstarted(3) as cluster:
+        for hidden in cluster.members:
+            for member in cluster.members:
+                member.directory += "+"
+                member.listen_peer_port = free_port() if member is hidden else member.peer_port
+                member.start()
+            cluster.wait_ready()
+            hidden.gateway.put("a", "b")
+            says(hidden, "cannot reach this member", hidden.peer_url, "refused")
+            for member in cluster.members:
+                if member is not hidden:
+                    says(member, f"connected to {hidden.name}", "calls back")
+            for member in cluster.members:
+                member.kill()
+
+
+def checkpoint_and_election():
+    """A member with a wrong URL is sent a checkpoint, and is a part of the quorum that elects the next leader."""
+    with Cluster("synod", 3, [*QUIET, "--snapshot-count=10", "--snapshot-catchup-entries=1"]) as cluster:
+        leader = cluster.leader()
+        moved, other = (member for member in cluster.members if member is not leader)
+        moved.stop()
+
+        def points():
+            leader.gateway.put("filler", "x")
+            lines = leader.gateway.get("/metrics")[1].splitlines()
+            return next(float(line.split()[1]) for line in lines if line.startswith("synod_store_sync_seconds_count"))
+        before = points()
+        until(30, lambda: points() >= before + 3, "the log is not trimmed")
+        moved.listen_peer_port = free_port()
+        moved.start()
+        cluster.wait_ready()
+        says(leader, "sending a checkpoint", moved.name)
+        revision = leader.gateway.put("last", "1")
+        leader.kill()
+        cluster.wait_ready(members=[moved, other])
+        expect(moved.gateway.put("next", "1") == revision + 1, "the revisions do not go on")
+
+
+def all_move():
+    """Nobody is where the data say; the flags of the new start say where they are."""
+    with Cluster("synod", 3, QUIET) as cluster:
+        with Load(cluster, 3, 1) as load:
+            load.wait_for(100, 30)
+            for member in cluster.members:
+                member.kill()
+                member.peer_port = member.listen_peer_port = free_port()
+            start = time.monotonic()
+            for member in cluster.members:
+                member.start()
+            load.wait_for(100, 30)
+            cluster.wait_ready()
+            for member in cluster.members:
+                update(member, member.peer_url)
+            pause = load.longest_pause(start, time.monotonic())
+        return f"{verify(cluster, load)} puts, longest pause {pause:.2f} s"
+
+
+def to_https():
+    """The steps of the operations guide, under load. Members that have yet to change have no certificate at all."""
+    with Cluster("synod", 3, QUIET) as cluster:
+        authority = Authority(cluster.directory)
+        authority.sign("member")
+        with Load(cluster, 3, 2) as load:
+            start = time.monotonic()
+            for member in cluster.members:
+                url = member.peer_url.replace("http:", "https:")
+                update(member, url)
+                cluster.wait_ready()
+                member.stop()
+                member.flags = [f"--listen-peer-urls={url}", *authority.peer_flags]
+                member.start()
+                cluster.wait_ready()
+                load.wait_for(100, 30)
+            pause = load.longest_pause(start, time.monotonic())
+        for member in cluster.members:
+            says(member, "connected to", "https://")
+        return f"{verify(cluster, load)} puts, longest pause {pause:.2f} s"
+
+
+def reasons():
+    """While a cluster forms, the first member says of each other why it is not reached."""
+    with unstarted(6) as cluster:
+        authority, stranger = Authority(cluster.directory), Authority(cluster.directory, "stranger")
+        authority.sign("member")
+        first, named, plain, secure, foreign, absent = cluster.members
+        told = {member: f"{'http' if member is secure else 'https'}://127.0.0.1:{member.peer_port}" for member in cluster.members}
+        own = {named: authority.sign("named", names="subjectAltName=DNS:elsewhere.example"), foreign: stranger.sign("foreign")}
+        # A label of more than 63 letters is refused without a question to any name server.
+        listed = ",".join(f"{member.name}={url}" for member, url in told.items()) + f",lost=https://{'x' * 70}.invalid:1"
+        for member in cluster.members[:-1]:
+            member.told = [f"--initial-advertise-peer-urls={told[member]}", f"--initial-cluster={listed}"]
+            scheme = "http" if member is plain else "https"
+            member.flags = [f"--listen-peer-urls={scheme}://127.0.0.1:{member.peer_port}", *authority.peer_flags]
+            if member in own:
+                member.flags += [f"--peer-cert-file={own[member][0]}", f"--peer-key-file={own[member][1]}"]
+            member.start()
+        says(first, told[named], "DNS:elsewhere.example, not for 127.0.0.1")
+        says(first, told[plain], "does not speak TLS")
+        says(first, told[secure], "TLS, where the peer URL says http")
+        says(first, told[foreign], "signed by CN=stranger, an unknown authority")
+        says(first, told[absent], "Connection refused")
+        says(first, "lost", "cannot be resolved")
+        says(plain, "it sent TLS")
+        expect(os.path.getsize(first.log) < 20_000, "it says the same again and again")
+
+
+def main():
+    report = Report("moved members")
+    report.check("a firewall that is open one way", one_way)
+    report.check("a checkpoint and an election by calls back", checkpoint_and_election)
+    report.check("all members come back at other addresses", all_move)
+    report.check("from http to https one by one", to_https)
+    report.check("why a first member is not reached", reasons)
+    return report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
