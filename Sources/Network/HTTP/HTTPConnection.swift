@@ -158,6 +158,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     ) {
         responseHasBegun = true
         var headers = requests?.headers(for: head) ?? HTTPHeaders()
+        headers.reserveCapacity(headers.count + extra.count + 4)
         if let type { headers.add(name: "Content-Type", value: type) }
         for (name, value) in extra { headers.add(name: name, value: value) }
         headers.add(name: "Date", value: HTTPDate.now)

@@ -4,7 +4,7 @@ package struct QueryParameters: Equatable, Sendable {
 
     /// `uri` is a path with or without a query.
     package init(uri: String) {
-        guard let mark = uri.firstIndex(of: "?") else {
+        guard uri.utf8.contains(UInt8(ascii: "?")), let mark = uri.firstIndex(of: "?") else {
             pairs = []
             return
         }

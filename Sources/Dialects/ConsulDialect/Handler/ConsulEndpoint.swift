@@ -19,6 +19,9 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var hasAccessLists = false
     private var schedule = CheckSchedule()
     private var checksIndex: Int64 = -1
+    private var isFlushDue = false
+    /// Shared by the reads of one view.
+    private var statusOfView: ServiceStatus?
 
     init(server: ConsulServer, on eventLoop: any EventLoop) {
         self.server = server
@@ -32,7 +35,21 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     func submit(_ request: ServiceRequest, for call: ConsulCall) { shell.submit(request, for: call) }
     func awaitView(_ call: ConsulCall) { shell.awaitView(call) }
     func flush() { shell.flush() }
-    func beginReads(in view: any OrderedReader) {}
+    func beginReads(in view: any OrderedReader) { statusOfView = service.status }
+    func endReads() { statusOfView = nil }
+
+    var status: ServiceStatus { statusOfView ?? service.status }
+
+    /// Once the other sockets that are ready have been read. A connection over HTTP/1.1 brings one request at a time, so only
+    /// several connections make a batch.
+    func flushWithOthers() {
+        guard !isFlushDue else { return }
+        isFlushDue = true
+        eventLoop.execute {
+            self.isFlushDue = false
+            self.flush()
+        }
+    }
 
     func drain() {
         for call in Array(waiting.values) { call.endWait() }

@@ -58,7 +58,7 @@ final class ConsulRequests: HTTPRequests {
         case .malformed: return connection.respond(.badRequest, [])
         }
         // Whoever asks so has not meant it.
-        guard !path.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else {
+        guard !path.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }) else {
             return connection.respond(.badRequest, [])
         }
         if path == "/v1/kv" { return connection.respondMoved(to: "/v1/kv/" + Self.query(of: head.uri)) }
@@ -94,7 +94,7 @@ final class ConsulRequests: HTTPRequests {
         uri.firstIndex(of: "?").map { uri[$0...] } ?? ""
     }
 
-    func onReadComplete() { endpoint.flush() }
+    func onReadComplete() { endpoint.flushWithOthers() }
 
     func onResponseEnd() { call = nil }
 

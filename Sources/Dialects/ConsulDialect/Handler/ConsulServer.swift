@@ -61,6 +61,7 @@ public final class ConsulServer: Sendable {
     /// Adds what serves a client; called on the channel's event loop.
     public func configure(_ channel: any Channel) throws {
         let endpoint = endpoint(on: channel.eventLoop)
+        try channel.pipeline.syncOperations.addHandler(ReadAhead())
         // What a header repeats of a request comes from its path, where nothing is let in that could end a line: looking
         // through each answer as well would take a tenth of the time.
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(

@@ -215,7 +215,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
-    private func onFinding(_ finding: Finding, at revision: Int64) throws {
+    private func onFinding(_ finding: Finding, at revision: @autoclosure () throws -> Int64) throws {
         guard !isOver, let options else { return }
         let isNew = options.index == 0 || finding.changed > 0 && UInt64(finding.changed) > options.index
         guard !isNew, !hasWaited else {
@@ -223,7 +223,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
             return respond(finding.answer, readAt: index, finding.tells, isStale: options.isStale)
         }
         firstIndex = firstIndex ?? finding.index
-        watcher = endpoint.watch(finding.watched, after: revision, for: self)
+        watcher = endpoint.watch(finding.watched, after: try revision(), for: self)
         guard timer == nil else { return }
         let kept = NIOLoopBound(self, eventLoop: endpoint.eventLoop)
         timer = endpoint.eventLoop.scheduleTask(in: options.waitWithChance) { kept.value.endWait() }
@@ -309,10 +309,11 @@ final class ConsulCall: ServiceCaller, TurnReader {
     private func respond(
         _ answer: ConsulAnswer, readAt index: Int64, _ told: Finding.Told, isStale: Bool
     ) {
-        let status = endpoint.service.status
+        let status = endpoint.status
         let isLeader = status.leaderID == status.memberID
         let contact = isStale && !isLeader ? status.leaderContact?.nanoseconds ?? 0 : 0
         var answer = answer
+        answer.headers.reserveCapacity(8)
         if told == .index { answer.headers.append(("X-Consul-Index", "\(max(1, index))")) }
         if told != .nothing, told != .index {
             answer.headers += [

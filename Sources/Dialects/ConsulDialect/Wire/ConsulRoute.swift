@@ -32,14 +32,15 @@ enum ConsulRoute: Equatable {
 
     /// Nil where nothing is.
     init?(path: String) {
+        // By bytes: a key may begin with a character that combines with the slash.
+        if path.utf8.starts(with: "/v1/kv/".utf8) {
+            self = .key(String(decoding: path.utf8.dropFirst(7), as: UTF8.self))
+            return
+        }
         guard path.hasPrefix("/v1/") else { return nil }
         let rest = path.dropFirst(4)
         func behind(_ prefix: String) -> String? {
             rest.hasPrefix(prefix) ? String(rest.dropFirst(prefix.count)) : nil
-        }
-        if let key = behind("kv/") {
-            self = .key(key)
-            return
         }
         if let path = behind("acl/") {
             self = .access(AccessRoute(path: path))

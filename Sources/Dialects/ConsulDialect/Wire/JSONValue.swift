@@ -54,6 +54,7 @@ package enum JSONValue: Equatable, Sendable {
     /// - Parameter indent: what a line begins with for each level; all stands on one line without it.
     package func encoded(indent: String?) -> [UInt8] {
         var bytes: [UInt8] = []
+        bytes.reserveCapacity(512)
         write(to: &bytes, indent.map { Lines(level: 0, step: Array($0.utf8)) })
         return bytes
     }
@@ -72,9 +73,9 @@ package enum JSONValue: Equatable, Sendable {
 
     private func write(to bytes: inout [UInt8], _ lines: Lines?) {
         switch self {
-        case .null: bytes += Array("null".utf8)
-        case .flag(let flag): bytes += Array("\(flag)".utf8)
-        case .number(let number): bytes += Array(number.utf8)
+        case .null: bytes += "null".utf8
+        case .flag(let flag): bytes += (flag ? "true" : "false").utf8
+        case .number(let number): bytes += number.utf8
         case .text(let text): Self.write(text, to: &bytes)
         case .bytes(let content):
             bytes.append(UInt8(ascii: "\""))
@@ -109,6 +110,14 @@ package enum JSONValue: Equatable, Sendable {
     /// As Go writes it: `<`, `>` and `&` are escaped, so that the text can stand within a page of HTML.
     private static func write(_ text: String, to bytes: inout [UInt8]) {
         bytes.append(UInt8(ascii: "\""))
+        defer { bytes.append(UInt8(ascii: "\"")) }
+        var text = text
+        let isWritten = text.withUTF8 { letters in
+            guard letters.allSatisfy(standsForItself) else { return false }
+            bytes += letters
+            return true
+        }
+        guard !isWritten else { return }
         for scalar in text.unicodeScalars {
             switch scalar {
             case "\"": bytes += [0x5C, 0x22]
@@ -125,6 +134,12 @@ package enum JSONValue: Equatable, Sendable {
             default: bytes += UTF8.encode(scalar)!
             }
         }
-        bytes.append(UInt8(ascii: "\""))
+    }
+
+    private static func standsForItself(_ byte: UInt8) -> Bool {
+        switch Unicode.Scalar(byte) {
+        case "\"", "\\", "<", ">", "&": false
+        default: (0x20..<0x80).contains(byte)
+        }
     }
 }
