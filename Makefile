@@ -14,6 +14,9 @@ SHIPPED = SYNOD_BINARY="$${SYNOD_BINARY:-$(CURDIR)/.build/release/synod}"
 # The C and C++ of other people's libraries, some ten minutes of one core, is compiled once for the tests and the release.
 SWIFT_BUILD = CC="$(CURDIR)/scripts/clang" swift build
 
+# A module is compiled as a whole, which from cold takes a quarter less time than file by file.
+DEBUG_FLAGS = -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 1 -Xswiftc -disable-batch-mode
+
 # Serves on etcd's default ports, with its data in default.synod.
 run: release
 	exec .build/release/synod serve
@@ -39,7 +42,7 @@ test:
 
 # The Swift tests, to be run. By name, as a build of everything makes the tools of other packages too, which takes minutes.
 tests: bootstrap
-	$(SWIFT_BUILD) --product synodPackageTests
+	$(SWIFT_BUILD) --product synodPackageTests $(DEBUG_FLAGS)
 
 # Other people's clients and suites, each whole: `make test` runs a fair part of those that take long.
 CONFORMANCE = differential client_suites etcd_end_to_end patroni kubernetes etcd_programs consul_programs zookeeper_differential zookeeper_suites zookeeper_tools zookeeper_curator
@@ -47,15 +50,13 @@ conformance: release
 	@scripts/bootstrap test
 	set -e; for each in $(CONFORMANCE); do $(SHIPPED) python3 -u Tests/Conformance/$$each.py; done
 
-# The cores alone, without a network stack or a C library. A module is compiled as a whole, which from cold
-# takes a quarter less time than file by file.
-CORE_FLAGS = -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 1 -Xswiftc -disable-batch-mode
+# The cores alone, without a network stack or a C library.
 core:
-	SYNOD_CORE=1 swift test --scratch-path .build-core $(CORE_FLAGS)
+	SYNOD_CORE=1 swift test --scratch-path .build-core $(DEBUG_FLAGS)
 
 # The cores and what studies them: models, scenarios, checkers; and that what programs use of them is still there.
 lab:
-	SYNOD_LAB=1 swift test --scratch-path .build-lab $(CORE_FLAGS)
+	SYNOD_LAB=1 swift test --scratch-path .build-lab $(DEBUG_FLAGS)
 	python3 Tests/System/public_interface.py --build .build-lab
 
 # The form of all Swift and of new Python files, in under a minute: `make test` and `make check` look at it first.
@@ -66,10 +67,10 @@ lint:
 # Form, warnings and floors, and that what `mutations` is to change is there.
 check: bootstrap lint
 	scripts/mutations --list >/dev/null
-	for product in synodPackageTests synod synod-lab; do SYNOD_STRICT=1 $(SWIFT_BUILD) --product $$product || exit; done
+	for product in synodPackageTests synod synod-lab; do SYNOD_STRICT=1 $(SWIFT_BUILD) --product $$product $(DEBUG_FLAGS) || exit; done
 	SYNOD_STRICT=1 swift build -c release --package-path Benchmarks/Load
 	SYNOD_STRICT=1 swift build -c release --package-path Benchmarks/Groups
-	SYNOD_CORE=1 swift test --scratch-path .build-core $(CORE_FLAGS) --filter ArchitectureTests
+	SYNOD_CORE=1 swift test --scratch-path .build-core $(DEBUG_FLAGS) --filter ArchitectureTests
 
 # Deliberate errors, one after the other, each of which must be caught. MUTATIONS narrows it: MUTATIONS="--area replica".
 mutations:

@@ -80,7 +80,8 @@ import Testing
             process.monitoring = monitoring
             programs.append(try await Program.join(settings(name), seeds: seeds, process: process))
         }
-        await withThrowingTaskGroup { tasks in
+        let (returns, returned) = AsyncStream.makeStream(of: Void.self)
+        try await withThrowingTaskGroup(of: Void.self) { tasks in
             for (name, program) in zip(Self.names, programs) {
                 // Passes on what it is given, for ever.
                 tasks.addTask {
@@ -95,22 +96,21 @@ import Testing
                         case .received(let token, from: _):
                             if let other = others.randomElement() { try await program.send(token, to: other) }
                         case .stateWanted(let question): question.answer(Payload("here"))
-                        case .wentBack, .waits, .excluded: break
+                        case .wentBack: returned.yield()
+                        case .waits, .excluded: break
                         }
                     }
                 }
             }
-            let all = programs
-            tasks.addTask {
-                var latest: ProgramSnapshot?
-                while latest?.processes.count != 3 || latest?.messageBytes == 0 {
-                    latest = try? await all[1].snapshot()
-                }
-                if let latest { try await all[2].goBack(to: latest) }
-                for program in all { _ = try await program.snapshot() }
-                for program in all { await program.close() }
+            var latest: ProgramSnapshot?
+            for _ in 0..<1_000 where latest?.processes.count != 3 || latest?.messageBytes == 0 {
+                latest = try? await programs[1].snapshot()
             }
-            try? await tasks.waitForAll()
+            try await programs[2].goBack(to: try #require(latest))
+            // A snapshot that a process asks for before it has gone back ends with its return.
+            for await _ in returns.prefix(3) {}
+            for program in programs { _ = try await program.snapshot() }
+            for program in programs { await program.close() }
         }
         let run = try run()
         #expect(run.cuts.count >= 4 && run.isKept == true)

@@ -79,7 +79,8 @@ private actor Branch {
     }
 
     private func eventually(_ condition: () async throws -> Bool) async throws -> Bool {
-        for _ in 0..<2_000 {
+        let end = ContinuousClock.now + .seconds(90)
+        while ContinuousClock.now < end {
             if try await condition() { return true }
             try await Task.sleep(for: .milliseconds(10))
         }
@@ -98,19 +99,16 @@ private actor Branch {
     func snapshots() async throws {
         let branches = try await start(4)
         let trading = branches.map { branch in Task { try await branch.trade(20_000) } }
-        var passing = 0
         for _ in 0..<10 {
             async let one = branches[0].program.snapshot()
             async let other = branches[2].program.snapshot()
             for snapshot in [try await one, try await other] {
                 #expect(money(in: snapshot) == 4 * Branch.firstBalance)
-                passing += snapshot.processes.reduce(0) { $0 + $1.messages.count }
             }
         }
         for task in trading { try await task.value }
         let history = try await branches[0].program.history
         #expect(history.count == 10 && history.allSatisfy { $0.failure == nil && $0.stateBytes > 0 })
-        print("\(passing) messages were in channels")
         await end(branches)
     }
 
@@ -259,16 +257,19 @@ private actor Branch {
                 }
             }
         }
-        var snapshot = try? await programs[0].snapshot()
-        while snapshot?.processes.count != 3 { snapshot = try? await programs[0].snapshot() }
+        var snapshot: ProgramSnapshot?
+        _ = try await eventually {
+            snapshot = try? await programs[0].snapshot()
+            return snapshot?.processes.count == 3
+        }
         let whole = try #require(snapshot)
         #expect(whole.stateBytes == 60 << 20 && whole["2"]?.state.bytes.allSatisfy { $0 == 2 } == true)
         // On a busy machine somebody may be missed for a while.
-        while (try? await programs[2].goBack(to: whole)) == nil {
-            try await Task.sleep(for: .milliseconds(50))
+        #expect(try await eventually { (try? await programs[2].goBack(to: whole)) != nil })
+        _ = try await eventually {
+            snapshot = try? await programs[1].snapshot()
+            return snapshot != nil
         }
-        snapshot = try? await programs[1].snapshot()
-        while snapshot == nil { snapshot = try? await programs[1].snapshot() }
         #expect(snapshot?.processes == whole.processes)
         for program in programs { await program.close() }
     }

@@ -1,5 +1,7 @@
 """Where things are: the tree, the build, scratch space, the Python environment with tools from PyPI."""
 
+import contextlib
+import fcntl
 import os
 import shutil
 import tempfile
@@ -50,6 +52,15 @@ def _distributed(name):
             if name in files and os.access(os.path.join(base, name), os.X_OK):
                 return os.path.join(base, name)
     return None
+
+
+@contextlib.contextmanager
+def installing(name):
+    """Tests run beside each other, and one at a time installs by this tool. Also a decorator."""
+    os.makedirs(os.path.dirname(VENV), exist_ok=True)
+    with open(os.path.join(os.path.dirname(VENV), f"{name}.lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
 
 
 def scratch(prefix):

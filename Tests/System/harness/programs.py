@@ -13,6 +13,7 @@ from .report import Skip
 FOLDER = os.path.join(places.ROOT, ".build-python", "programs")
 
 
+@places.installing("micromamba")
 def ensure(packages, timeout=300):
     """{package: path of its program}, or Skip. `packages` gives the program's name by the package's."""
     paths = {package: os.path.join(FOLDER, "bin", program) for package, program in packages.items()}
