@@ -37,6 +37,7 @@ def ready_with_cluster():
         manager.settimeout(30)
         expect(manager.recv(100) == b"READY=1" and first.gateway.get("/readyz")[0] == 200, "it is not ready for all")
         says(first, READY)
+        says(first, f"serving clients on http://{first.endpoint}, peers on {first.peer_url}")
         says(first, "established TCP streaming connection with remote peer")
 
 

@@ -74,6 +74,8 @@ struct Welcome: Sendable {
     var address: String
     /// A command to try.
     var example: String?
+    /// Whether the log calls them just clients, in one line with the peers. Scripts wait for that line.
+    var isUnnamedInLog = false
 }
 
 /// An address on which nobody can be heard.

@@ -160,10 +160,14 @@ struct ServerProcess: Sendable {
     }
 
     private func announce(_ welcomes: [Welcome]) {
-        log(
-            .info,
-            "serving peers on \(settings.server.listenPeerURLs.joined(separator: ", "), as: "peer-urls")")
-        for welcome in welcomes {
+        let peers: LogLine =
+            "peers on \(settings.server.listenPeerURLs.joined(separator: ", "), as: "peer-urls")"
+        if let unnamed = welcomes.first(where: \.isUnnamedInLog) {
+            log(.info, "serving clients on \(unnamed.address, as: "client-urls"), " + peers)
+        } else {
+            log(.info, "serving " + peers)
+        }
+        for welcome in welcomes where !welcome.isUnnamedInLog {
             log(.info, "serving \(welcome.clients, as: "clients") on \(welcome.address, as: "address")")
         }
         // Who starts an etcd reads its log and nothing else.

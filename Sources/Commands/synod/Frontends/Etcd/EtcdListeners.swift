@@ -91,7 +91,7 @@ final class EtcdListeners: FrontDoor {
         guard let url = settings.listenURLs.first else { return nil }
         return Welcome(
             clients: "etcd clients", address: settings.listenURLs.map(\.text).joined(separator: ", "),
-            example: "etcdctl --endpoints=\(url.text) put greeting hello")
+            example: "etcdctl --endpoints=\(url.text) put greeting hello", isUnnamedInLog: true)
     }
 
     /// As with etcd.
