@@ -45,6 +45,11 @@ def members(seeds):
     return f"{seeds} seeds"
 
 
+def rare_run(seed):
+    code, text = simulate("members", "--seed", seed)
+    expect(code == 0, text[-3000:])
+
+
 def multicasts(runs):
     code, text = simulate("multicast", "--runs", runs)
     expect(code == 0, f"exit code {code}:\n{text}")
@@ -99,6 +104,7 @@ def main():
         ("three processes with faults keep every promise", sweep, 3, options.seeds),
         ("five processes with faults keep every promise", sweep, 5, part),
         ("multicasts of every kind keep their promises", multicasts, 40),
+        ("a removed member that was elected unawares gives up the lead when it learns more", rare_run, 12250026),
         ("a seed has the same trace twice", replay, 5, 7),
         ("what was found is there for programs", as_json),
         ("Ctrl-C ends a sweep with what it has found so far", interrupted),

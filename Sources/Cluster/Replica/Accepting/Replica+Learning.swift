@@ -12,8 +12,10 @@ extension Replica {
         leadership?.bytesInFlight -= acceptor.accepted.sizeHint(after: chosenUpTo, through: slot)
         var current = chosenUpTo
         var noted: ProcessID?
+        var leadsFromOutside = leadership != nil && !configuration.isVoter(me)
         for entry in entries {
             current = current.next
+            if leadsFromOutside { leadership!.isDispensable = true }
             switch entry {
             case .noop: break
             case .payload(let id, _):
@@ -28,6 +30,7 @@ extension Replica {
                 if next.epoch > configuration.epoch {
                     configuration = next
                     configurationSlot = current
+                    leadsFromOutside = leadership != nil && !next.isVoter(me)
                 }
             }
         }

@@ -21,6 +21,8 @@ struct Leadership: Hashable, Sendable {
     /// Which messages of each process it has seen that carried proposals.
     var forwards: [ForwardWindow] = []
     var transfer: LeaderTransfer?
+    /// A configuration in which this leader has no vote has chosen something, under this ballot or an earlier one.
+    var isDispensable = false
     /// A transfer was begun: its target may be promised to at any time, so there is no lease any more.
     private(set) var hasForfeitedLease = false
 

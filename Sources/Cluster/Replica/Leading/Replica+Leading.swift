@@ -49,7 +49,7 @@ extension Replica {
         answerReads(&outputs)
         advanceTransfer(&outputs)
         tellChosen(&outputs)
-        if !configuration.isVoter(me), isReady { handOver(&outputs) }
+        if leadership!.isDispensable { handOver(&outputs) }
     }
 
     /// A leader that no phase-2 quorum has answered for an election timeout leads no more.
