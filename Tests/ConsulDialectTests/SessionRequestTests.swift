@@ -56,6 +56,18 @@ import Testing
         #expect(try client.answer()?.body == "true")
     }
 
+    @Test("a delay of a millisecond turns nobody away")
+    func hardlyAny() throws {
+        let world = try ConsulWorld()
+        let (first, second) = (try world.session(#"{"LockDelay":"0.001s"}"#), try world.session())
+        #expect(try world.ask("PUT", "/v1/kv/a?acquire=\(first)").body == "true")
+        #expect(try world.ask("PUT", "/v1/session/destroy/\(first)").body == "true")
+        let client = try world.client()
+        try client.ask("PUT", "/v1/kv/a?acquire=\(second)")
+        world.pass(1_000)
+        #expect(try client.answer()?.body == "true")
+    }
+
     @Test("a session that is not renewed ends, and its key waits for as long as it has asked")
     func ends() throws {
         let world = try ConsulWorld()

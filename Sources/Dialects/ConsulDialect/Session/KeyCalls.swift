@@ -216,14 +216,16 @@ extension ConsulCall {
         }
     }
 
-    /// Whether the last quarter of the delay has come, and `again` is called when it is over.
+    /// Whether the last quarter or step of the delay has come, and `again` is called when it is over.
+    /// Who wants no delay asks for a millisecond, as Patroni does, and the clock in the log has no steps as short as that.
     private func holds(
         _ key: [UInt8], until deadline: NIODeadline?, _ again: @escaping (NIODeadline) -> Void
     ) -> Bool {
         let now = endpoint.eventLoop.now
         let deadline = deadline ?? now + .nanoseconds(Int64(Self.longestHold.nanoseconds))
         guard now < deadline, let delay = try? self.now({ try $0.all.delay(of: key) ?? (.zero, .zero) }),
-            delay.left <= min(Self.longestHold, TimeSpan(nanoseconds: delay.whole.nanoseconds / 4))
+            delay.left <= Self.longestHold,
+            delay.left <= max(Self.holdStep, TimeSpan(nanoseconds: delay.whole.nanoseconds / 4))
         else { return false }
         // The clock may be behind, and is told a little later than its time.
         let pause =
