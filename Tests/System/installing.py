@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""The package and the tarball, installed outside of the tree: the program serves, is upgraded with its data, and goes again."""
+"""The package and the tarball, installed outside of the tree: the program serves, is upgraded with its data, and goes again.
+And what a git URL brings."""
 
 import os
 import re
@@ -67,12 +68,29 @@ def debian(folder, files):
     expect(not enabled.is_symlink() and not list(root.glob("usr/**/bin/*")), "something is left")
 
 
+def by_git_url(folder):
+    """What is committed makes a package of the program that was built here, and is a dependency for others."""
+    if subprocess.run(["git", "-C", places.ROOT, "rev-parse", "HEAD"], capture_output=True).returncode != 0:
+        raise Skip("this tree is no repository")
+    clone, user = folder / "synod", folder / "TokenRing"
+    run("git", "clone", "--quiet", Path(places.ROOT).as_uri(), clone)
+    run("git", "-C", clone, "checkout", "--quiet", "-B", "main")
+    tarball(folder, run(clone / "scripts/package", places.synod(), folder).splitlines()[0])
+    shutil.copytree(clone / "Examples/TokenRing", user)
+    manifest = user / "Package.swift"
+    text, count = re.subn(r'name: "synod", path: "[./]+"', f'url: "{clone.as_uri()}", branch: "main"', manifest.read_text())
+    expect(count == 1, "the example names the libraries in another way")
+    manifest.write_text(text)
+    expect("three tokens are there" in run("swift", "run", "--package-path", user, SYNOD_CORE="1"), "the example does not run")
+
+
 def main():
     report = Report("installing")
     with tempfile.TemporaryDirectory(prefix="synod-package-") as folder:
         files = package(folder, 1)
         report.check("the tarball", tarball, Path(folder), files[0])
         report.check("the Debian package", debian, Path(folder), files)
+        report.check("by a git URL", by_git_url, Path(folder, "cloned"))
     return report.close()
 
 
