@@ -45,7 +45,7 @@ tests: bootstrap
 	$(SWIFT_BUILD) --product synodPackageTests $(DEBUG_FLAGS)
 
 # Other people's clients and suites, each whole: `make test` runs a fair part of those that take long.
-CONFORMANCE = differential client_suites etcd_end_to_end patroni kubernetes etcd_programs consul_programs zookeeper_differential zookeeper_suites zookeeper_tools zookeeper_curator
+CONFORMANCE = differential client_suites etcd_end_to_end patroni kubernetes etcd_programs consul_programs zookeeper_programs zookeeper_differential zookeeper_suites zookeeper_tools zookeeper_curator
 conformance: release
 	@scripts/bootstrap test
 	set -e; for each in $(CONFORMANCE); do $(SHIPPED) python3 -u Tests/Conformance/$$each.py; done

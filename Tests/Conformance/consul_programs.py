@@ -16,9 +16,7 @@ import contextlib
 import http.server
 import json
 import os
-import pwd
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -35,12 +33,13 @@ from harness import peers, places, programs  # noqa: E402
 from harness.consul import Agents, Client, Consul  # noqa: E402
 from harness.report import Report, Skip, expect  # noqa: E402
 from harness.servers import free_port, until  # noqa: E402
+from patroni_pair import PatroniPair  # noqa: E402
 
 PACKAGES = {"vault": "vault", "traefik": "traefik", "prometheus": "prometheus", "coredns": "coredns", "postgresql": "postgres"}
 VENV = os.path.join(places.ROOT, ".build-python", "venv-patroni-consul")
 PATRONI = ["patroni[consul,psycopg3]==4.1.5", "psycopg[binary]"]
-# Both ask again every five seconds: what is later than that is slower.
-SLACK_SECONDS = 5.0
+# Both ask again every five seconds: who needs one more try is slower.
+SLACK_SECONDS = 2.5
 
 
 class Served(NamedTuple):
@@ -189,43 +188,18 @@ def coredns(site: Site) -> float:
 
 
 def patroni(site: Site) -> float:
-    user = "nobody" if os.getuid() == 0 else None
-    if user:
-        os.chown(site.folder, pwd.getpwnam(user).pw_uid, -1)
-    searched = os.pathsep.join([os.path.dirname(site.paths["postgresql"]), os.environ["PATH"]])
-    members = {}
-    for number in (1, 2):
-        rest, database = free_port(), free_port()
-        settings = site.write(f"patroni{number}.yml", json.dumps({
-            "scope": "pair", "name": f"p{number}", "restapi": {"listen": f"127.0.0.1:{rest}", "connect_address": f"127.0.0.1:{rest}"},
-            "consul": {"host": site.address, "register_service": True},
-            "bootstrap": {"dcs": {"ttl": 20, "loop_wait": 5, "retry_timeout": 5}, "initdb": ["data-checksums"]},
-            "postgresql": {
-                "listen": f"127.0.0.1:{database}", "connect_address": f"127.0.0.1:{database}", "data_dir": f"{site.folder}/data{number}",
-                "pgpass": f"{site.folder}/pass{number}", "parameters": {"unix_socket_directories": site.folder, "shared_buffers": "16MB"},
-                "pg_hba": ["local all all trust", "host all all 127.0.0.1/32 trust", "host replication all 127.0.0.1/32 trust"],
-                "authentication": {"superuser": {"username": "boss", "password": "x"}, "replication": {"username": "copy", "password": "x"}}}}))
-        members[rest] = site.start("patroni", settings, user=user, env={**os.environ, "PATH": searched, "HOME": site.folder})
-
-    def which(role: str) -> list[int]:
-        return [port for port in members if members[port].poll() is None and ask(f"http://127.0.0.1:{port}/{role}")[0] == 200]
-
-    soon(120, lambda: which("primary"), "nobody leads")
-    soon(120, lambda: which("replica"), "nobody follows")
+    pair = PatroniPair(site, {"consul": {"host": site.address, "register_service": True}})
+    soon(120, lambda: pair.which("primary"), "nobody leads")
+    soon(120, lambda: pair.which("replica"), "nobody follows")
     soon(60, lambda: len(site.client.get("catalog/service/pair")) == 2, "they are not in the catalog")
     with site.peace:
-        soon(60, lambda: which("replica"), "nobody follows any more")
-        old = which("primary")[0]
-
-        def renewed() -> int:
-            return json.loads(ask(f"http://127.0.0.1:{old}/patroni")[1])["dcs_last_seen"]
-
+        soon(60, lambda: pair.which("replica"), "nobody follows any more")
+        old = pair.which("primary")[0]
         # Its session lasts from when it was renewed, and not from when it is killed.
-        before = renewed()
-        soon(60, lambda: renewed() > before, "the leader renews nothing")
-        os.killpg(members[old].pid, signal.SIGKILL)
-        members[old].wait()
-        return soon(120, lambda: [port for port in which("primary") if port != old], "nobody takes over")
+        before = pair.status(old)["dcs_last_seen"]
+        soon(60, lambda: pair.status(old)["dcs_last_seen"] > before, "the leader renews nothing")
+        pair.kill(old)
+        return soon(120, lambda: pair.which("primary"), "nobody takes over")
 
 
 USERS: dict[str, Callable[[Site], float]] = {
