@@ -30,6 +30,26 @@ import Testing
         try world.ask(method, path + (path.contains("?") ? "&" : "?") + "token=" + secret, body)
     }
 
+    @Test(
+        "a role or a way to log in that is not there is not found",
+        arguments: ["role/name/x", "auth-method/x"])
+    func missing(path: String) throws {
+        #expect(try ask("GET", "/v1/acl/" + path).status == 404)
+    }
+
+    @Test("a proxy needs the right to itself and to what it stands for, or nothing is registered")
+    func proxies() throws {
+        let web = try token(#"service "web" { policy = "write" } node_prefix "" { policy = "write" }"#)
+        let proxy = #"{"Service":"web","Kind":"connect-proxy","Proxy":{"DestinationServiceName":"db"}}"#
+        for (path, body) in [
+            ("agent/service/register", #"{"Name":"web","Connect":{"SidecarService":{}}}"#),
+            ("agent/service/register", proxy),
+            ("catalog/register", #"{"Node":"far","Address":"10.0.0.1","Service":\#(proxy)}"#),
+            ("txn", #"[{"Service":{"Verb":"set","Node":"default","Service":\#(proxy)}}]"#),
+        ] { #expect(try ask("PUT", "/v1/" + path, body, as: web).body.contains("Permission denied")) }
+        #expect(try ask("GET", "/v1/catalog/service/web").body == "[]")
+    }
+
     @Test("a token opens what its rules say, for as long as it is there")
     func opens() throws {
         let reader = try token(#"key_prefix "a/" { policy = "read" } key "a/secret" { policy = "deny" }"#)

@@ -77,6 +77,32 @@ import Testing
         #expect(refused.body == "apply failed: Missing check 'none' registration")
     }
 
+    @Test("a sidecar is registered beside its service, keeps its port and goes with it")
+    func sidecars() throws {
+        let world = try ConsulWorld()
+        func sidecar(_ id: String) throws -> JSONValue? {
+            try JSONReader.value(in: Array(world.ask("GET", "/v1/agent/services").body.utf8))[
+                id + "-sidecar-proxy"]
+        }
+        for (id, own) in [("a", "{}"), ("b", #"{"Tags":["own"],"Checks":null}"#), ("a", "{}")] {
+            let body = #"{"id":"\#(id)","name":"web","tags":["t"],"connect":{"sidecar_service":\#(own)}}"#
+            #expect(try world.ask("PUT", "/v1/agent/service/register", body).status == 200)
+        }
+        let (a, b) = (try #require(try sidecar("a")), try #require(try sidecar("b")))
+        #expect(a["Port"] == .number(21000) && b["Port"] == .number(21001))
+        #expect(a["Tags"] == .texts(["t"]) && b["Tags"] == .texts(["own"]))
+        #expect(a["Kind"] == .text("connect-proxy") && a["Proxy"]?["DestinationServiceName"] == .text("web"))
+        #expect(try world.ask("GET", "/v1/health/service/web-sidecar-proxy?passing").body == "[]")
+        #expect(try world.ask("PUT", "/v1/agent/service/deregister/a").status == 200)
+        #expect(try sidecar("a") == nil && sidecar("b") == b)
+    }
+
+    @Test("an interval of less than a millisecond is one", arguments: ["10", #""10us""#])
+    func shortInterval(interval: String) throws {
+        let body = #"{"name":"c","tcp":"127.0.0.1:1","interval":\#(interval)}"#
+        #expect(try ConsulWorld().ask("PUT", "/v1/agent/check/register", body).status == 200)
+    }
+
     @Test("a service of the agent is well for as long as its client says so in time")
     func agent() throws {
         let world = try ConsulWorld()

@@ -44,6 +44,8 @@ public struct CatalogService: Hashable, Sendable {
     /// How much of the clients it is to have, while it is well and with a warning.
     public var weights: (passing: Int64, warning: Int64) = (1, 1)
     public var enablesTagOverride = false
+    /// What it is to proxies, in JSON; empty where its client has said nothing of that.
+    public var mesh = ""
     public internal(set) var created: Int64 = 0
     public internal(set) var modified: Int64 = 0
 
@@ -139,7 +141,8 @@ extension CommandEncoder {
         }
         write(service.meta)
         for number in [service.port, service.weights.passing, service.weights.warning] { write(number) }
-        write(service.enablesTagOverride ? UInt8(1) : 0)
+        write((service.enablesTagOverride ? UInt8(1) : 0) | (service.mesh.isEmpty ? 0 : 2))
+        if !service.mesh.isEmpty { write(service.mesh) }
         write(service.created)
         write(service.modified)
     }
@@ -189,7 +192,9 @@ extension CommandDecoder {
         service.meta = try pairs()
         service.port = try signedNumber()
         service.weights = (try signedNumber(), try signedNumber())
-        service.enablesTagOverride = try flags(below: 2) == 1
+        let marks = try flags(below: 4)
+        service.enablesTagOverride = marks & 1 != 0
+        if marks & 2 != 0 { service.mesh = try text() }
         service.created = try signedNumber()
         service.modified = try signedNumber()
         return service

@@ -66,7 +66,7 @@ extension ConsulCall {
         case .registerService: try registerService()
         case .removeService(let id):
             try demandService(id)
-            submit(.deregister(node: nodeName, service: id, check: nil)) { _ in ConsulAnswer() }
+            try removeService(id)
         case .serviceMaintenance(let id): try maintain(service: id)
         case .maintenance: try maintain(service: nil)
         case .registerCheck: try registerCheck()
@@ -156,7 +156,8 @@ extension ConsulCall {
 
     static func json(_ service: CatalogService, in datacenter: String) -> JSONValue {
         guard case .members(let members) = JSONValue.service(service) else { return .null }
-        let left = ["Proxy", "Connect", "CreateIndex", "ModifyIndex"]
+        let mesh = service.meshFields
+        let left = ["Proxy", "Connect", "CreateIndex", "ModifyIndex"].filter { mesh[$0] == nil }
         return .members(
             members.filter { !left.contains($0.name) }.map { member in
                 member.name == "Meta" ? .init(name: "Meta", value: .pairs(service.meta ?? [])) : member

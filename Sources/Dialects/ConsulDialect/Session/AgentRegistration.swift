@@ -5,8 +5,33 @@ import TextForms
 extension ConsulCall {
     // MARK: Services
 
+    private typealias Offer = (service: CatalogService, checks: [CatalogCheck])
+
     func registerService() throws(ConsulFault) {
         let fields = try fields()
+        let asked = try offer(in: fields)
+        inspect { [self] reader in
+            let known = try reader.all.services(of: nodeName)
+            var changes = try commands(for: asked, among: known, reader)
+            if let sidecar = try fields.sidecar(of: asked.service, among: known) {
+                changes += try commands(for: try offer(in: sidecar), among: known, reader)
+            }
+            return submit(inTurn: changes[...])
+        }
+    }
+
+    /// With its sidecar. It waits for no view: a service that ends may not stay for the answer.
+    func removeService(_ id: String) throws(ConsulFault) {
+        let sidecars = try now { try $0.all.services(of: nodeName).filter { $0.isSidecar(of: id) } }
+        submit(.deregister(node: nodeName, service: id, check: nil)) { [self] _ in
+            submit(
+                inTurn: sidecars.map {
+                    CatalogCommand.deregister(node: nodeName, service: $0.id, check: nil)
+                }[...])
+        }
+    }
+
+    private func offer(in fields: RequestFields) throws(ConsulFault) -> Offer {
         var service = try fields.service()
         guard !service.name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }
         if fields.value["Weights"] != nil, fields.value["Weights"] != .null, service.weights.passing < 1 {
@@ -26,30 +51,36 @@ extension ConsulCall {
             check.serviceID = service.id
             checks.append(check)
         }
+        return (service, checks)
+    }
+
+    /// What registers it, where the client may.
+    private func commands(
+        for offer: Offer, among services: [CatalogService], _ reader: SeenCatalog
+    ) throws -> [CatalogCommand] {
+        let (service, checks) = offer
+        let before = services.first { CatalogNames.areSame($0.id, service.id) }
+        for case let name? in [service.name, service.destination, before?.name] {
+            try demand(service: name, reader.rights)
+        }
+        for check in checks { try demand(replacing: check, reader) }
+        let known = try reader.all.checks(of: nodeName).filter {
+            CatalogNames.areSame($0.serviceID, service.id)
+        }
         let replaces =
             query.values("replace-existing-checks").first.map { !["0", "false"].contains($0) } ?? false
-        inspect { [self, service, checks] reader in
-            try demand(service: service.name, reader.rights)
-            let before = try reader.all.services(of: nodeName).first {
-                CatalogNames.areSame($0.id, service.id)
+        let gone = replaces ? known.map(\.id).filter { id in !checks.contains { $0.id == id } } : []
+        // What is known of how well it is stays known.
+        let kept = checks.map { check in
+            var check = check
+            if let before = known.first(where: { $0.id == check.id }), !check.hasStatus {
+                (check.status, check.output) = (before.status, before.output)
             }
-            if let before { try demand(service: before.name, reader.rights) }
-            for check in checks { try demand(replacing: check, reader) }
-            let known = try reader.all.checks(of: nodeName).filter {
-                CatalogNames.areSame($0.serviceID, service.id)
-            }
-            let gone = replaces ? known.map(\.id).filter { id in !checks.contains { $0.id == id } } : []
-            // What is known of how well it is stays known.
-            let kept = checks.map { check in
-                var check = check
-                if let before = known.first(where: { $0.id == check.id }), !check.hasStatus {
-                    (check.status, check.output) = (before.status, before.output)
-                }
-                return check
-            }
-            remove(gone[...]) { [self] in register(service, kept) }
-            return nil
+            return check
         }
+        return gone.map { .deregister(node: nodeName, service: nil, check: $0) } + [
+            registration(service, kept)
+        ]
     }
 
     /// To change what has the check's id now, be it another service's.
@@ -58,25 +89,25 @@ extension ConsulCall {
         if let known { try demand(check: known, reader) }
     }
 
-    private func remove(_ checks: ArraySlice<String>, then next: @escaping () -> Void) {
-        guard let first = checks.first else {
-            next()
-            return endpoint.flush()
-        }
-        submit(.deregister(node: nodeName, service: nil, check: first)) { [self] _ in
-            remove(checks.dropFirst(), then: next)
-            return nil
-        }
+    /// The answer, once none is left.
+    private func submit(inTurn commands: ArraySlice<CatalogCommand>) -> ConsulAnswer? {
+        guard let first = commands.first else { return ConsulAnswer() }
+        submit(first) { [self] _ in submit(inTurn: commands.dropFirst()) }
         endpoint.flush()
+        return nil
     }
 
-    func register(_ service: CatalogService?, _ checks: [CatalogCheck]) {
+    private func registration(_ service: CatalogService?, _ checks: [CatalogCheck]) -> CatalogCommand {
         var registration = CatalogRegistration(CatalogNode(name: nodeName, address: ""))
         registration.keepsNode = true
         (registration.service, registration.checks) = (service, checks)
-        submit(.register(registration)) { outcome in
-            if case .noSuchPlace = outcome, let id = checks.first?.serviceID {
-                throw ConsulFault("ServiceID \"\(id)\" does not exist")
+        return .register(registration)
+    }
+
+    private func register(_ check: CatalogCheck) {
+        submit(registration(nil, [check])) { outcome in
+            if case .noSuchPlace = outcome {
+                throw ConsulFault("ServiceID \"\(check.serviceID)\" does not exist")
             }
             return ConsulAnswer()
         }
@@ -112,7 +143,7 @@ extension ConsulCall {
                 try demand(replacing: registered, seen)
             }
         }
-        register(nil, [check])
+        register(check)
     }
 
     /// Only of a check that somebody has to say again and again.
@@ -163,7 +194,7 @@ extension ConsulCall {
                 if try reader.all.checks(of: nodeName).contains(where: { $0.id == check.id }) {
                     return ConsulAnswer()
                 }
-                register(nil, [check])
+                register(check)
             } else {
                 submit(.deregister(node: nodeName, service: nil, check: check.id)) { _ in ConsulAnswer() }
             }
@@ -245,15 +276,16 @@ extension RequestFields {
         return try text(name) ?? ""
     }
 
+    /// Rounded up, as none means that there is no such time.
     func milliseconds(_ name: String) throws(ConsulFault) -> UInt64 {
         switch value[name] {
         case nil, .null, .text(""): return 0
-        case .number(let text): return UInt64(min(max(0, Double(text) ?? 0), 9e18) / 1e6)
+        case .number(let text): return UInt64((min(max(0, Double(text) ?? 0), 9e18) / 1e6).rounded(.up))
         case .text(let text):
             guard let span = GoDuration.nanoseconds(text) else {
                 throw ConsulFault(.badRequest, "Request decode failed: time: invalid duration \"\(text)\"")
             }
-            return UInt64(max(0, span) / 1_000_000)
+            return (UInt64(max(0, span)) + 999_999) / 1_000_000
         default: throw ConsulFault(.badRequest, "Request decode failed: \(name) is no duration")
         }
     }

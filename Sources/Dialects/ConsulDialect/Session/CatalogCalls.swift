@@ -77,6 +77,7 @@ extension ConsulCall {
             let services = try seen.all.services(of: wanted.node.name)
             if let service = wanted.service {
                 try seen.rights.demand(.write, .service, service.name)
+                if let name = service.destination { try seen.rights.demand(.write, .service, name) }
                 if let known = services.first(where: { CatalogNames.areSame($0.id, service.id) }) {
                     try seen.rights.demand(.write, .service, known.name)
                 }

@@ -41,7 +41,8 @@ extension ConsulCall {
         _ document: CatalogDocument?, _ kind: CatalogDocument.Kind, in reader: SeenCatalog
     ) throws -> Finding {
         let answer = try document.map { ConsulAnswer.json(try access($0, in: reader.all)) }
-        return try finding(answer ?? absent(.noToken), about: kind, in: reader)
+        let missing = kind == .policy || kind == .token ? absent(.noToken) : .nothingThere
+        return try finding(answer ?? missing, about: kind, in: reader)
     }
 
     func answerAccess(_ kind: CatalogDocument.Kind, _ id: String?) throws(ConsulFault) {

@@ -156,7 +156,9 @@ extension SeenCatalog {
             case .service(let service, let node):
                 let known = try all.services(of: node).first { CatalogNames.areSame($0.id, service.id) }
                 // It may have another name than it is said to have.
-                let names = [service.name, known?.name ?? ""].filter { !$0.isEmpty }
+                let names = [service.name, known?.name ?? "", service.destination ?? ""].filter {
+                    !$0.isEmpty
+                }
                 return names.isEmpty
                     ? rights.allows(level, .service, "")
                     : names.allSatisfy { rights.allows(level, .service, $0) }

@@ -51,6 +51,7 @@ extension RequestFields {
             service.weights = (try fields.number("Passing") ?? 0, try fields.number("Warning") ?? 0)
         }
         service.enablesTagOverride = value["EnableTagOverride"] == .flag(true)
+        service.mesh = try mesh()
         if case .members(let members)? = value["TaggedAddresses"] {
             var addresses: [CatalogService.Address] = []
             for member in members {

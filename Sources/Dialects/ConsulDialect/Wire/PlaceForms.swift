@@ -45,11 +45,15 @@ extension JSONValue {
         if let addresses = addresses(service) {
             members.append(Member(name: "TaggedAddresses", value: addresses))
         }
+        let mesh = service.meshFields
+        for name in ["Kind", "Locality"] {
+            if let value = mesh[name] { members.append(Member(name: name, value: value)) }
+        }
         guard
             case .members(let rest) = JSONValue.object([
                 "Meta": pairs(service.meta), "Port": .number(service.port), "Weights": weights(service),
-                "EnableTagOverride": .flag(service.enablesTagOverride), "Proxy": proxy(),
-                "Connect": .object([:]),
+                "EnableTagOverride": .flag(service.enablesTagOverride), "Proxy": mesh["Proxy"] ?? proxy(),
+                "Connect": mesh["Connect"] ?? .object([:]),
                 "CreateIndex": .number(service.created), "ModifyIndex": .number(service.modified),
             ])
         else { return .null }
@@ -58,12 +62,14 @@ extension JSONValue {
 
     /// A service with its node, side by side.
     static func offer(_ node: CatalogNode, _ service: CatalogService, in datacenter: String) -> JSONValue {
+        let mesh = service.meshFields
         var members: [Member] = [
             Member(name: "ID", value: .text(node.id)), Member(name: "Node", value: .text(node.name)),
             Member(name: "Address", value: .text(node.address)),
             Member(name: "Datacenter", value: .text(datacenter)),
             Member(name: "TaggedAddresses", value: pairs(node.taggedAddresses)),
-            Member(name: "NodeMeta", value: pairs(node.meta)), Member(name: "ServiceKind", value: .text("")),
+            Member(name: "NodeMeta", value: pairs(node.meta)),
+            Member(name: "ServiceKind", value: mesh["Kind"] ?? .text("")),
             Member(name: "ServiceID", value: .text(service.id)),
             Member(name: "ServiceName", value: .text(service.name)),
             Member(name: "ServiceTags", value: .texts(service.tags ?? [])),
@@ -72,12 +78,16 @@ extension JSONValue {
         if let addresses = addresses(service) {
             members.append(Member(name: "ServiceTaggedAddresses", value: addresses))
         }
+        if let locality = mesh["Locality"] {
+            members.append(Member(name: "ServiceLocality", value: locality))
+        }
         guard
             case .members(let rest) = JSONValue.object([
                 "ServiceWeights": weights(service), "ServiceMeta": pairs(service.meta ?? []),
                 "ServicePort": .number(service.port), "ServiceSocketPath": .text(""),
-                "ServiceEnableTagOverride": .flag(service.enablesTagOverride), "ServiceProxy": proxy(),
-                "ServiceConnect": .object([:]), "CreateIndex": .number(service.created),
+                "ServiceEnableTagOverride": .flag(service.enablesTagOverride),
+                "ServiceProxy": mesh["Proxy"] ?? proxy(),
+                "ServiceConnect": mesh["Connect"] ?? .object([:]), "CreateIndex": .number(service.created),
                 "ModifyIndex": .number(service.modified),
             ])
         else { return .null }
