@@ -267,9 +267,15 @@ def main():
     for user, method, name, way, ask in cells():
         outcomes = []
         for door in doors:
-            outcomes.append(ask(door))
+            try:
+                outcomes.append(ask(door))
+            except TimeoutError:
+                sys.exit(f"{user}: {method} {name} ({way}): no answer from the {'reference' if door is reference else 'subject'}")
             if outcomes[-1] is OPEN:
                 door.mend(method, name)
+            if method in ("MemberRemove", "MemberUpdate"):
+                # etcd answers a change of members before Raft counts it as applied, and drops another that comes in between.
+                door.server.call("Put", put(b"b"), door.metadata("root"))
         count += 1
         cell = f"{user}: {method} {name} ({way})"
         if user in refused:
