@@ -40,7 +40,8 @@ extension MemberRun {
             if occurrence == .woke(Wake.tree) { try settleTree(since: healed) }
             if occurrence == .woke(Wake.catalog) { try settleCatalog(since: healed) }
             guard occurrence == .woke(Wake.probe) else { continue }
-            if let late = awaited.first(where: { isLate($0.invoked, since: healed) }) {
+            if let late = awaited.first(where: { isLate($0.invoked, since: healed) && !awaitsCompaction($0) })
+            {
                 throw Violation(.liveness, "\(late.process) does not answer \(late.kind)")
             }
             if members.allSatisfy({ probed.contains($0) }), awaited.isEmpty, isConverged,
@@ -69,6 +70,11 @@ extension MemberRun {
     /// have no room to do what it is asked to wait for.
     func isLate(_ invoked: Instant, since healed: Instant) -> Bool {
         max(invoked, healed) + Self.requestTimeout * 2 + .seconds(6) < cluster.now
+    }
+
+    /// That takes as long as there is to remove, which only `patience` bounds.
+    private func awaitsCompaction(_ operation: MemberClients.Operation) -> Bool {
+        operation.kind == .other && cluster[operation.process]?.member?.hasCompactionLeft == true
     }
 
     /// Everybody has applied everything, one leads, has given the votes that were promised, and no lease is left.
