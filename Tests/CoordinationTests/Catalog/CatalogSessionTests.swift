@@ -82,6 +82,23 @@ import Testing
         #expect(try !isThere(session, in: catalog))
     }
 
+    @Test("a log that was held up takes no more than one step of the clock from what it applies then")
+    func heldUp() throws {
+        let catalog = try Catalog()
+        var leaders = Leaders(catalog: catalog)
+        let session = try catalog.session(ttl: 10_000)
+        try leaders.look()
+        leaders.now = leaders.now + .seconds(1)
+        let late = leaders.clock.onLook(try catalog.read { try $0.clock() }, at: leaders.now)
+        leaders.now = leaders.now + .seconds(3)
+        try catalog.apply(.renewSession(session))
+        try catalog.apply(try #require(late))
+        try leaders.pass(18_700)
+        #expect(try isThere(session, in: catalog))
+        try leaders.pass(300)
+        #expect(try !isThere(session, in: catalog))
+    }
+
     @Test("of two that take themselves for the leader one tells the time")
     func twoLeaders() throws {
         let catalog = try Catalog()

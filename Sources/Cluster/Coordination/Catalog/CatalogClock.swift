@@ -39,9 +39,7 @@ public struct CatalogClock {
             return nil
         }
         guard let seen, seen.time == look.time else {
-            // It counts from when it was told, and not from when it is seen.
-            let at = told.flatMap { $0.time == look.time ? $0.at : nil } ?? now
-            (self.seen, told) = ((look.time, at), nil)
+            (self.seen, told) = ((look.time, beginning(of: look.time, seenAt: now)), nil)
             // What has not begun can begin at the time that it is by now.
             return look.next == 0 ? tell(look, time(at: now), at: now) : nil
         }
@@ -55,6 +53,14 @@ public struct CatalogClock {
         let isDue = look.next.map { $0 <= time } ?? false
         guard isDue || now.since(seen.at) >= Self.mostBehind else { return nil }
         return tell(look, time, at: now)
+    }
+
+    /// A time counts from when it was told, and not from when it is seen. But what was applied just before it has lost its step
+    /// already, and must not lose more than `mostAtOnce` with the while for which the log was held up.
+    private func beginning(of time: UInt64, seenAt now: Instant) -> Instant {
+        guard let told, let seen, told.time == time else { return now }
+        let lost = (time - seen.time) * 1_000_000 + now.since(told.at).nanoseconds
+        return told.at + TimeSpan(nanoseconds: lost - min(lost, Self.mostAtOnce.nanoseconds))
     }
 
     private func time(at now: Instant) -> UInt64 {
