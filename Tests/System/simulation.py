@@ -105,6 +105,7 @@ def main():
         ("five processes with faults keep every promise", sweep, 5, part),
         ("multicasts of every kind keep their promises", multicasts, 40),
         ("a removed member that was elected unawares gives up the lead when it learns more", rare_run, 12250026),
+        ("a first member that restarts between a checkpoint and its forming does not leave", rare_run, 12287208),
         ("a seed has the same trace twice", replay, 5, 7),
         ("what was found is there for programs", as_json),
         ("Ctrl-C ends a sweep with what it has found so far", interrupted),

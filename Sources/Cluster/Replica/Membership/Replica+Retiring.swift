@@ -6,6 +6,8 @@ extension Replica {
     /// A process that was a member and is none any more leaves once the configuration without it has chosen
     /// something: until then the others may need it to learn of that configuration.
     mutating func retireIfRemoved(_ outputs: inout [ReplicaOutput]) {
+        // Who knew the first configuration from a checkpoint alone knows none after a restart, until it is formed.
+        guard configuration.epoch > 0 else { return }
         if configuration.isMember(me) { wasMember = true }
         guard wasMember, !isRetired, !configuration.isMember(me), leadership == nil,
             chosenUpTo > configurationSlot
