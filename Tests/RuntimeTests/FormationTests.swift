@@ -186,19 +186,27 @@ struct FormationTests {
 
     @Test("a store that is lost beside a log that no longer holds everything stops the start")
     func lostStore() throws {
-        let cluster = TestCluster(size: 1) {
+        let cluster = TestCluster(size: 3) {
             $0.checkpointEntries = 10
             $0.catchUpEntries = 5
         }
-        let server = try cluster.start("n1")
-        let client = TestClient(server)
-        for number in 0..<300 { try client.call(put("k\(number)", "v")) }
-        #expect(eventually { server.status.appliedSlot > 300 })
-        cluster.stop("n1")
-        try cluster.start("n1")
-        cluster.stop("n1")
-        for name in try FileManager.default.contentsOfDirectory(atPath: "\(cluster.directory)/n1")
-        where name.hasPrefix("store-") { try remove(cluster, "n1", "/\(name)") }
-        #expect { try cluster.start("n1") } throws: { "\($0)".contains("do not belong together") }
+        try cluster.startAll()
+        let leader = try #require(cluster.leader())
+        let away = try #require(cluster.names.first { $0 != leader })
+        // A log on the disk goes in whole segments. It surely lacks its beginning once a checkpoint has replaced that.
+        for round in 0..<100 where !cluster.hasLogged("\(away) info installed a checkpoint") {
+            cluster.stop(away)
+            for number in 0..<50 {
+                try #require(putEventually("k\(round)-\(number)", at: cluster.servers[leader]!))
+            }
+            let back = try cluster.start(away)
+            try #require(eventually(within: 30) { isThere("k\(round)-49", at: back) })
+        }
+        try #require(cluster.hasLogged("\(away) info installed a checkpoint"))
+        try #require(putEventually("behind the checkpoint", at: cluster.servers[away]!))
+        cluster.stop(away)
+        for name in try FileManager.default.contentsOfDirectory(atPath: "\(cluster.directory)/\(away)")
+        where name.hasPrefix("store-") { try remove(cluster, away, "/\(name)") }
+        #expect { try cluster.start(away) } throws: { "\($0)".contains("do not belong together") }
     }
 }
