@@ -45,8 +45,8 @@ def members(seeds):
     return f"{seeds} seeds"
 
 
-def rare_run(seed):
-    code, text = simulate("members", "--seed", seed)
+def rare_run(seed, what=("members",)):
+    code, text = simulate(*what, "--seed", seed)
     expect(code == 0, text[-3000:])
 
 
@@ -106,6 +106,7 @@ def main():
         ("multicasts of every kind keep their promises", multicasts, 40),
         ("a removed member that was elected unawares gives up the lead when it learns more", rare_run, 12250026),
         ("a first member that restarts between a checkpoint and its forming does not leave", rare_run, 12287208),
+        ("a cluster forms although its founder lost its log before anybody heard of it", rare_run, 71005105, ("--processes", 3)),
         ("a seed has the same trace twice", replay, 5, 7),
         ("what was found is there for programs", as_json),
         ("Ctrl-C ends a sweep with what it has found so far", interrupted),

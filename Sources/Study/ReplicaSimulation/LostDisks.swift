@@ -82,6 +82,18 @@ struct LostDisks {
         return true
     }
 
+    /// First members that may not start any more, if nobody else knows how the cluster was formed. All others wait for them.
+    func blockingFormation(of members: [ProcessID]) -> [ProcessID] {
+        let blocking = members.filter(mayRefuse)
+        return formed.allSatisfy(blocking.contains) ? blocking : []
+    }
+
+    /// Its operator has emptied its directory.
+    mutating func noteEmptied(_ process: ProcessID) {
+        refused.removeAll { $0 == process }
+        withoutLog.removeAll { $0 == process }
+    }
+
     mutating func noteRefused(_ process: ProcessID) { refused.append(process) }
 
     func knowsFormation(_ process: ProcessID) -> Bool { formed.contains(process) }

@@ -347,6 +347,11 @@ public struct ReplicaRun {
 
     private mutating func recover() throws(Violation) {
         cluster.endShelter()
+        // A cluster forms only with all its first members, so the operator starts such a one with an empty directory.
+        for process in lost.blockingFormation(of: plan.members) {
+            lost.noteEmptied(process)
+            lose(LostDisks.Loss(process: process, part: .everything), for: .zero)
+        }
         let healthy = drawnHealthy()
         let started = cluster.processes.filter { cluster.isUp($0) }
         guard !healthy.isEmpty else { return }
