@@ -15,8 +15,9 @@ from harness import places
 from harness.certificates import NAMES, Authority, OwnCertificate
 from harness.gateway import Gateway
 from harness.report import Report, Skip, expect
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, Member, free_port, until
 from moved_members import QUIET, says, unstarted
+from snapshots import save
 
 READY = "ready to serve client requests"
 
@@ -90,12 +91,51 @@ def without_proc():
     expect(done.returncode == 1 and "/proc is not mounted" in done.stderr, str(done))
 
 
+def restored_where_etcd_starts():
+    with tempfile.TemporaryDirectory() as folder, Cluster("synod", 1, QUIET) as cluster:
+        cluster.members[0].gateway.put("kept", "1")
+        save(cluster, os.path.join(folder, "file"))
+        os.symlink(places.synod(), os.path.join(folder, "etcdutl"))
+        subprocess.run(["./etcdutl", "snapshot", "restore", "file"], cwd=folder, check=True, capture_output=True)
+        expect(sorted(os.listdir(folder)) == ["default.etcd", "etcdutl", "file"], str(os.listdir(folder)))
+
+
+def two_added():
+    """etcdctl prints a member that has not started without a name."""
+    with Cluster("synod", 3, QUIET) as cluster:
+        absent, added = Member(cluster, 3), Member(cluster, 4)
+        cluster.members[0].gateway.call("/v3/cluster/member/add", {"peerURLs": [absent.peer_url], "isLearner": True})
+        until(30, lambda: cluster.members[0].gateway.call("/v3/cluster/member/add", {"peerURLs": [added.peer_url]}), "it is not added")
+        cluster.members.append(added)
+        listed = ",".join(f"{member.name}={member.peer_url}" for member in cluster.members)
+        added.flags = [f"--initial-cluster={listed},={absent.peer_url}", "--initial-cluster-state=existing"]
+        added.start()
+        cluster.wait_ready()
+
+
+def file_as_typed():
+    """A byte order mark, YAML's other words and numbers, capitals, and a key that stands twice."""
+    with unstarted(1) as cluster:
+        member = cluster.members[0]
+        path = Path(cluster.directory, "etcd.yml")
+        path.write_text(
+            f"\ufeffname: first\nname: {member.name}\ndata-dir: {member.directory}\nlog-level: WARN\npre-vote: yes\nsnapshot-count: 10_000\n"
+            f"listen-client-urls: http://{member.endpoint}\nadvertise-client-urls: http://{member.endpoint}\n"
+            f"listen-peer-urls: {member.peer_url}\n", encoding="utf-8")
+        member.flags = [f"--config-file={path}"]
+        member.start()
+        cluster.wait_ready()
+
+
 def main():
     report = Report("in an etcd's place")
     report.check("ready only with a cluster", ready_with_cluster)
     report.check("why a client's certificate is refused", refused_certificates)
     report.check("the certificate that a server makes itself", own_certificate)
     report.check("a cluster on one machine whose member has no port ends", cluster_without_port)
+    report.check("a restore without a directory goes where an etcd starts", restored_where_etcd_starts)
+    report.check("a member joins while another that was added has not started", two_added)
+    report.check("a configuration file as people save it", file_as_typed)
     report.check("without /proc the program says so", without_proc)
     return report.close()
 

@@ -224,6 +224,20 @@ def grows(is_standalone):
             session.stat("/kept")
 
 
+def listed_as_in_the_file():
+    """ZooKeeper's own parser, and so Curator, refuses a server whose two ports are the same."""
+    with ensemble("synod-cfg", 3, **SETTINGS) as cluster, connected(cluster.members[0].address) as client:
+        lines = [member.line.split(";")[0].encode() for member in cluster.members]
+        until(30, lambda: all(line in client.get("/zookeeper/config")[0] for line in lines), "/zookeeper/config has other ports")
+
+
+def neither_true_nor_false():
+    with contextlib.ExitStack() as stack:
+        member = stack.push(ensemble("synod-cfg", 1, reconfigEnabled="yes", **SETTINGS)).members[0]
+        member.start()
+        expect(member.process.wait(20) != 0 and "reconfigEnabled" in member.log_tail(), member.log_tail())
+
+
 def log_of_clients():
     with ensemble("synod-cfg", 1, maxClientCnxns=3, tickTime=100, **SETTINGS) as cluster:
         member = cluster.members[0]
@@ -255,6 +269,8 @@ def main():
     report.check("a backup, and a client from after it", restored_backup)
     report.check("an ensemble of one grows", grows, False)
     report.check("a server that stood alone grows", grows, True)
+    report.check("/zookeeper/config has the ports of the file", listed_as_in_the_file)
+    report.check("a value that is neither true nor false is refused", neither_true_nor_false)
     report.check("the log says what becomes of clients", log_of_clients)
     return report.close()
 
