@@ -2,11 +2,12 @@
 # `check` and `test` never write to the tree; `format` and `docs` do.
 
 .DEFAULT_GOAL := run
-.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load group-bench faults group-faults upgrade format docs bootstrap release
+.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults group-faults upgrade format docs bootstrap release
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
-	Benchmarks/Load/Sources Benchmarks/Load/Package.swift Benchmarks/Groups/Sources Benchmarks/Groups/Package.swift
+	Benchmarks/Load/Sources Benchmarks/Load/Package.swift Benchmarks/Groups/Sources Benchmarks/Groups/Package.swift \
+	Benchmarks/Clients/Sources Benchmarks/Clients/Package.swift
 
 # What is measured is the release, also where a debug build is newer.
 SHIPPED = SYNOD_BINARY="$${SYNOD_BINARY:-$(CURDIR)/.build/release/synod}"
@@ -70,6 +71,7 @@ check: bootstrap lint
 	for product in synodPackageTests synod synod-lab; do SYNOD_STRICT=1 $(SWIFT_BUILD) --product $$product $(DEBUG_FLAGS) || exit; done
 	SYNOD_STRICT=1 swift build -c release --package-path Benchmarks/Load
 	SYNOD_STRICT=1 swift build -c release --package-path Benchmarks/Groups
+	SYNOD_STRICT=1 swift build -c release --package-path Benchmarks/Clients
 	SYNOD_CORE=1 swift test --scratch-path .build-core $(DEBUG_FLAGS) --filter ArchitectureTests
 
 # Deliberate errors, one after the other, each of which must be caught. MUTATIONS narrows it: MUTATIONS="--area replica".
@@ -91,13 +93,17 @@ sweeper:
 		-Xswiftc -cross-module-optimization -Xswiftc -enforce-exclusivity=unchecked
 
 # The same load on Synod and on each etcd that is here. BENCH narrows it: BENCH="--sizes 1 --operations put".
-bench: release load
-	@scripts/bootstrap test
+bench: release load client-load
+	@scripts/bootstrap bench
 	$(SHIPPED) python3 -u Benchmarks/bench.py $(BENCH)
 
 # The generator of the bench's load on many keys.
 load:
 	$(SWIFT_BUILD) -c release --package-path Benchmarks/Load
+
+# The bench's load by SynodClient.
+client-load:
+	swift build -c release --package-path Benchmarks/Clients $(RELEASE_FLAGS)
 
 # Groups of three that multicast as much as they can. GROUP_BENCH="--beside COMMAND" measures another system in turns.
 group-bench:
@@ -128,7 +134,7 @@ format:
 	swift format --in-place --recursive $(FORMATTED)
 
 # Pages that are written from the sources: the flags of the server, and those of the public libraries, which
-# are not part of the tree and lie in .build-docs/pages.
+# are not part of the tree and lie in .build-docs/pages and .build-docs-client/pages.
 DOCUMENTED = Automata LogicalTime Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation ModelChecking Linearizability
 docs: release
 	.build/release/synod flags > docs/operations/flags.md
@@ -136,3 +142,6 @@ docs: release
 		--allow-writing-to-directory .build-docs/pages generate-documentation \
 		$(addprefix --target ,$(DOCUMENTED)) --enable-experimental-combined-documentation \
 		--warnings-as-errors --output-path .build-docs/pages
+	SYNOD_DOCS=1 swift package --scratch-path .build-docs-client \
+		--allow-writing-to-directory .build-docs-client/pages generate-documentation \
+		--target SynodClient --warnings-as-errors --output-path .build-docs-client/pages

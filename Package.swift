@@ -30,6 +30,8 @@ let nio = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
+let nioHTTP2 = Target.Dependency.product(name: "NIOHTTP2", package: "swift-nio-http2")
+let nioHPACK = Target.Dependency.product(name: "NIOHPACK", package: "swift-nio-http2")
 let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
 let tracing = Target.Dependency.product(
     name: "Tracing", package: "swift-distributed-tracing", condition: ofServer)
@@ -48,6 +50,7 @@ enum Folder: String {
     case cluster = "Cluster"
     case dialects = "Dialects"
     case groups = "Groups"
+    case clients = "Clients"
     case study = "Study"
     case commands = "Commands"
 
@@ -56,12 +59,14 @@ enum Folder: String {
         switch self {
         case .base: []
         case .protocols, .network: [(.base, nil)]
-        case .cluster: [(.base, nil), (.protocols, ["Paxos"]), (.network, ["PeerLinks"])]
-        case .dialects: [(.base, nil), (.network, nil), (.cluster, ["Coordination"])]
+        case .cluster: [(.base, nil), (.protocols, ["Paxos", "ChubbyProtocol"]), (.network, ["PeerLinks"])]
+        case .dialects:
+            [(.base, nil), (.protocols, ["ChubbyProtocol"]), (.network, nil), (.cluster, ["Coordination"])]
         case .groups: [(.base, nil), (.protocols, nil), (.network, nil)]
+        case .clients: [(.base, nil), (.protocols, ["ChubbyProtocol", "ClientSessions"])]
         case .study: [(.base, nil), (.protocols, nil), (.network, ["PeerLinks"]), (.cluster, nil)]
         case .commands:
-            [.base, .protocols, .network, .cluster, .dialects, .groups, .study].map { ($0, nil) }
+            [.base, .protocols, .network, .cluster, .dialects, .groups, .clients, .study].map { ($0, nil) }
         }
     }
 
@@ -85,7 +90,9 @@ let floors: [Floor] = [
     // L0 vocabulary
     Floor(level: 0, name: "Automata", in: .base, part: .core),
     Floor(level: 0, name: "LogicalTime", in: .base, uses: ["Automata"], part: .core),
+    Floor(level: 0, name: "ProtobufWire", in: .base, part: .core),
     // L1 protocols
+    Floor(level: 1, name: "ChubbyProtocol", in: .protocols, uses: ["ProtobufWire"], part: .core),
     Floor(level: 1, name: "Paxos", in: .protocols, uses: ["Automata"], part: .core),
     Floor(level: 1, name: "Consensus", in: .protocols, uses: ["Automata"], part: .core),
     Floor(level: 1, name: "Multicast", in: .protocols, uses: ["Automata"], part: .core),
@@ -93,7 +100,11 @@ let floors: [Floor] = [
     Floor(level: 1, name: "PeerLinks", in: .network, uses: ["Automata"], part: .core),
     // L2 replicated
     Floor(level: 2, name: "Replica", in: .cluster, uses: ["Automata", "Paxos"], part: .core),
-    Floor(level: 2, name: "Coordination", in: .cluster, uses: ["Automata"], part: .core),
+    Floor(
+        level: 2, name: "Coordination", in: .cluster, uses: ["Automata", "ProtobufWire", "ChubbyProtocol"],
+        part: .core),
+    Floor(
+        level: 2, name: "ClientSessions", in: .protocols, uses: ["Automata", "ChubbyProtocol"], part: .core),
     Floor(
         level: 2, name: "GroupCommunication", in: .protocols,
         uses: ["Automata", "Paxos", "Multicast", "Consensus"],
@@ -144,6 +155,10 @@ let floors: [Floor] = [
             "LayeredStore", "LMDBStore", "CLinux", "CSockets",
         ],
         external: [nio, nioPosix]),
+    Floor(
+        level: 5, name: "SynodClient", in: .clients,
+        uses: ["Automata", "ProtobufWire", "TextForms", "ChubbyProtocol", "ClientSessions", "CSockets"],
+        external: [nio, nioPosix, nioHTTP2, nioHPACK]),
     // L6 dialects
     Floor(
         level: 6, name: "EtcdDialect", in: .dialects,
@@ -165,6 +180,13 @@ let floors: [Floor] = [
             "CCrypto", "CLinux",
         ],
         external: [nio, nioPosix, nioHTTP1]),
+    Floor(
+        level: 6, name: "ChubbyDialect", in: .dialects,
+        uses: [
+            "Automata", "ProtobufWire", "TextForms", "ChubbyProtocol", "Coordination", "Endpoints",
+            "Listening", "GRPC", "HTTP", "TLS",
+        ],
+        external: [nio, nioHTTP1]),
     // beside the house
     Floor(level: 0, name: "Simulation", in: .study, uses: ["Automata", "LogicalTime"], part: .core),
     Floor(level: 0, name: "ModelChecking", in: .study, uses: ["Automata"], part: .core),
@@ -185,7 +207,7 @@ let floors: [Floor] = [
         level: 6, name: "ReplicaSimulation", in: .study,
         uses: [
             "Automata", "PeerLinks", "Paxos", "Replica", "Coordination", "Member", "WriteAheadLog",
-            "LayeredStore", "Simulation", "Linearizability",
+            "LayeredStore", "Simulation", "Linearizability", "ChubbyProtocol", "ClientSessions",
         ], part: .core
     ),
     Floor(
@@ -203,10 +225,11 @@ let floors: [Floor] = [
         level: 6, name: "Models", in: .study,
         uses: [
             "Automata", "Paxos", "Consensus", "GlobalSnapshot", "Multicast", "GroupCommunication",
-            "ModelChecking", "LongWork", "TextForms",
+            "ModelChecking", "LongWork", "TextForms", "ChubbyProtocol", "ClientSessions", "Coordination",
         ], part: .lab),
     // Apart from `Hosting`, so that only who encrypts builds the library for it.
     Floor(level: 6, name: "HostingTLS", in: .groups, uses: ["Hosting"], external: [nio, nioSSL]),
+    Floor(level: 6, name: "SynodClientTLS", in: .clients, uses: ["SynodClient"], external: [nio, nioSSL]),
     Floor(
         level: 6, name: "GroupService", in: .groups, uses: ["Hosting", "GRPC", "Listening", "GroupProtobuf"],
         external: [nio, nioPosix, protobuf]),
@@ -216,6 +239,7 @@ let floors: [Floor] = [
         uses: [
             "Automata", "Paxos", "Consensus", "GlobalSnapshot", "Multicast", "GroupCommunication", "Replica",
             "Simulation", "SpaceTime", "TextForms", "SnapshotScenarios", "Impossibility", "LongWork",
+            "ChubbyProtocol", "ClientSessions", "Coordination",
         ], part: .lab),
     Floor(
         level: 7, name: "Exploration", in: .study,
@@ -241,6 +265,7 @@ let command = Floor(
     uses: [
         "Automata", "Paxos", "Replica", "Coordination", "WriteAheadLog", "LMDBStore", "Runtime", "Listening",
         "GRPC", "HTTP", "TLS", "Endpoints", "EtcdDialect", "ZooKeeperDialect", "ConsulDialect", "Hosting",
+        "ChubbyProtocol", "ChubbyDialect", "SynodClient", "SynodClientTLS",
         "GroupService",
         "StudyCommands",
         "TextForms", "CLinux", "CJemalloc", "CResolver", "CYaml",
@@ -273,7 +298,11 @@ let tests: [Floor] = [
         level: 10, name: "MemberTests", uses: ["Member", "Replica", "Paxos", "Coordination", "Automata"],
         part: .core),
     Floor(
-        level: 10, name: "CoordinationTests", uses: ["Coordination", "Member", "Automata"], part: .core),
+        level: 10, name: "CoordinationTests",
+        uses: ["Coordination", "Member", "Automata", "ChubbyProtocol", "ProtobufWire"], part: .core),
+    Floor(
+        level: 10, name: "ClientSessionsTests",
+        uses: ["ClientSessions", "ChubbyProtocol", "ProtobufWire", "Automata"], part: .core),
     Floor(
         level: 10, name: "WriteAheadLogTests", uses: ["WriteAheadLog", "Automata", "Simulation"], part: .core),
     Floor(
@@ -369,6 +398,13 @@ let tests: [Floor] = [
             "synod", "Runtime", "Coordination", "Listening", "TLS", "EtcdDialect", "ZooKeeperDialect",
             "WriteAheadLog", "TextForms",
         ]),
+    Floor(
+        level: 10, name: "SynodClientTests",
+        uses: [
+            "SynodClient", "SynodClientTLS", "Automata", "Coordination", "Member", "GRPC", "EtcdDialect",
+            "ChubbyDialect", "ChubbyProtocol",
+        ],
+        external: [nio, nioPosix]),
     Floor(level: 10, name: "DNSTests", uses: ["DNS"]),
     Floor(
         level: 10, name: "ConsulDialectTests",
@@ -415,7 +451,9 @@ func target(_ floor: Floor) -> Target {
     check(floor)
     return .target(
         name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: path(floor), exclude: floor.name.hasSuffix("Protobuf") ? ["proto", "README.md"] : [],
+        path: path(floor),
+        exclude: floor.name.hasSuffix("Protobuf")
+            ? ["proto", "README.md"] : floor.name == "ChubbyProtocol" ? ["proto"] : [],
         swiftSettings: settings)
 }
 
@@ -499,6 +537,8 @@ let package = Package(
                 .executable(name: "synod", targets: ["synod"]), .library(name: "GRPC", targets: ["GRPC"]),
                 .library(name: "Hosting", targets: ["Hosting"]),
                 .library(name: "HostingTLS", targets: ["HostingTLS"]),
+                .library(name: "SynodClient", targets: ["SynodClient"]),
+                .library(name: "SynodClientTLS", targets: ["SynodClientTLS"]),
             ]),
     traits: [
         .trait(name: "Server", description: "What the server needs beyond sockets: messages, flags, traces."),
@@ -508,6 +548,7 @@ let package = Package(
         ? documentation
         : documentation + [
             .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+            .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
             .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.6"),
             // Its traits would bring all of Foundation, with 40 MB of tables for languages.
             .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),

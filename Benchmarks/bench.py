@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The same load on Synod, on every etcd and on Apache's ZooKeeper and on HashiCorp's Consul, alternating, with what it cost the servers.
 
-    bench.py [--clients etcd,zookeeper,consul] [--servers synod,etcd-3.4,etcd-3.5,apache,consul] [--sizes 1,3]
+    bench.py [--clients etcd,zookeeper,consul,chubby] [--servers synod,etcd-3.4,etcd-3.5,apache,consul] [--sizes 1,3]
              [--operations put,range,…] [--in-flight 1,32,256,1000] [--scale 1.0] [--rounds 2] [--no-spread] [--no-reads]
              [--no-random] [--tls] [--json FILE]
 
@@ -33,6 +33,11 @@ Consul's clients, by the same generator over HTTP/1.1:
 
 consul-put, consul-get: values of 100 bytes to and from 100,000 keys times --scale, at the leader.
 
+Chubby's clients, and the library for Swift, on Synod alone:
+
+cell: the operations of the two papers' tables. cachers: a write to a file that 1,000 clients cache. sessions: what 90,000
+times --scale cost the master. swift-client: the CPU of SynodClient for puts and events, beside etcd's client for Go.
+
 Every server gets the same number of requests from one thread. Columns: answers per second; p50, p99 and p99.9 in
 milliseconds over every single answer; server CPU in microseconds per answer, user and system time of all the
 cluster's processes together; at the end the highest memory (VmHWM) of any of its processes.
@@ -53,13 +58,14 @@ sys.path.insert(0, os.path.join(ROOT, "Tests", "System"))
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
+import cell_bench  # noqa: E402
 import consul_bench  # noqa: E402
 import etcd_clients  # noqa: E402
 import one_key  # noqa: E402
 import zookeeper_clients  # noqa: E402
 from harness.report import Skip  # noqa: E402
 
-CLIENTS = {"etcd": etcd_clients, "zookeeper": zookeeper_clients, "consul": consul_bench}
+CLIENTS = {"etcd": etcd_clients, "zookeeper": zookeeper_clients, "consul": consul_bench, "chubby": cell_bench}
 SERVERS = list(dict.fromkeys(kind for part in CLIENTS.values() for kind in part.SERVERS))
 OPERATIONS = [operation for part in CLIENTS.values() for operation in part.OPERATIONS]
 

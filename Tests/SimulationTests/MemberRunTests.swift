@@ -40,7 +40,7 @@ import Testing
             .sessionExpired, .sessionResumed, .ephemeralsGone, .changeOutOfOrder, .multiRefused,
         ]
         let ofCatalogs: [MemberPoint] = [.catalogSessionExpired, .delayPassed, .waitEnded]
-        for point in ofWatches + ofStores + ofTrees + ofCatalogs {
+        for point in ofWatches + ofStores + ofTrees + ofCatalogs + [.readFromCache] {
             #expect(sweep.statistics.points[point, default: 0] > 0, "\(point.rawValue)")
         }
     }

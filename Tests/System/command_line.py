@@ -198,7 +198,7 @@ NESTED = {
 
 def help_everywhere():
     names = commands()
-    known = "serve zookeeper agent consul cluster group backup restore snapshot check simulate lab linearizable flags version"
+    known = "serve zookeeper agent consul chubby proxy cluster group backup restore snapshot check simulate lab linearizable flags version"
     expect(set(known.split()) == set(names), str(names))
     for asked in (["--help"], ["-h"], []):
         expect(run(*asked).stdout == run("help").stdout, f"synod {asked}")
@@ -223,6 +223,11 @@ WRONG = [
     ("group --lisen x", "--listen"),
     ("group --listen x", "'x' is invalid"),
     ("group --max-message-bytes 1", "from 1024 to 33554432"),
+    ("chubby cat", "<path>"),
+    ("chubby ls --endpont x", "--endpoints"),
+    ("chubby check x", "'x' is invalid"),
+    ("proxy --listen x", "'x' is invalid"),
+    ("serve --chubby-lease=1ms", "from 1s to 10m"),
     ("backup x --endpont=y", "did you mean --endpoint?"),
     ("backup", "expected one FILE"),
     ("restore x y", "expected one FILE"),
@@ -369,6 +374,17 @@ def changed_initial_flags():
         expect("is passed over" in errors, errors)
 
 
+def independent_registers():
+    """As Jepsen writes them: each value has its key in front."""
+    with tempfile.TemporaryDirectory() as folder:
+        for last, code in (("[7 4]", 0), ("[7 9]", 1)):
+            steps = [("write", "[7 3]"), ("write", "[8 9]"), ("cas", "[7 [3 4]]"), ("read", last)]
+            with open(os.path.join(folder, "history.edn"), "w") as file:
+                file.writelines(f"{{:process 0 :type :{kind} :f :{call} :value {value}}}\n" for call, value in steps for kind in ("invoke", "ok"))
+            done = run("linearizable", "--model", "cas-register", "history.edn", cwd=folder)
+            expect(done.returncode == code, str(done))
+
+
 def versions():
     expect(run("--version").stdout == run("version").stdout, "synod --version")
     expect(re.match(r"synod \d+\.\d+\.\d+ ", run("version").stdout), "synod version")
@@ -395,6 +411,7 @@ def main():
     report.check("what was acknowledged survives SIGTERM and SIGKILL", restart)
     report.check("synod cluster starts three members and stops them", local_cluster)
     report.check("synod simulate replays a seed", simulate)
+    report.check("synod linearizable tells independent registers apart", independent_registers)
     return report.close()
 
 

@@ -11,12 +11,12 @@ import signal
 import socket
 import subprocess
 import tempfile
-import threading
 import time
 
 from harness import peers, places, servers
 from harness.browser import Browser
 from harness.report import Report, Skip, expect
+from harness.terminal import Terminal
 
 EXAMPLES = os.path.join(places.ROOT, "Examples")
 FORMS = os.path.join(places.ROOT, "Sources", "Groups", "GroupProtobuf", "proto")
@@ -25,7 +25,7 @@ PYTHON = os.path.join(places.ROOT, ".build-python", "venv-group")
 
 def uses_sockets(name):
     with open(os.path.join(EXAMPLES, name, "Package.swift")) as manifest:
-        return '"Hosting"' in manifest.read()
+        return bool(re.search('"Hosting"|"SynodClient"', manifest.read()))
 
 
 def scratch(name):
@@ -35,6 +35,12 @@ def scratch(name):
 
 def run(name):
     environment = dict(os.environ)
+    if name == "Leader":
+        # It needs servers, with which swift_client.py runs it.
+        subprocess.run(
+            ["swift", "build", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name)],
+            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True, timeout=900)
+        return "built"
     if not uses_sockets(name):
         # Without even looking at what needs a network.
         environment["SYNOD_CORE"] = "1"
@@ -52,41 +58,6 @@ def built(example):
     if not os.path.exists(program):
         raise Skip(f"{example} was not built")
     return program
-
-
-class Terminal:
-    """One program with its lines."""
-
-    def __init__(self, directory, *command):
-        self.lines = []
-        self.process = subprocess.Popen(
-            ["stdbuf", "-oL", *map(str, command)], cwd=directory, stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, bufsize=1)
-        threading.Thread(target=self.read, daemon=True).start()
-
-    def read(self):
-        for line in self.process.stdout:
-            self.lines.append(line.rstrip())
-
-    def type(self, line):
-        self.process.stdin.write(f"{line}\n")
-        self.process.stdin.flush()
-
-    def wait(self, pattern, since=0, seconds=30):
-        """The first line from that one on that matches."""
-        end = time.monotonic() + seconds
-        while time.monotonic() < end:
-            for line in self.lines[since:]:
-                if re.search(pattern, line):
-                    return line
-            expect(self.process.poll() is None, f"it has ended:\n" + "\n".join(self.lines[-20:]))
-            time.sleep(0.02)
-        raise AssertionError(f"no {pattern!r} in:\n" + "\n".join(self.lines[-20:]))
-
-    def kill(self):
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
 
 
 def free_range(count):

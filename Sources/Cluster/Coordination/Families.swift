@@ -5,5 +5,6 @@ extension Ledger {
         TreeSpace.self,
         UserSpace.self,
         CatalogSpace.self,
+        CellSpace.self,
     ]
 }

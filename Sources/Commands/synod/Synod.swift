@@ -86,6 +86,12 @@ struct Subcommand: Sendable {
             Subcommand(name: "agent", abstract: AgentCommand.abstract, run: { AgentCommand.run($0) }),
             Subcommand(name: "consul", abstract: ConsulCommand.abstract, run: { ConsulCommand.run($0) }),
             Subcommand(
+                name: "chubby", abstract: ChubbyCommand.configuration.abstract,
+                run: { ChubbyCommand.run(arguments: $0) }),
+            Subcommand(
+                name: "proxy", abstract: ProxyCommand.configuration.abstract,
+                run: { ProxyCommand.run(arguments: $0) }),
+            Subcommand(
                 name: "cluster", abstract: Cluster.configuration.abstract, run: { Cluster.run(arguments: $0) }
             ),
             Subcommand(

@@ -5,7 +5,7 @@ public enum ScenarioCatalogue {
     public static let scenarios: [Scenario] = [
         SnapshotScenario.tokens, SnapshotScenario.bank, SynodScenario.duel, UndecidedScenario.adversary,
         BenOrScenario.coins, ChatScenario.chat, AuctionScenario.auction, CrashScenario.crash,
-        FailoverScenario.failover,
+        FailoverScenario.failover, CellScenario.failOver,
     ]
 
     public static func scenario(_ name: String) throws -> Scenario {

@@ -31,6 +31,24 @@ package struct SortedChunks<Key: Comparable & Sendable, Value: Sendable>: Sendab
         for chunk in chunks { for (key, value) in zip(chunk.keys, chunk.values) { try body(key, value) } }
     }
 
+    /// From the first key on of which `isReached` holds, as it must of all later ones, until `body` returns false.
+    package func visit(from isReached: (Key) -> Bool, _ body: (Key, Value) -> Bool) {
+        let start = Self.firstPlace(below: chunks.count) {
+            isReached(chunks[$0].keys[chunks[$0].keys.count - 1])
+        }
+        for chunk in chunks[start...] {
+            let first = Self.firstPlace(below: chunk.keys.count) { isReached(chunk.keys[$0]) }
+            for place in first..<chunk.keys.count where !body(chunk.keys[place], chunk.values[place]) {
+                return
+            }
+        }
+    }
+
+    /// Changes a value where it is, if there is one.
+    package mutating func change(_ key: Key, _ body: (inout Value) -> Void) {
+        if let (chunk, place) = find(key) { body(&chunks[chunk].values[place]) }
+    }
+
     private mutating func set(_ value: Value, for key: Key) {
         guard !chunks.isEmpty else {
             chunks = [Chunk(keys: [key], values: [value])]
@@ -75,22 +93,36 @@ package struct SortedChunks<Key: Comparable & Sendable, Value: Sendable>: Sendab
 
     /// The last chunk that does not begin after `key`, or the first.
     private func chunk(for key: Key) -> Int {
-        var low = 0
-        var high = chunks.count
-        while low < high {
-            let middle = (low + high) / 2
-            if chunks[middle].keys[0] <= key { low = middle + 1 } else { high = middle }
-        }
-        return max(low - 1, 0)
+        max(Self.firstPlace(below: chunks.count) { key < chunks[$0].keys[0] } - 1, 0)
     }
 
     private static func lowerBound(_ keys: [Key], _ key: Key) -> Int {
-        var low = 0
-        var high = keys.count
+        firstPlace(below: keys.count) { !(keys[$0] < key) }
+    }
+
+    private static func firstPlace(below count: Int, where holds: (Int) -> Bool) -> Int {
+        var (low, high) = (0, count)
         while low < high {
             let middle = (low + high) / 2
-            if keys[middle] < key { low = middle + 1 } else { high = middle }
+            if holds(middle) { high = middle } else { low = middle + 1 }
         }
         return low
+    }
+}
+
+// By what they hold, however that is cut into chunks.
+extension SortedChunks: Equatable where Value: Equatable {
+    package static func == (a: Self, b: Self) -> Bool {
+        a.count == b.count && a.chunks.lazy.flatMap(\.keys).elementsEqual(b.chunks.lazy.flatMap(\.keys))
+            && a.chunks.lazy.flatMap(\.values).elementsEqual(b.chunks.lazy.flatMap(\.values))
+    }
+}
+
+extension SortedChunks: Hashable where Key: Hashable, Value: Hashable {
+    package func hash(into hasher: inout Hasher) {
+        visit {
+            hasher.combine($0)
+            hasher.combine($1)
+        }
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import NIOCore
 
 /// `synod cluster`: several members on this machine, each a process of its own, for trying things out.
 /// It restarts nothing, so that one can see what the others do when a member dies.
@@ -11,7 +12,10 @@ struct Cluster: ParsableCommand {
             "What stands after -- goes to each synod serve. What a member says stands behind its name.")
 
     @Option(help: "Number of members.") var size = 3
-    @Option(help: "Member i listens for clients on base + 10 i and for peers on the port after it.")
+    @Option(
+        help:
+            "Member i listens for clients on base + 10 i and for peers and the cell's clients on the two ports after it."
+    )
     var basePort: UInt16 = 2379
     @Option(help: "Directory that holds the members' data directories.") var dataDir = "cluster.synod"
     @Argument(parsing: .postTerminator, help: "Flags of synod serve.") var flags: [String] = []
@@ -46,6 +50,17 @@ struct Cluster: ParsableCommand {
     private func clientURL(_ member: Int) -> String { "http://127.0.0.1:\(Int(basePort) + 10 * member)" }
     private func peerURL(_ member: Int) -> String { "http://127.0.0.1:\(Int(basePort) + 10 * member + 1)" }
 
+    /// Whichever member leads is the cell's master, so each needs a port. Empty where it is taken, which is to stop nothing.
+    private func cellAddress(_ member: Int) -> String {
+        let port = Int(basePort) + 10 * member + 2
+        let probe = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+        defer { close(probe) }
+        var yes: Int32 = 1
+        setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
+        let address = port <= 65_535 ? try? SocketAddress(ipAddress: "127.0.0.1", port: port) : nil
+        return address?.withSockAddr { bind(probe, $0, socklen_t($1)) } == 0 ? "127.0.0.1:\(port)" : ""
+    }
+
     private func arguments(of member: Int, name: String) -> [String] {
         let members = (0..<size).map { "s\($0 + 1)=\(peerURL($0))" }.joined(separator: ",")
         return [
@@ -53,6 +68,7 @@ struct Cluster: ParsableCommand {
             "--listen-client-urls=\(clientURL(member))", "--advertise-client-urls=\(clientURL(member))",
             "--listen-peer-urls=\(peerURL(member))", "--initial-advertise-peer-urls=\(peerURL(member))",
             "--initial-cluster=\(members)", "--initial-cluster-token=\(dataDir)",
+            "--listen-chubby=\(cellAddress(member))",
         ] + flags
     }
 

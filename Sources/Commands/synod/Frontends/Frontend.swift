@@ -7,6 +7,7 @@ let allFrontends: [any Frontend.Type] = [
     EtcdFrontend.self,
     ZooKeeperFrontend.self,
     ConsulFrontend.self,
+    ChubbyFrontend.self,
 ]
 
 /// One family of clients at the front door of the process: what `synod serve` can be told of it, as a value.

@@ -39,6 +39,7 @@ public enum MemberFault: String, Hashable, Sendable, CaseIterable {
     case slowDisks = "slow-disks"
     /// Whoever uses the tree beside the keys.
     case treeClients = "tree-clients"
+    case cellClients = "cell-clients"
 
     /// Takes it out of a run, whose other parts stay as they were drawn.
     func leave(_ plan: inout MemberPlan) {
@@ -80,6 +81,7 @@ public enum MemberFault: String, Hashable, Sendable, CaseIterable {
         case .clockJumps: plan.mix.clockJumps = nil
         case .slowDisks: plan.mix.slowDisks = nil
         case .treeClients: plan.tree.clients = 0
+        case .cellClients: plan.cell.clients = 0
         }
     }
 }

@@ -28,6 +28,7 @@ struct MemberJudge {
     private(set) var membership: MembershipJudge
     var tree = TreeJudge()
     var catalog: CatalogJudge
+    var cell: CellJudge
 
     /// Every change, and every revision that was compacted, in order.
     private(set) var history: [Change] = []
@@ -38,6 +39,7 @@ struct MemberJudge {
     init(_ first: Configuration, clockSkewPPM: UInt64) throws {
         self.clockSkewPPM = clockSkewPPM
         catalog = CatalogJudge(clockSkewPPM: clockSkewPPM)
+        cell = CellJudge(clockSkewPPM: clockSkewPPM)
         membership = MembershipJudge(first)
         digests = [try stores[0].read { try MemberDigest(of: $0) }]
         applier = try stores[0].read { try Applier(from: $0) }
@@ -129,6 +131,7 @@ struct MemberJudge {
         }
         try judgeTree(entry, batch, at: now)
         try judgeCatalog(entry, batch.results.first?.outcome, at: now)
+        try judgeCell(entry, batch.results.first?.outcome, at: now)
     }
 
     // MARK: what clients are told

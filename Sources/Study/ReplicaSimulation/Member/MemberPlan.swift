@@ -24,12 +24,14 @@ struct MemberPlan {
     var troubles: MemberTroubles
     var tree: TreePlan
     var catalog: CatalogPlan
+    var cell: CellPlan
 
     init(_ options: MemberRun.Options, from random: inout SeededRandom) {
         let count = random.element([1, 2, 3, 3, 3, 5])
         troubles = MemberTroubles(seed: options.seed, voters: count)
         tree = TreePlan(seed: options.seed)
         catalog = CatalogPlan(seed: options.seed)
+        cell = CellPlan(seed: options.seed)
         let all = (1...UInt64(count + troubles.learners + MemberTroubles.spares)).map { ProcessID($0) }
         voters = Array(all[..<count])
         learners = Array(all[count..<count + troubles.learners])

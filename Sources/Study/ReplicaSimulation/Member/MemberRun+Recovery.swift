@@ -39,13 +39,14 @@ extension MemberRun {
             if occurrence == .woke(Wake.watch) { try watch(isSettling: true) }
             if occurrence == .woke(Wake.tree) { try settleTree(since: healed) }
             if occurrence == .woke(Wake.catalog) { try settleCatalog(since: healed) }
+            if occurrence == .woke(Wake.cell) { try useCell(isCalm: true) }
             guard occurrence == .woke(Wake.probe) else { continue }
             if let late = awaited.first(where: { isLate($0.invoked, since: healed) && !awaitsCompaction($0) })
             {
                 throw Violation(.liveness, "\(late.process) does not answer \(late.kind)")
             }
             if members.allSatisfy({ probed.contains($0) }), awaited.isEmpty, isConverged,
-                watches.areTold(judge), trees.areDone(judge), places.areDone(judge)
+                watches.areTold(judge), trees.areDone(judge), places.areDone(judge), cells.areDone(judge)
             {
                 return
             }
@@ -94,6 +95,6 @@ extension MemberRun {
         return
             "\(Self.patience) after faults stopped, of \(judge.last): \(states.joined(separator: "; ")); "
             + "\(judge.membership.configuration), \(probed) probed, \(clients.pending.count) unanswered, \(judge.leaseCount) leases, \(judge.alarms); "
-            + "not told: \(watches.complaint(judge)); \(trees.complaint(judge)); \(places.complaint(judge))"
+            + "not told: \(watches.complaint(judge)); \(trees.complaint(judge)); \(places.complaint(judge)); \(cells.complaint)"
     }
 }

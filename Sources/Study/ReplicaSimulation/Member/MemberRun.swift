@@ -42,6 +42,7 @@ public struct MemberRun {
         static let watch: UInt64 = 7
         static let tree: UInt64 = 8
         static let catalog: UInt64 = 9
+        static let cell: UInt64 = 10
     }
 
     let plan: MemberPlan
@@ -50,6 +51,7 @@ public struct MemberRun {
     var watches: MemberWatches
     var trees: TreeClients
     var places: CatalogClients
+    var cells: CellClients
     var judge: MemberJudge
     var witness: AcceptanceWitness
     var roster: MemberRoster
@@ -86,6 +88,7 @@ public struct MemberRun {
         run.statistics.note(run.watches)
         run.statistics.note(run.trees, run.judge.tree)
         run.statistics.note(run.places, run.judge.catalog)
+        run.statistics.note(run.cells, run.judge.cell)
         return Outcome(
             violation: violation, hash: run.cluster.trace.hash, statistics: run.statistics,
             operations: run.operations, strikes: run.cluster.counts.strikes,
@@ -101,6 +104,7 @@ public struct MemberRun {
         self.plan = plan
         trees = TreeClients(plan.tree, seed: options.seed)
         places = CatalogClients(plan.catalog, seed: options.seed)
+        cells = CellClients(plan.cell, seed: options.seed)
         let keeper = KeeperPlan(seed: options.seed)
         clients = MemberClients(random: random.fork(), defragmentations: keeper.defragmentations)
         judge = try MemberJudge(plan.host.first, clockSkewPPM: 3 * plan.mix.clockSkewPPM)
@@ -146,6 +150,7 @@ public struct MemberRun {
         cluster.wake(Wake.watch, after: watches.gap())
         if plan.tree.clients > 0 { cluster.wake(Wake.tree, after: trees.gap()) }
         if plan.catalog.clients > 0 { cluster.wake(Wake.catalog, after: places.gap()) }
+        if plan.cell.clients > 0 { cluster.wake(Wake.cell, after: cells.gap()) }
         let end = cluster.now + plan.faultySpan
         while cluster.now < end, let occurrence = cluster.advance() {
             struck = cluster.now.since(.zero)
@@ -170,6 +175,7 @@ public struct MemberRun {
             case .woke(Wake.watch): try watch(isSettling: false)
             case .woke(Wake.tree): try useTree()
             case .woke(Wake.catalog): try useCatalog()
+            case .woke(Wake.cell): try useCell(isCalm: false)
             default: break
             }
         }
@@ -249,6 +255,7 @@ public struct MemberRun {
         watches.lose(process)
         trees.lose(process)
         places.lose(process)
+        cells.lose(process)
     }
 
     mutating func onNews() throws(Violation) {
@@ -283,6 +290,8 @@ public struct MemberRun {
                 try trees.onAnswer(client.token, result, revision: seen?.revision, &judge)
             case .answered(let client, let result, _, _) where client.port == CatalogClients.port:
                 try places.onAnswer(client.token, result, &judge)
+            case .answered(let client, let result, _, _) where client.port == CellClients.port:
+                cells.onAnswer(client.token, result)
             case .answered(let client, let result, let slot, let seen):
                 guard let operation = clients.take(client.token) else {
                     throw Violation(.invariant, "\(process) answered \(client.token) twice, or unasked")

@@ -232,4 +232,11 @@ public enum MemberPoint: String, Hashable, Sendable, CaseIterable {
     case catalogSessionExpired = "session of the catalog ended by its time"
     case delayPassed = "lock of the catalog had after its delay"
     case waitEnded = "read of the catalog waited for its key"
+    case readFromCache = "file of the cell read from a client's cache"
+    case cellFailedOver = "client of the cell told of a fail-over"
+    case jeopardyPassed = "session of the cell safe again after jeopardy"
+    case cellSessionExpired = "session of the cell ended by its time"
+    case cellDelayPassed = "lock of the cell had after its delay"
+    case writeFenced = "write to the cell refused for its sequencer"
+    case staleBeyondBound = "client of the cell misled by a clock beyond the bound"
 }

@@ -109,7 +109,8 @@ enum LockVerb {
         let nothing = open("/dev/null", O_RDONLY | O_CLOEXEC)
         defer { close(nothing) }
         let child = try ChildProcess(
-            words, line, adding: [("CONSUL_LOCK_HELD", "true")], input: line.has("pass-stdin") ? 0 : nothing)
+            words, usesShell: line.usesShell, adding: [("CONSUL_LOCK_HELD", "true")],
+            input: line.has("pass-stdin") ? 0 : nothing)
         var askedAt: ContinuousClock.Instant?
         while true {
             if let end = child.end() { return end }

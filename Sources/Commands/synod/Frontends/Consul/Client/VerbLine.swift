@@ -11,6 +11,9 @@ struct VerbLine {
     func texts(_ flag: String) -> [String] { given.filter { $0.flag == flag }.map(\.value) }
     func has(_ flag: String) -> Bool { text(flag).flatMap(GoSyntax.bool) == true }
 
+    /// Whether a shell reads the command of a child.
+    var usesShell: Bool { text("shell").flatMap(GoSyntax.bool) != false }
+
     /// `name=value`, as often as it is given.
     func pairs(_ flag: String) -> JSONValue {
         .members(

@@ -113,7 +113,8 @@ enum WatchVerb {
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         let child: ChildProcess
         do {
-            child = try ChildProcess(line.words, line, adding: [("CONSUL_INDEX", seen.index)], input: ends[0])
+            child = try ChildProcess(
+                line.words, usesShell: line.usesShell, adding: [("CONSUL_INDEX", seen.index)], input: ends[0])
         } catch {
             for end in ends { close(end) }
             throw error

@@ -5,12 +5,11 @@ struct ChildProcess {
     let id: pid_t
 
     /// - Parameters:
-    ///   - words: a command and its arguments; a shell reads them as one line unless told otherwise.
+    ///   - words: a command and its arguments, which a shell reads as one line if it is used.
     ///   - input: a descriptor that it reads from, and which stays with the caller.
-    init(_ words: [String], _ line: VerbLine, adding variables: [(String, String)], input: Int32)
+    init(_ words: [String], usesShell: Bool, adding variables: [(String, String)], input: Int32)
         throws(UsageError)
     {
-        let usesShell = line.text("shell").flatMap(GoSyntax.bool) != false
         let shell = ServeCommand.environment["SHELL"].flatMap { $0.isEmpty ? nil : $0 } ?? "/bin/sh"
         let arguments = usesShell ? [shell, "-c", words.joined(separator: " ")] : words
         let environment = ServeCommand.environment.merging(variables) { $1 }.map { "\($0.key)=\($0.value)" }

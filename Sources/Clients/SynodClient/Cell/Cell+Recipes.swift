@@ -1,0 +1,104 @@
+import ChubbyProtocol
+
+// What most programs do with a cell, each in one call.
+extension Cell {
+    /// A file; nil where there is none. Until it changes, reading it again sends nothing.
+    public func read(_ path: String) async throws -> File? {
+        while true {
+            guard let handle = try await open(try CellRequest(opening: path, for: .read, creating: nil)).0
+            else { return nil }
+            do { return try await handle.closing { try await handle.read() } } catch let error as ClientError
+                where error.code == .invalidHandle
+            {}
+        }
+    }
+
+    /// Creates a file or replaces its contents.
+    ///
+    /// - Parameter sequencer: the write fails with ``ClientError/Code/superseded`` unless that lock is still held.
+    public func write(_ path: String, _ contents: some BytesConvertible, fencedBy sequencer: Sequencer? = nil)
+        async throws
+    {
+        var opening = try CellRequest(opening: path, for: .write, creating: .file(contents))
+        var writing = CellRequest()
+        (writing.contents, writing.sequencer) = (opening.contents, sequencer?.description ?? "")
+        opening.sequencer = writing.sequencer
+        while let handle = try await open(opening).0 {
+            do {
+                return try await handle.closing {
+                    if !handle.isCreated { _ = try await handle.perform(.setContents, writing) }
+                }
+            } catch let error as ClientError where error.code == .invalidHandle {}
+        }
+    }
+
+    /// A file now, and again after each change; nil while there is none. A slow reader skips states. Its directory must be there.
+    public func follow(_ path: String) -> some AsyncSequence<File?, any Error> & Sendable {
+        let follower = FileFollower(path, in: self)
+        return AsyncThrowingStream<File?, any Error> { .some(try await follower.next()) }
+    }
+
+    /// Waits for a file's lock, runs `body` and gives the lock back. The file is created if it is not there.
+    ///
+    /// When the session expires or the file is deleted, `body` is cancelled and the call throws. A lock may be lost before its holder
+    /// can know, so `body` passes the sequencer to whatever it changes.
+    public func withLock<Result: Sendable>(
+        _ path: String, shared: Bool = false, lockDelay: Duration = .zero,
+        _ body: @escaping @Sendable (Sequencer) async throws -> Result
+    ) async throws -> Result {
+        let handle = try await open(path, for: .write, creating: .file(), lockDelay: lockDelay)
+        return try await handle.closing {
+            let sequencer = try await handle.acquire(shared: shared)
+            return try await race({ try await body(sequencer) }) {
+                for await _ in handle.events {}
+                try Task.checkCancellation()
+                throw await self.host.end
+                    ?? ClientError(.superseded, "\(path) was deleted, and its lock with it")
+            }
+        }
+    }
+}
+
+extension Handle {
+    fileprivate func closing<Result>(after body: () async throws -> Result) async throws -> Result {
+        do {
+            let result = try await body()
+            await close()
+            return result
+        } catch {
+            await close()
+            throw error
+        }
+    }
+}
+
+/// Listens at the file's directory, so that it hears of a file that comes and goes.
+private actor FileFollower {
+    private let cell: Cell
+    private let path: String
+    private var directory: Handle?
+    private var told: [Int64]?
+
+    init(_ path: String, in cell: Cell) { (self.path, self.cell) = (path, cell) }
+
+    func next() async throws -> File? {
+        while true {
+            if let directory {
+                let event = await directory.events.first { @Sendable _ in true }
+                try Task.checkCancellation()
+                if event == nil || event?.kind == .handleInvalid { self.directory = nil }
+            }
+            if directory == nil {
+                guard let (name, file) = try? CellPath.split(path), let parent = file.parent else {
+                    throw ClientError(.invalid, "\"\(path)\" is not the name of a file below /ls/CELL")
+                }
+                directory = try await cell.open(parent.name(in: name), for: [], events: .children)
+            }
+            let file = try await cell.read(path)
+            let version = file.map { [$0.stat.contentGeneration] } ?? []
+            guard version != told else { continue }
+            told = version
+            return file
+        }
+    }
+}

@@ -1,0 +1,47 @@
+import NIOCore
+import NIOPosix
+
+/// How a client reaches its servers.
+public struct ClientSettings: Sendable {
+    /// Who the client is, where the cluster has users.
+    public struct User: Sendable {
+        public var name: String
+        public var password: String
+
+        public init(_ name: String, password: String) {
+            self.name = name
+            self.password = password
+        }
+    }
+
+    /// Each is `host:port`, `[::1]:port`, `http://…`, `https://…` or `unix:///path`, or several of these with commas between them.
+    /// The client uses one at a time, and goes on to the next when that one fails.
+    public var endpoints: [String]
+    public var user: User?
+    /// The product `SynodClientTLS` makes one. Every endpoint but those that begin with `http://` or `unix://` is then encrypted.
+    public var encryption: ClientEncryption?
+    /// How long a call may take with all its attempts, unless ``withDeadline(in:isolation:_:)`` says otherwise.
+    public var timeout = Duration.seconds(10)
+    /// How long one attempt to connect may take.
+    public var connectTimeout = Duration.seconds(3)
+    /// The largest answer that the client takes, in bytes.
+    public var answerBytesLimit = 256 << 20
+    /// The client lives on one event loop of this group.
+    public var eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+
+    public init(endpoints: [String], user: User? = nil, encryption: ClientEncryption? = nil) {
+        self.endpoints = endpoints
+        self.user = user
+        self.encryption = encryption
+    }
+}
+
+/// Encrypts a client's connections.
+public struct ClientEncryption: Sendable {
+    let encrypt: @Sendable (any Channel, _ host: String) throws -> Void
+
+    /// `encrypt` adds its handler to a new channel, on the channel's event loop. The server must prove to be `host`.
+    public init(_ encrypt: @escaping @Sendable (any Channel, _ host: String) throws -> Void) {
+        self.encrypt = encrypt
+    }
+}

@@ -1,0 +1,237 @@
+import Glibc
+import NIOCore
+import NIOPosix
+
+/// A client's way to whichever of its servers answers: one connection for new calls, and those that older calls still use.
+///
+/// It makes single attempts. Whether another one is safe is for the caller to say. All state belongs to `loop`.
+final class Transport: @unchecked Sendable {
+    let loop: any EventLoop
+    let settings: ClientSettings
+    private let addresses: [ServerAddress]
+    /// Of the address that is in use, or is tried next.
+    private var index: Int
+    /// Named by a server as the one to ask; tried before the others.
+    private var advised: ServerAddress?
+    /// Addresses where nobody has answered, with until when others are preferred. To dial one costs seconds, not a refusal.
+    private var silent: [ServerAddress: NIODeadline] = [:]
+    private var current: Connection?
+    private var connections: [Connection] = []
+    private var attempt: (number: Int, channel: (any Channel)?)?
+    private var attempts = 0
+    private var failuresInRound = 0
+    private var backoff = Backoff()
+    private var lastFailure: String?
+    private var waiting: [Exchange] = []
+    private var alarm: (time: NIODeadline, task: Scheduled<Void>)?
+    private var isClosed = false
+
+    init(to addresses: [ServerAddress], _ settings: ClientSettings) {
+        self.settings = settings
+        self.addresses = addresses
+        // Clients with the same list spread over its servers.
+        index = .random(in: addresses.indices)
+        loop = settings.eventLoopGroup.next()
+    }
+
+    // MARK: From any task
+
+    /// That of a call which begins now.
+    var deadline: NIODeadline { Deadline.current ?? .now() + TimeAmount(settings.timeout) }
+
+    func attempt(_ head: CallHead, _ request: [UInt8], until deadline: NIODeadline)
+        async throws(AttemptFailure)
+        -> [UInt8]
+    {
+        guard !Task.isCancelled else { throw .cancelled }
+        let exchange = UnaryExchange(head, first: request, deadline: deadline, isStream: false)
+        return try await withTaskCancellationHandler {
+            await withCheckedContinuation {
+                (waiter: CheckedContinuation<Result<[UInt8], AttemptFailure>, Never>) in
+                loop.execute {
+                    guard !exchange.isOver else { return waiter.resume(returning: .failure(.cancelled)) }
+                    exchange.waiter = waiter
+                    self.start(exchange)
+                }
+            }
+        } onCancel: {
+            loop.execute { self.end(exchange, .cancelled) }
+        }.get()
+    }
+
+    /// Has new calls go to this server, for as long as it answers.
+    func turn(to address: ServerAddress) {
+        loop.execute {
+            guard self.current?.address != address, !self.isSilent(address) else { return }
+            self.advised = address
+            if let current = self.current { self.leave(current) }
+        }
+    }
+
+    func close() {
+        loop.execute { [self] in
+            isClosed = true
+            alarm?.task.cancel()
+            attempt.take()?.channel?.close(promise: nil)
+            for exchange in waiting { exchange.end(.closed) }
+            for connection in connections { connection.close(.closed) }
+            (waiting, connections, current) = ([], [], nil)
+        }
+    }
+
+    // MARK: Calls
+
+    func start(_ exchange: Exchange) {
+        guard !isClosed else { return exchange.end(.closed) }
+        wake(at: exchange.deadline)
+        if let current { return current.start(exchange) }
+        waiting.append(exchange)
+        connect()
+    }
+
+    func end(_ exchange: Exchange, _ failure: AttemptFailure) {
+        guard !exchange.isOver else { return }
+        if let connection = exchange.connection { return connection.reset(exchange, failure) }
+        waiting.removeAll { $0 === exchange }
+        exchange.end(failure)
+    }
+
+    func giveUp(_ exchange: Exchange, _ reason: String) {
+        guard !exchange.isOver else { return }
+        guard let connection = exchange.connection else { return end(exchange, .notSent(notConnected)) }
+        note(silenceOf: connection.address)
+        prefer(otherThan: connection)
+        let failure = AttemptFailure.lost("\(connection.address) \(reason)")
+        if exchange.isStream { connection.abandon(failure) } else { end(exchange, failure) }
+    }
+
+    private var notConnected: String { "no server was reached" + (lastFailure.map { " (\($0))" } ?? "") }
+
+    /// One timer serves all deadlines. Most calls end long before theirs, and then cost no timer at all.
+    private func wake(at time: NIODeadline) {
+        guard time < alarm?.time ?? .distantFuture else { return }
+        alarm?.task.cancel()
+        alarm = (time, loop.scheduleTask(deadline: time) { self.onAlarm() })
+    }
+
+    private func onAlarm() {
+        alarm = nil
+        let now = NIODeadline.now()
+        var next = NIODeadline.distantFuture
+        for exchange in waiting + connections.flatMap(\.exchanges.values) {
+            if exchange.deadline <= now {
+                giveUp(exchange, "did not answer in time")
+            } else {
+                next = min(next, exchange.deadline)
+            }
+        }
+        wake(at: next)
+    }
+
+    // MARK: Connections
+
+    /// The server cannot serve now. Another may, if there is one.
+    func prefer(otherThan connection: Connection) {
+        if addresses.count > 1 || connection.address != addresses[0] { leave(connection) }
+    }
+
+    func leave(_ connection: Connection) {
+        guard current === connection else { return }
+        current = nil
+        advance()
+        connection.retire()
+    }
+
+    func note(silenceOf address: ServerAddress) { silent[address] = .now() + .seconds(5) }
+
+    private func isSilent(_ address: ServerAddress) -> Bool { silent[address] ?? .distantPast > .now() }
+
+    private func advance() {
+        let next = (1...addresses.count).map { (index + $0) % addresses.count }
+        index = next.first { !isSilent(addresses[$0]) } ?? next[0]
+    }
+
+    private func connect() {
+        guard attempt == nil, current == nil, !waiting.isEmpty else { return }
+        attempts += 1
+        let (number, address) = (attempts, advised ?? addresses[index])
+        attempt = (number, nil)
+        let bootstrap = ClientBootstrap(group: loop).connectTimeout(TimeAmount(settings.connectTimeout))
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    if address.isEncrypted {
+                        try self.settings.encryption?.encrypt(channel, address.certifiedName)
+                    }
+                    try channel.pipeline.syncOperations.addHandlers(
+                        Connection.codec(), Connection(to: address, of: self))
+                }
+            }
+        let connected =
+            address.port.map { bootstrap.connect(host: address.host, port: $0) }
+            ?? bootstrap.connect(unixDomainSocketPath: address.host)
+        connected.whenComplete { self.onDialled(address, $0, attempt: number) }
+        // The kernel accepts connections for a process that stands still, so only the server's greeting counts.
+        loop.scheduleTask(in: TimeAmount(settings.connectTimeout)) {
+            if self.attempt?.number == number { self.note(silenceOf: address) }
+            self.onFailed(attempt: number, "\(address) did not greet in time")
+        }
+    }
+
+    /// A name may have several addresses, which are dialled at once: only the channel that has won counts.
+    private func onDialled(
+        _ address: ServerAddress, _ result: Result<any Channel, any Error>, attempt number: Int
+    ) {
+        do {
+            let channel = try result.get()
+            guard attempt?.number == number else { return channel.close(promise: nil) }
+            attempt?.channel = channel
+        } catch {
+            onFailed(attempt: number, "\(address): \(Self.reason(of: error))")
+        }
+    }
+
+    static func reason(of error: any Error) -> String {
+        switch error {
+        case let error as NIOConnectionError:
+            error.connectionErrors.first.map { reason(of: $0.error) } ?? "the name does not resolve"
+        case let error as IOError: String(cString: strerror(error.errnoCode))
+        default: "\(error)"
+        }
+    }
+
+    private func onFailed(attempt number: Int, _ reason: String) {
+        guard let failed = attempt, failed.number == number else { return }
+        // No number, so that nothing of the failed attempt counts, and no new one begins before the pause is over.
+        attempt = (0, nil)
+        failed.channel?.close(promise: nil)
+        lastFailure = reason
+        // An advised address may be one that this client never reaches, as from behind a router that translates addresses.
+        if let address = advised.take() { note(silenceOf: address) } else { advance() }
+        failuresInRound = (failuresInRound + 1) % addresses.count
+        loop.scheduleTask(in: failuresInRound == 0 ? backoff.next() : .zero) {
+            self.attempt = nil
+            self.connect()
+        }
+    }
+
+    func onConnected(_ connection: Connection) {
+        guard isAttempted(connection) else { return connection.close(.closed) }
+        (attempt, current, lastFailure, failuresInRound, backoff) = (nil, connection, nil, 0, Backoff())
+        connections.append(connection)
+        silent[connection.address] = nil
+        if advised == connection.address { advised = nil }
+        let ready = waiting
+        waiting = []
+        for exchange in ready { start(exchange) }
+    }
+
+    func onDisconnected(_ connection: Connection, _ reason: String) {
+        if let attempt, isAttempted(connection) { return onFailed(attempt: attempt.number, reason) }
+        connections.removeAll { $0 === connection }
+        leave(connection)
+    }
+
+    private func isAttempted(_ connection: Connection) -> Bool {
+        (try? attempt?.channel?.pipeline.syncOperations.context(handler: connection)) != nil
+    }
+}

@@ -1,0 +1,151 @@
+import Automata
+import ChubbyProtocol
+
+/// All that a master knows in one epoch and does not write down. The next master rebuilds it from the store and from its clients.
+///
+/// The steps of a fail-over (Burrows 2006, section 2.9), and where they stand:
+/// 1, 2. a new epoch, and only `Locate` before it: `CellMaster`;  3. sessions and locks from the store: `init`;
+/// 4 to 7. a fail-over notice, and no write until all have acknowledged it or expired: `SessionTable`;
+/// 8. handles are recreated by use: `HandleTable`;  9. ephemeral nodes without a handle go: `onTick`.
+struct Tenure: Sendable {
+    /// Why a command was proposed.
+    enum Purpose: Sendable {
+        case beginning(link: UInt64, KeepAlive)
+        case ending([(session: UInt64, link: UInt64?)], nodes: [CellPath])
+        case lease(TimeSpan)
+        case write(PendingWrite)
+        case release(HandleID, CellPath?, call: UInt64)
+        case delay
+    }
+
+    let epoch: UInt64
+    let key: CellKey
+    let settings: MasterSettings
+    var now: Instant
+    private var outputs: [MasterOutput] = []
+    private(set) var lastToken: UInt64
+    private var proposed = SortedChunks<UInt64, Purpose>()
+
+    var table = SessionTable()
+    /// The longest lease that the store lets the next master expect, and the latest end of any that runs.
+    var allowedLease: TimeSpan
+    var latestLeaseEnd: Instant
+    var isChangingLease = false
+    /// No session expires before this.
+    var pauseEnd = Instant.zero
+
+    var handles = HandleTable()
+    /// Writes that wait for clients to forget what they have cached, in the order of their arrival.
+    var waitingWrites: [PendingWrite] = []
+    var locks = LockQueues()
+    /// Nodes that may be ephemeral and unused by now.
+    var unused: [CellPath] = []
+    /// Ephemeral nodes whose deletion is proposed, with the calls of `Open` that wait for its outcome.
+    var vanishing = SortedChunks<CellPath, [(call: UInt64, request: CellRequest)]>()
+    /// Until then, nodes up to that instance may be open in sessions that have not said so yet.
+    var handlesUnknown: (until: Instant, upTo: Int64)?
+
+    init(
+        _ state: CellState, _ settings: MasterSettings, after token: UInt64, _ reader: CellReader,
+        at now: Instant
+    ) throws {
+        (epoch, key, self.settings, lastToken, self.now) = (state.epoch, state.key, settings, token, now)
+        allowedLease = .milliseconds(state.longestLeaseMillis)
+        latestLeaseEnd = now + allowedLease
+        for (id, record) in try reader.sessions() {
+            table.recover(
+                id, principal: record.principal, keepsWhenIdle: record.keepsWhenIdle,
+                longestLease: allowedLease, at: now)
+        }
+        for path in try reader.paths(in: CellTable.delays) { try onFreed(path, reader) }
+        let wait = table.recovering > 0 ? settings.ephemeralWait : .zero
+        handlesUnknown = (now + wait, try LedgerReader(reader.reader).revision())
+    }
+
+    // MARK: Routing
+
+    /// A request behind which a quorum has confirmed the epoch.
+    mutating func serve(_ request: MasterInput, _ reader: CellReader) throws {
+        switch request {
+        case .called(let call, let method, let request): try onCall(call, method, request, reader)
+        case .cancelled(let call): locks.cancel(call)
+        case .keptAlive(let link, let message): try onKeepAlive(message, on: link, reader)
+        case .ticked, .confirmed, .decided: break
+        }
+    }
+
+    func awaits(_ token: UInt64) -> Bool { proposed[token] != nil }
+
+    mutating func onOutcome(_ outcome: CellOutcome, of token: UInt64, _ reader: CellReader) throws {
+        if case .freed(let paths) = outcome { for path in paths { try onFreed(path, reader) } }
+        switch proposed.remove(token) {
+        case .beginning(let link, let message): onBeginning(outcome, message, on: link)
+        case .ending(let sessions, let nodes): onEnding(outcome, sessions, nodes)
+        case .lease(let lease):
+            isChangingLease = false
+            if case .freed = outcome { allowedLease = lease }
+        case .write(let pending): try onWritten(pending, outcome, reader)
+        case .release(let handle, let path, let call): onReleased(handle, path, outcome, for: call)
+        case .delay, nil: break
+        }
+    }
+
+    mutating func onTick(hasStalled: Bool, _ reader: CellReader) throws {
+        if hasStalled { pauseEnd = now + allowedLease }
+        if now >= pauseEnd { end(table.expire(at: now), haveFailed: true) }
+        adjustLease()
+        for (path, number) in locks.takeDelays(overAt: now) {
+            propose(.endDelay(path, number: number), for: .delay)
+        }
+        if let handlesUnknown, now >= handlesUnknown.until {
+            self.handlesUnknown = nil
+            unused += try reader.paths(in: CellTable.ephemerals)
+        }
+    }
+
+    /// Does what the inputs of a turn have made possible.
+    mutating func settle(_ reader: CellReader) throws {
+        while let path = locks.takeContested() { try serveLock(of: path, reader) }
+        while let path = unused.popLast() { try deleteIfUnused(path, reader) }
+        try proposeClearWrites(reader)
+        for id in table.takeUnsent() { send(to: id) }
+    }
+
+    /// The epoch is over.
+    mutating func end() {
+        var calls = waitingWrites.compactMap(\.call) + locks.calls
+        var links: [UInt64] = []
+        vanishing.visit { calls += $1.map(\.call) }
+        table.sessions.visit { if let link = $1.link { links.append(link) } }
+        proposed.visit { _, purpose in
+            switch purpose {
+            case .beginning(let link, _): links.append(link)
+            case .ending(let sessions, _): links += sessions.compactMap(\.link)
+            case .write(let pending): if let call = pending.call { calls.append(call) }
+            case .release(_, _, let call): calls.append(call)
+            case .lease, .delay: break
+            }
+        }
+        for call in calls { answer(call, .failure(.notMaster)) }
+        for link in links { output(.hangUp(link: link, .notMaster)) }
+    }
+
+    // MARK: Outputs
+
+    mutating func propose(_ action: CellCommand.Action, for purpose: Purpose) {
+        lastToken += 1
+        proposed[lastToken] = purpose
+        output(.propose(token: lastToken, CellCommand(action, in: epoch)))
+    }
+
+    mutating func answer(_ call: UInt64?, _ result: Result<CellAnswer, CellRefusal>) {
+        if let call { output(.answer(call: call, result)) }
+    }
+
+    mutating func output(_ output: MasterOutput) { outputs.append(output) }
+
+    mutating func hand(to taker: inout [MasterOutput]) {
+        taker += outputs
+        outputs = []
+    }
+}

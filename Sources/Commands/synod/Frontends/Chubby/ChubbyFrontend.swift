@@ -1,0 +1,134 @@
+import Automata
+import ChubbyDialect
+import ChubbyProtocol
+import Coordination
+import GRPC
+import Listening
+import NIOCore
+import Runtime
+import TLS
+
+/// Chubby's clients.
+struct ChubbyFrontend: Frontend {
+    static var flags: [ServerFlag] { chubbyFlags }
+
+    private(set) var addresses: [ServerURL] = []
+    /// Whether an address that is taken stops the start: the standard one does not.
+    let needsAddresses: Bool
+    let advertised: String?
+    private(set) var encryption: TLSSettings?
+    private(set) var rules = CellRules()
+    let lease: TimeSpan
+
+    var isWanted: Bool { needsAddresses && !addresses.isEmpty }
+
+    init(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError) {
+        needsAddresses = values.isGiven("listen-chubby")
+        if needsAddresses || context.personality == .synod {
+            addresses = try values.socketAddresses("listen-chubby")
+        }
+        advertised = values["advertise-chubby"].isEmpty ? nil : trimmed(values["advertise-chubby"])
+        guard try values.socketAddresses("advertise-chubby").count <= 1 else {
+            throw UsageError(message: "--advertise-chubby takes one HOST:PORT")
+        }
+        rules.name = values["chubby-cell"]
+        guard CellPath.isName(rules.name.utf8), rules.name.utf8.count <= 253 else {
+            throw UsageError(message: "--chubby-cell must be a name without a slash, found \"\(rules.name)\"")
+        }
+        rules.administrator = values["chubby-administrator"]
+        rules.mostNodes = UInt64(try values.number("chubby-quota-nodes"))
+        rules.mostBytes = UInt64(try values.number("chubby-quota-bytes"))
+        guard let span = values.duration("chubby-lease"), (.seconds(1) ... .seconds(600)).contains(span)
+        else {
+            throw UsageError(message: "--chubby-lease must be from 1s to 10m")
+        }
+        lease = TimeSpan(nanoseconds: UInt64(TimeAmount(span).nanoseconds))
+        let authorities = values["chubby-ca-file"]
+        if let identity = try EncryptionFlags.identity("chubby-cert-file", "chubby-key-file", values) {
+            encryption = TLSSettings(
+                identity: identity, authorities: authorities.isEmpty ? nil : .init(path: authorities))
+            encryption?.clientCertificates = authorities.isEmpty ? .none : .need
+            encryption?.protocols = ["h2", "http/1.1"]
+        } else if !authorities.isEmpty {
+            throw UsageError(message: "--chubby-ca-file needs --chubby-cert-file and --chubby-key-file")
+        }
+    }
+
+    mutating func fit(_ options: inout ServerOptions) {}
+
+    func listen(on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void) async throws
+        -> any FrontDoor
+    {
+        let desk = CellDesk(on: loops.next(), needsCertificates: encryption?.clientCertificates == .need)
+        var server: GRPCServer?
+        do {
+            if !addresses.isEmpty {
+                let encryption = try encryption.map { try TLSEncryption($0, notice: notice) }
+                server = try await CellListener.bind(
+                    to: try addresses.map { try $0.address }, for: desk, encryption: encryption)
+            }
+        } catch let error as ClientListener.ListenError {
+            let failure = DoorError(
+                audience: "Chubby's clients", url: addresses[0], reason: reason(of: error.cause))
+            guard !needsAddresses else { throw failure }
+            notice("\(failure); --listen-chubby takes another address, or an empty one for none")
+        }
+        return ChubbyDoor(server: server, desk: desk, settings: self, notice: notice)
+    }
+}
+
+/// Where Chubby's clients come in.
+private struct ChubbyDoor: FrontDoor {
+    let server: GRPCServer?
+    let desk: CellDesk
+    let settings: ChubbyFrontend
+    let notice: @Sendable (String) -> Void
+    let host = ServerSlot<MasterHost>()
+
+    var welcome: Welcome? {
+        server?.localAddresses.first.map {
+            Welcome(
+                clients: "Chubby's clients", address: $0.hostAndPort,
+                example: "synod chubby put /ls/local/greeting hello")
+        }
+    }
+
+    var waitsForCluster: Bool { true }
+
+    func open(_ service: any CoordinationService, on _: any EventLoop) async throws {
+        guard let server, let address = server.localAddresses.first else { return }
+        let key = CellKey(.random(in: 0 ... .max), .random(in: 0 ... .max))
+        var master = MasterSettings(member: service.status.memberID, key: key)
+        (master.rules, master.shortestLease) = (settings.rules, settings.lease)
+        // Clients try one member after the other where the master has no address that they could dial.
+        master.address =
+            settings.advertised ?? (["0.0.0.0", "::"].contains(address.ipAddress) ? "" : address.hostAndPort)
+        host.open(
+            try await desk.loop.submit { [master] in
+                MasterHost(master, for: desk, of: service, notice: notice)
+            }.get())
+        try await server.accept()
+    }
+
+    /// A session's stream would never end by itself, and every call of a cell may be sent again to the next master.
+    func drain(limit: Duration) async {
+        await stopMaster()
+        await server?.drain(limit: limit)
+    }
+
+    func close() async {
+        await stopMaster()
+        await server?.stop(grace: .zero)
+    }
+
+    private func stopMaster() async {
+        if let host = host.serverIfOpen { try? await desk.loop.submit { host.stop() }.get() }
+    }
+}
+
+extension SocketAddress {
+    var hostAndPort: String {
+        guard let host = ipAddress, let port else { return "unix://" + (pathname ?? "") }
+        return host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
+    }
+}

@@ -1,0 +1,55 @@
+import ArgumentParser
+import ChubbyDialect
+import GRPC
+import Hosting
+import Listening
+import NIOCore
+import NIOPosix
+import Runtime
+import SynodClient
+
+/// `synod proxy`: stands for many clients in one session with a cell.
+struct ProxyCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "synod proxy",
+        abstract: "Serve a cell's clients in its place, and keep their renewals and reads from it.",
+        discussion: """
+            Whoever reaches the address acts as the proxy's principal. The sessions of its clients end with the proxy. \
+            See docs/chubby.md.
+            """)
+
+    @OptionGroup var options: CellOptions
+    @Option(help: "Where clients call: HOST:PORT.") var listen: HostAddress = "127.0.0.1:2391"
+
+    func run() throws {
+        try CellOptions.interruptible("proxy") { [self] in
+            let desk = CellDesk(on: MultiThreadedEventLoopGroup.singleton.next(), needsCertificates: false)
+            let server: GRPCServer
+            do {
+                let address = try SocketAddress.makeAddressResolvingHost(listen.host, port: listen.port)
+                server = try await CellListener.bind(to: [address], for: desk, encryption: nil)
+            } catch {
+                throw UsageError(
+                    message:
+                        "cannot listen on \(listen): \(reason(of: (error as? ClientListener.ListenError)?.cause ?? error))"
+                )
+            }
+            var cell = try await options.connect()
+            writeAll("Serving /ls/\(cell.name) on \(server.localAddresses[0].hostAndPort)\n", to: 1)
+            while true {
+                try await CellProxy(of: cell, for: desk).serve { try await server.accept() }
+                guard !Task.isCancelled else { return }
+                writeAll("synod proxy: its session has expired, and those of its clients with it\n", to: 2)
+                cell = try await reconnected()
+            }
+        }
+    }
+
+    private func reconnected() async throws -> Cell {
+        while true {
+            do { return try await options.connect() } catch let error as ClientError
+                where error.code == .unavailable
+            {}
+        }
+    }
+}

@@ -1,0 +1,99 @@
+import ChubbyProtocol
+import Coordination
+import NIOCore
+
+/// What answers a cell's clients: the master's host, or a proxy. Used on the desk's event loop only.
+package protocol CellBackend: AnyObject {
+    /// A call, a cancellation or a renewal. Answers go to `CellDesk.deliver`.
+    func take(_ input: MasterInput)
+    /// All that had arrived on a connection was taken.
+    func onReadComplete()
+}
+
+/// Hears what the backend says of a session.
+protocol SessionLink: AnyObject {
+    func send(_ update: SessionUpdate)
+    func hangUp(_ refusal: CellRefusal)
+}
+
+/// Numbers the calls and links of all connections, and finds them again for their answers.
+///
+/// All connections of a cell's clients are on one event loop, which is the master's: an invalidation crosses no thread.
+package final class CellDesk: @unchecked Sendable {
+    package let loop: any EventLoop
+    /// Whether a client is who its certificate says. Otherwise it is who it says.
+    let needsCertificates: Bool
+    package weak var backend: (any CellBackend)?
+    private var lastNumber: UInt64 = 0
+    private var calls: [UInt64: (Result<CellAnswer, CellRefusal>) -> Void] = [:]
+    private var links: [UInt64: any SessionLink] = [:]
+    private var isStopped = false
+
+    package init(on loop: any EventLoop, needsCertificates: Bool) {
+        self.loop = loop
+        self.needsCertificates = needsCertificates
+    }
+
+    func call(
+        _ method: CellMethod, _ request: CellRequest,
+        answer: @escaping (Result<CellAnswer, CellRefusal>) -> Void
+    ) -> UInt64 {
+        lastNumber += 1
+        calls[lastNumber] = answer
+        let number = lastNumber
+        if isStopped {
+            deliver(.answer(call: number, .failure(Self.stopping)))
+        } else {
+            backend?.take(.called(number, method, request))
+        }
+        return number
+    }
+
+    /// Only a wait for a lock is worth ending.
+    func cancel(_ call: UInt64, of method: CellMethod) {
+        guard calls.removeValue(forKey: call) != nil, method == .acquire else { return }
+        backend?.take(.cancelled(call: call))
+        backend?.onReadComplete()
+    }
+
+    func open(_ link: any SessionLink) -> UInt64 {
+        lastNumber += 1
+        links[lastNumber] = link
+        return lastNumber
+    }
+
+    func close(link: UInt64) { links[link] = nil }
+
+    /// - Parameter certified: the name in the client's certificate.
+    func keepAlive(_ message: KeepAlive, on link: UInt64, certified: String?) {
+        guard !isStopped else { return deliver(.hangUp(link: link, Self.stopping)) }
+        var message = message
+        if needsCertificates, message.caller.session == 0 {
+            guard let certified else {
+                let reason = "a session needs a certificate with a common name, over gRPC or HTTP/1.1"
+                return deliver(.hangUp(link: link, CellRefusal(.denied, reason)))
+            }
+            message.principal = certified
+        }
+        backend?.take(.keptAlive(link: link, message))
+    }
+
+    /// What is for a client that has left is dropped.
+    package func deliver(_ output: MasterOutput) {
+        switch output {
+        case .answer(let call, let result): calls.removeValue(forKey: call)?(result)
+        case .update(let link, let update): links[link]?.send(update)
+        case .hangUp(let link, let refusal): links.removeValue(forKey: link)?.hangUp(refusal)
+        case .confirm, .propose: preconditionFailure("\(output) is for the log")
+        }
+    }
+
+    /// Sends every client to another member.
+    package func stop() {
+        isStopped = true
+        for call in calls.keys { deliver(.answer(call: call, .failure(Self.stopping))) }
+        for link in links.keys { deliver(.hangUp(link: link, Self.stopping)) }
+    }
+
+    private static let stopping = CellRefusal(.unavailable, "this member is stopping")
+}

@@ -1,0 +1,84 @@
+import ChubbyProtocol
+import HTTP
+import NIOCore
+import NIOHTTP1
+import TextForms
+
+/// The cell's calls as JSON, on one connection of HTTP/1.1.
+final class CellRequests: HTTPRequests {
+    private unowned let connection: HTTPConnection
+    private let certified: String?
+    private let desk: CellDesk
+    private var body: [UInt8] = []
+    private var call: UnaryCall?
+
+    init(on connection: HTTPConnection, certified: String?, at desk: CellDesk) {
+        (self.connection, self.certified, self.desk) = (connection, certified, desk)
+    }
+
+    func onHead(_ head: HTTPRequestHead) {
+        (body, call) = ([], nil)
+        guard let route = UnaryRoute(path: head.uri) else {
+            return refuse(
+                CellRefusal(.notFound, "there is no such method; each is POST /\(CellMethod.service)/METHOD"))
+        }
+        guard head.method == .POST else {
+            return refuse(CellRefusal(.invalid, "every call is a POST"), as: .methodNotAllowed)
+        }
+        // A page in a browser can send plain text to any address without asking.
+        guard !head.headers.contains(name: "Origin") else {
+            return refuse(CellRefusal(.denied, "pages in browsers are not served"))
+        }
+        call = UnaryCall(route, certified: certified, at: desk)
+        connection.askForBody()
+    }
+
+    func onBody(_ bytes: ByteBuffer) {
+        guard call != nil else { return }
+        body += bytes.readableBytesView
+        guard body.count > CellListener.mostRequestBytes else { return }
+        (body, call) = ([], nil)
+        refuse(
+            CellRefusal(.overLimit, "a request has at most \(CellListener.mostRequestBytes) bytes"),
+            as: .payloadTooLarge)
+    }
+
+    func onEnd(of head: HTTPRequestHead) {
+        guard let text = String(validating: body, as: UTF8.self) else {
+            return refuse(CellRefusal(.invalid, "the body is not UTF-8"))
+        }
+        body = []
+        call?.begin(.json(text)) { [weak self] result in
+            switch result {
+            case .success(let message): self?.respond(.ok, message.json)
+            case .failure(let refusal): self?.refuse(refusal)
+            }
+        }
+        desk.backend?.onReadComplete()
+    }
+
+    func onAbandon() { call.take()?.cancel() }
+
+    /// With the code of gRPC in the body, and the status that gRPC's gateways give it.
+    private func refuse(_ refusal: CellRefusal, as status: HTTPResponseStatus? = nil) {
+        let usual: HTTPResponseStatus =
+            switch refusal.kind {
+            case .invalid, .conflict, .invalidHandle: .badRequest
+            case .notFound: .notFound
+            case .alreadyExists, .staleSequencer: .conflict
+            case .denied: .forbidden
+            case .overLimit: .tooManyRequests
+            case .unavailable: .serviceUnavailable
+            case .expired: .unauthorized
+            }
+        respond(
+            status ?? usual,
+            JSONText.object([
+                ("code", "\(refusal.kind.rawValue)"), ("message", JSONText.string(refusal.description)),
+            ]))
+    }
+
+    private func respond(_ status: HTTPResponseStatus, _ json: String) {
+        connection.respond(status, Array((json + "\n").utf8), type: "application/json")
+    }
+}

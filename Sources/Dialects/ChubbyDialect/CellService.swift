@@ -1,0 +1,112 @@
+import ChubbyProtocol
+import GRPC
+import ProtobufWire
+import TLS
+
+/// `synod.chubby.v1.Cell` on one connection of gRPC.
+final class CellService: GRPCService {
+    private let desk: CellDesk
+    private let certified: String?
+
+    init(for connection: any GRPCConnection, at desk: CellDesk) {
+        self.desk = desk
+        certified = connection.clientCertificate.flatMap(CertificateSubject.commonName)
+    }
+
+    func open(_ call: any GRPCCall, path: String, metadata: GRPCMetadata) -> (any GRPCReceiver)? {
+        if path == CellMethod.sessionPath { return SessionStream(call, certified: certified, at: desk) }
+        return UnaryRoute(path: path).map {
+            UnaryReceiver(call, UnaryCall($0, certified: certified, at: desk))
+        }
+    }
+
+    func hasService(_ name: String) -> Bool { name == CellMethod.service }
+    func readComplete() { desk.backend?.onReadComplete() }
+    func closed() {}
+}
+
+extension GRPCCall {
+    fileprivate func send(_ message: some CodedMessage) { message.encoded.withUnsafeBytes { send($0) } }
+
+    fileprivate func finish(_ refusal: CellRefusal) {
+        finish(
+            GRPCStatus(GRPCStatus.Code(rawValue: Int(refusal.kind.rawValue)) ?? .unknown, refusal.description)
+        )
+    }
+}
+
+private final class UnaryReceiver: GRPCReceiver {
+    private let call: any GRPCCall
+    private let unary: UnaryCall
+    private var request: [UInt8] = []
+
+    init(_ call: any GRPCCall, _ unary: UnaryCall) { (self.call, self.unary) = (call, unary) }
+
+    func received(_ message: UnsafeRawBufferPointer) { request = Array(message) }
+
+    func halfClosed() {
+        unary.begin(.bytes(request)) { [call] result in
+            switch result {
+            case .success(let message):
+                call.send(message)
+                call.finish(.ok)
+            case .failure(let refusal): call.finish(refusal)
+            }
+        }
+        request = []
+    }
+
+    func cancelled() { unary.cancel() }
+    func drained() {}
+}
+
+private final class SessionStream: GRPCReceiver, SessionLink {
+    /// A client that takes nothing loses its stream, and is sent its notices again on the next.
+    private static let mostQueuedBytes = 16 << 20
+
+    private let call: any GRPCCall
+    private let certified: String?
+    private let desk: CellDesk
+    private var link: UInt64 = 0
+    private var hasAskedForSession = false
+
+    init(_ call: any GRPCCall, certified: String?, at desk: CellDesk) {
+        (self.call, self.certified, self.desk) = (call, certified, desk)
+        link = desk.open(self)
+    }
+
+    func received(_ bytes: UnsafeRawBufferPointer) {
+        do {
+            let message = try KeepAlive(decoding: Array(bytes)[...])
+            guard message.caller.session != 0 || !hasAskedForSession else {
+                return hangUp(
+                    CellRefusal(.invalid, "only the first message of a stream may leave out the caller"))
+            }
+            hasAskedForSession = true
+            desk.keepAlive(message, on: link, certified: certified)
+        } catch {
+            hangUp(CellRefusal(.invalid, error.description))
+        }
+    }
+
+    func send(_ update: SessionUpdate) {
+        guard call.queuedBytes < Self.mostQueuedBytes else {
+            return hangUp(CellRefusal(.unavailable, "the client does not read its stream"))
+        }
+        call.send(update)
+        if update.hasEnded { halfClosed() }
+    }
+
+    func hangUp(_ refusal: CellRefusal) {
+        desk.close(link: link)
+        call.finish(refusal)
+    }
+
+    func halfClosed() {
+        desk.close(link: link)
+        call.finish(.ok)
+    }
+
+    func cancelled() { desk.close(link: link) }
+    func drained() {}
+}

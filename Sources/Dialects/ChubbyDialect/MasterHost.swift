@@ -1,0 +1,117 @@
+import Automata
+import Coordination
+import Endpoints
+import NIOCore
+
+/// Runs `CellMaster` on an event loop: gives it what clients say, the time and a view of the store, and carries its outputs out.
+package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Sendable {
+    private let desk: CellDesk
+    private let shell: EndpointShell
+    private let notice: @Sendable (String) -> Void
+    private var master: CellMaster
+    private var inputs: [MasterInput] = []
+    private var outputs: [MasterOutput] = []
+    private var ticks: RepeatedTask?
+    private var isStepDue = false
+    private var toldEpoch: UInt64?
+    /// Unlike the event loop's clock it goes on while the machine is suspended, so the master notices that as a stall.
+    private let origin = ContinuousClock.now
+
+    /// On the desk's event loop. `notice` hears sentences for the log.
+    package init(
+        _ settings: MasterSettings, for desk: CellDesk, of service: any CoordinationService,
+        notice: @escaping @Sendable (String) -> Void
+    ) {
+        (self.desk, self.notice, master) = (desk, notice, CellMaster(settings))
+        shell = EndpointShell(service, on: desk.loop)
+        shell.open(for: self)
+        desk.backend = self
+        tick()
+        ticks = desk.loop.scheduleRepeatedTask(initialDelay: .milliseconds(100), delay: .milliseconds(100)) {
+            _ in self.tick()
+        }
+    }
+
+    /// On the desk's event loop.
+    package func stop() {
+        ticks.take()?.cancel()
+        desk.stop()
+        shell.close()
+    }
+
+    private func tick() {
+        take(.ticked(leader: shell.service.status.leaderID))
+        shell.flush()
+    }
+
+    package func take(_ input: MasterInput) {
+        guard !shell.isClosed else { return }
+        if inputs.isEmpty { shell.awaitView(self) }
+        inputs.append(input)
+    }
+
+    /// The master takes one step for all connections that the event loop has found readable.
+    package func onReadComplete() {
+        guard !isStepDue else { return }
+        isStepDue = true
+        desk.loop.execute {
+            self.isStepDue = false
+            self.shell.flush()
+        }
+    }
+
+    package func beginReads(in view: any OrderedReader) {}
+
+    package func onDeliveries(_ deliveries: [ServiceDelivery]) {
+        for case .answer(let token, let answer) in deliveries { shell.answer(token, answer) }
+        shell.flush()
+    }
+
+    package func onView(_ view: any OrderedReader, within _: WorkAllowance) {
+        let now = Instant(nanoseconds: UInt64(TimeAmount(ContinuousClock.now - origin).nanoseconds))
+        do {
+            try master.step(inputs, reading: view, at: now, into: &outputs)
+        } catch {
+            shell.service.note(failedReading: error)
+            master.abandon(inputs, into: &outputs)
+        }
+        carryOut()
+    }
+
+    package func onNoView(_ error: any Error) {
+        master.abandon(inputs, into: &outputs)
+        carryOut()
+    }
+
+    private func carryOut() {
+        let due = outputs
+        (inputs, outputs) = ([], [])
+        for output in due {
+            switch output {
+            case .confirm: shell.submit(.linearizableRead, for: Question(token: nil, of: self))
+            case .propose(let token, let command):
+                shell.submit(.command(command.command), for: Question(token: token, of: self))
+            case .answer, .update, .hangUp: desk.deliver(output)
+            }
+        }
+        guard master.epoch != toldEpoch else { return }
+        toldEpoch = master.epoch
+        notice(
+            master.epoch.map { "is the cell's master in epoch \($0), with \(master.sessionCount) sessions" }
+                ?? "is the cell's master no more")
+    }
+
+    /// A confirmation, or a command with its token.
+    private final class Question: ServiceCaller {
+        private let token: UInt64?
+        private let host: MasterHost
+
+        init(token: UInt64?, of host: MasterHost) { (self.token, self.host) = (token, host) }
+
+        var isOver: Bool { false }
+        func onStop() {}
+        func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
+            host.take(MasterInput(answer, to: token))
+        }
+    }
+}

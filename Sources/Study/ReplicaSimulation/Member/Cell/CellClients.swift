@@ -1,0 +1,300 @@
+import Automata
+import ChubbyProtocol
+import ClientSessions
+import Coordination
+import Member
+import Simulation
+
+/// The clients of the cell in a run, the production's master at each member, and the connections between them.
+struct CellClients {
+    typealias Asked = (process: ProcessID, request: MemberRequest)
+
+    /// By which the masters' requests come.
+    static let port = UInt64.max - 2
+
+    private enum Content {
+        case toMaster(MasterInput)
+        case toClient(MasterOutput)
+    }
+
+    private struct Letter {
+        let client: Int
+        let process: ProcessID
+        /// That of the connection which carries it.
+        let link: UInt64
+        let content: Content
+    }
+
+    private struct HostedMaster {
+        var master: CellMaster
+        var inputs: [MasterInput] = []
+    }
+
+    let plan: CellPlan
+    private var random: SeededRandom
+    private(set) var clients: [CellClient] = []
+    private var masters: [ProcessID: HostedMaster] = [:]
+    private var letters: [Letter] = []
+    /// The client and the connection of each call and link.
+    private var senders: [UInt64: (client: Int, link: UInt64)] = [:]
+    private var questions: [UInt64: (process: ProcessID, token: UInt64?)] = [:]
+    private(set) var points: [MemberPoint: Int] = [:]
+    private var lastNumber: UInt64 = 0
+
+    init(_ plan: CellPlan, seed: UInt64) {
+        self.plan = plan
+        random = SeededRandom(seed: seed &+ 0xCE11)
+        for _ in 0..<plan.clients { clients.append(CellClient(plan, &random)) }
+    }
+
+    mutating func gap() -> TimeSpan { TimeSpan(nanoseconds: random.below(2 * plan.gap.nanoseconds) + 1) }
+
+    private mutating func number() -> UInt64 {
+        lastNumber += 1
+        return lastNumber
+    }
+
+    /// Every client has written once without faults and ended its session, and the log knows it.
+    func areDone(_ judge: MemberJudge) -> Bool {
+        clients.allSatisfy(\.isClosed) && judge.cell.sessions.isEmpty
+    }
+
+    var complaint: String {
+        "cell: "
+            + clients.map {
+                "\($0.session.caller.session) \($0.session.lease?.state as Any) \($0.call?.method as Any)"
+            }.joined(separator: ", ")
+    }
+
+    /// The member is down.
+    mutating func lose(_ process: ProcessID) {
+        masters[process] = nil
+        questions = questions.filter { $0.value.process != process }
+        letters.removeAll { $0.process == process }
+        for index in clients.indices where clients[index].connection?.process == process {
+            clients[index].connection = nil
+        }
+    }
+
+    mutating func onAnswer(_ token: UInt64, _ result: Result<ServiceAnswer, ServiceError>) {
+        guard let question = questions.removeValue(forKey: token) else { return }
+        masters[question.process]?.inputs.append(MasterInput(result, to: question.token))
+    }
+
+    // MARK: A turn
+
+    /// - Parameter isCalm: faults have stopped; each client writes once more and ends its session.
+    mutating func act(at doors: [CellDoor], mayAsk: Bool, isCalm: Bool, _ judge: MemberJudge, _ now: Instant)
+        throws(Violation) -> [Asked]
+    {
+        try deliver(to: doors, judge, now)
+        var asked: [Asked] = []
+        for door in doors { asked += try runMaster(at: door) }
+        for index in clients.indices {
+            if isCalm { clients[index].heldUntil = .zero } else { trouble(index, now) }
+            guard clients[index].heldUntil <= now || !clients[index].standsStill else { continue }
+            keepSession(index, doors, now)
+            if mayAsk || isCalm { useCell(index, isCalm: isCalm, judge, now) }
+            if try judge.cell.judge(clients[index], judge, at: now) {
+                points[.staleBeyondBound, default: 0] += 1
+            }
+        }
+        return asked
+    }
+
+    private mutating func trouble(_ index: Int, _ now: Instant) {
+        guard random.chance(plan.troublesPPM) else { return }
+        guard random.coin() else {
+            clients[index].connection = nil
+            return
+        }
+        clients[index].heldUntil = now + random.span(in: .zero...plan.lease * 2)
+        clients[index].standsStill = random.coin()
+    }
+
+    /// A connection keeps its order. What a client sent on one that it has given up may still arrive.
+    private mutating func deliver(to doors: [CellDoor], _ judge: MemberJudge, _ now: Instant)
+        throws(Violation)
+    {
+        let due = letters
+        var (held, later) = (Set<UInt64>(), [Letter]())
+        letters = []
+        for letter in due {
+            let isPresent = clients[letter.client].connection?.link == letter.link
+            guard !held.contains(letter.link), clients[letter.client].heldUntil <= now,
+                !random.chance(isPresent ? 100_000 : 900_000),
+                doors.contains(where: { $0.process == letter.process })
+            else {
+                held.insert(letter.link)
+                later.append(letter)
+                continue
+            }
+            switch letter.content {
+            case .toMaster(let input): masters[letter.process]?.inputs.append(input)
+            case .toClient(let output): if isPresent { try hear(output, letter.client, judge, now) }
+            }
+        }
+        letters = later + letters
+    }
+
+    private mutating func runMaster(at door: CellDoor) throws(Violation) -> [Asked] {
+        var hosted =
+            masters.removeValue(forKey: door.process)
+            ?? HostedMaster(master: CellMaster(settings(of: door.process)))
+        var outputs: [MasterOutput] = []
+        let inputs = hosted.inputs + [.ticked(leader: door.leader?.rawValue ?? 0)]
+        if let store = door.store {
+            do {
+                try store.read { try hosted.master.step(inputs, reading: $0, at: door.time, into: &outputs) }
+            } catch {
+                throw Violation(.state, "the cell cannot be read: \(error)")
+            }
+        } else {
+            hosted.master.abandon(inputs, into: &outputs)
+        }
+        masters[door.process] = HostedMaster(master: hosted.master)
+        return outputs.compactMap { output in
+            switch output {
+            case .confirm: return ask(.linearizableRead, token: nil, at: door.process)
+            case .propose(let token, let command):
+                return ask(.command(command.command), token: token, at: door.process)
+            case .answer(let number, _), .update(let number, _), .hangUp(let number, _):
+                if let (client, link) = senders[number] {
+                    letters.append(
+                        Letter(client: client, process: door.process, link: link, content: .toClient(output)))
+                }
+                return nil
+            }
+        }
+    }
+
+    private func settings(of process: ProcessID) -> MasterSettings {
+        var settings = MasterSettings(member: process.rawValue, key: CellKey(process.rawValue, 7))
+        (settings.shortestLease, settings.ephemeralWait) = (plan.lease, plan.lease * 2)
+        // Leases grow and shrink as sessions come and go.
+        (settings.sessionsPerStep, settings.manySessions) = (4, 3)
+        return settings
+    }
+
+    private mutating func ask(_ request: ServiceRequest, token: UInt64?, at process: ProcessID) -> Asked {
+        let own = number()
+        questions[own] = (process, token)
+        return (process, .client(request, ClientToken(port: Self.port, token: own)))
+    }
+
+    // MARK: Sessions
+
+    private mutating func keepSession(_ index: Int, _ doors: [CellDoor], _ now: Instant) {
+        if clients[index].isOver, !clients[index].isClosed { clients[index] = CellClient(plan, &random) }
+        guard !clients[index].isOver else { return }
+        if clients[index].connection == nil {
+            clients[index].call?.attempt = nil
+            give(.disconnected, to: index, now)
+            guard !doors.isEmpty, !clients[index].isClosed else { return }
+            let (asked, link) = (random.element(doors), number())
+            clients[index].connection = (
+                random.chance(800_000) ? asked.leader ?? asked.process : asked.process, link
+            )
+            senders[link] = (index, link)
+            give(.connected, to: index, now)
+        }
+        give(.timePassed, to: index, now)
+    }
+
+    private mutating func give(_ input: CachingSession.Input, to index: Int, _ now: Instant) {
+        var outputs: [CachingSession.Output] = []
+        let time = clients[index].clock(now)
+        let wasInJeopardy = clients[index].session.lease?.state == .jeopardy
+        clients[index].session.step(input, at: time, into: &outputs)
+        for output in outputs {
+            switch output {
+            case .send(let message):
+                send(.keptAlive(link: clients[index].connection?.link ?? 0, message), from: index)
+            case .reconnect: clients[index].connection = nil
+            case .entered(.safe) where wasInJeopardy: points[.jeopardyPassed, default: 0] += 1
+            case .tell(let notice) where notice.kind == .failOver: points[.cellFailedOver, default: 0] += 1
+            case .entered, .tell: break
+            }
+        }
+    }
+
+    private mutating func send(_ input: MasterInput, from index: Int) {
+        guard let (process, link) = clients[index].connection else { return }
+        letters.append(Letter(client: index, process: process, link: link, content: .toMaster(input)))
+    }
+
+    private mutating func hear(_ output: MasterOutput, _ index: Int, _ judge: MemberJudge, _ now: Instant)
+        throws(Violation)
+    {
+        switch output {
+        case .update(_, let update): give(.received(update), to: index, now)
+        case .hangUp: clients[index].connection = nil
+        case .answer(let id, let result) where clients[index].call?.attempt?.id == id:
+            try onResult(result, index, judge)
+        case .answer, .confirm, .propose: break
+        }
+    }
+
+    // MARK: Calls
+
+    private mutating func useCell(_ index: Int, isCalm: Bool, _ judge: MemberJudge, _ now: Instant) {
+        let time = clients[index].clock(now)
+        guard clients[index].session.isAttached, clients[index].session.isSafe(at: time),
+            clients[index].connection != nil
+        else { return }
+        if clients[index].call == nil, clients[index].hasWrittenCalmly {
+            clients[index].isClosed = true
+            return give(.closed, to: index, now)
+        }
+        if clients[index].call == nil {
+            clients[index].call = clients[index].nextCall(plan, mustWrite: isCalm, &random, at: now)
+            if clients[index].call == nil { points[.readFromCache, default: 0] += 1 }
+        }
+        guard var call = clients[index].call, call.attempt.map({ now.since($0.since) > plan.lease }) ?? true
+        else { return }
+        if call.method == .close { clients[index].ephemeral = nil }
+        let ticket = call.method == .getContentsAndStat ? clients[index].session.ticket(at: time) : nil
+        call.attempt = (number(), now, ticket, judge.cell.generations[call.path] ?? 0)
+        (call.request.caller, call.request.caches) = (clients[index].session.caller, ticket != nil)
+        senders[lastNumber] = (index, clients[index].connection?.link ?? 0)
+        clients[index].call = call
+        send(.called(lastNumber, call.method, call.request), from: index)
+        // A store that stays full has no room for the file that the client would write.
+        if isCalm, call.method == .setContents || !judge.alarms.isEmpty {
+            clients[index].hasWrittenCalmly = true
+        }
+    }
+
+    private mutating func onResult(
+        _ result: Result<CellAnswer, CellRefusal>, _ index: Int, _ judge: MemberJudge
+    ) throws(Violation) {
+        guard let call = clients[index].call, let attempt = call.attempt else { return }
+        if case .failure(let refusal) = result, refusal.kind == .unavailable {
+            clients[index].call!.attempt = nil
+            return
+        }
+        clients[index].call = nil
+        try judge.cell.judge(result, of: call, floor: attempt.floor)
+        guard case .success(let answer) = result else {
+            if case .failure(.staleSequencer) = result { points[.writeFenced, default: 0] += 1 }
+            if case .failure(.nodeDeleted) = result {
+                (clients[index].handles[call.path], clients[index].ephemeral) = (nil, nil)
+            }
+            return
+        }
+        switch call.method {
+        case .open: clients[index].handles[call.path] = answer.handle
+        case .close: clients[index].handles[call.path] = nil
+        case .acquire, .tryAcquire, .release:
+            clients[index].holdsLock = !answer.sequencer.isEmpty
+            if clients[index].holdsLock { clients[index].sequencer = answer.sequencer }
+        default: break
+        }
+        if answer.stat?.isEphemeral == true {
+            clients[index].ephemeral = (call.path, call.request.caller.epoch)
+        }
+        if let ticket = attempt.ticket {
+            clients[index].session.remember(answer, hasContents: true, as: .node(call.path), by: ticket)
+        }
+    }
+}

@@ -1,0 +1,120 @@
+import Automata
+import ChubbyDialect
+import Coordination
+import EtcdDialect
+import Foundation
+import GRPC
+import Member
+import NIOCore
+import NIOPosix
+import Synchronization
+import SynodClient
+import SynodClientTLS
+import Testing
+
+/// A server of etcd's API and of a cell in this process, whose ports can be closed and opened again.
+actor TestServer {
+    private let service: MemoryService
+    private let etcd: EtcdServer
+    private let loop = MultiThreadedEventLoopGroup.singleton.next()
+    private var listeners: [GRPCServer] = []
+    private var host: MasterHost?
+    private var ports = [0, 0]
+    private var clock: Task<Void, any Error>?
+
+    var etcdEndpoint: String { "127.0.0.1:\(ports[0])" }
+    var cellEndpoint: String { "127.0.0.1:\(ports[1])" }
+
+    private init() throws {
+        service = try MemoryService { Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds) }
+        etcd = EtcdServer(service: service)
+    }
+
+    static func run(_ body: (TestServer) async throws -> Void) async throws {
+        let server = try TestServer()
+        try await server.start()
+        do { try await body(server) } catch { Issue.record(error) }
+        await server.stop()
+    }
+
+    /// With a new master each time.
+    func start() async throws {
+        let addresses = try ports.map { try SocketAddress(ipAddress: "127.0.0.1", port: $0) }
+        let desk = CellDesk(on: loop, needsCertificates: false)
+        var settings = MasterSettings(member: service.status.memberID, key: CellKey(1, 2))
+        (settings.rules.name, settings.shortestLease) = ("east", .seconds(3))
+        host = try await loop.submit { [service, settings] in
+            MasterHost(settings, for: desk, of: service) { _ in }
+        }.get()
+        listeners = [
+            try await GRPCServer.bind(to: [addresses[0]], group: loop) { [etcd] in etcd.makeService(for: $0)
+            },
+            try await CellListener.bind(to: [addresses[1]], for: desk, encryption: nil),
+        ]
+        try await listeners[1].accept()
+        ports = listeners.map { $0.localAddresses[0].port! }
+        clock = Task { [service] in
+            while true {
+                service.tick()
+                try await Task.sleep(for: .milliseconds(100))
+            }
+        }
+    }
+
+    func stop() async {
+        clock?.cancel()
+        try? await loop.submit { [host] in host?.stop() }.get()
+        for listener in listeners { await listener.stop(grace: .zero) }
+    }
+
+    func cell(grace: Duration = .seconds(45)) async throws -> Cell {
+        try await Cell(ClientSettings(endpoints: [cellEndpoint]), grace: grace)
+    }
+}
+
+/// Servers that `Tests/System/swift_client.py` has started: a real etcd, or members that it kills.
+enum Outside {
+    static func variable(_ name: String) -> String? {
+        ProcessInfo.processInfo.environment["SYNOD_CLIENT_" + name]
+    }
+
+    static func settings() throws -> ClientSettings? {
+        guard let endpoints = variable("ENDPOINTS") else { return nil }
+        var settings = ClientSettings(endpoints: [endpoints])
+        settings.user = variable("USER").map { ClientSettings.User($0, password: variable("PASSWORD") ?? "") }
+        settings.encryption = try variable("CA").map {
+            try .tls(authority: $0, certificate: variable("CERT"), key: variable("KEY"))
+        }
+        return settings
+    }
+}
+
+/// A client of the servers outside if there are any, and a prefix that no other test has.
+func withEtcd(_ body: (EtcdClient, _ prefix: String) async throws -> Void) async throws {
+    let prefix = "t\(UInt64.random(in: 0 ... .max))/"
+    if let settings = try Outside.settings() { return try await body(try EtcdClient(settings), prefix) }
+    try await TestServer.run { try await body(try EtcdClient(endpoints: [await $0.etcdEndpoint]), prefix) }
+}
+
+/// The code of the error that `body` throws.
+func failure<Result>(_ body: () async throws -> Result) async -> ClientError.Code? {
+    do { _ = try await body() } catch { return (error as? ClientError)?.code ?? .serverFailure }
+    return nil
+}
+
+/// Lets one task wait for another.
+final class Signal<Value: Sendable>: Sendable {
+    private let stream: AsyncStream<Value>
+    private let continuation: AsyncStream<Value>.Continuation
+
+    init() { (stream, continuation) = AsyncStream.makeStream() }
+
+    func send(_ value: Value) { continuation.yield(value) }
+
+    func next() async throws -> Value {
+        for await value in stream { return value }
+        throw CancellationError()
+    }
+}
+
+func forever() async throws { while true { try await Task.sleep(for: .seconds(60)) } }
