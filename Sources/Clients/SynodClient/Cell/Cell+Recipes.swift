@@ -15,7 +15,7 @@ extension Cell {
 
     /// Creates a file or replaces its contents.
     ///
-    /// - Parameter sequencer: the write fails with ``ClientError/Code/superseded`` unless that lock is still held.
+    /// With a `sequencer`, the write fails with ``ClientError/Code/superseded`` unless that lock is still held.
     public func write(_ path: String, _ contents: some BytesConvertible, fencedBy sequencer: Sequencer? = nil)
         async throws
     {

@@ -17,6 +17,7 @@ public final class Cell: Sendable {
     ///
     /// An endpoint without a port has 2390. One member is enough, as it names the master; a name in DNS stands for all its addresses.
     /// - Parameters:
+    ///   - settings: where the members are, and how to reach them.
     ///   - principal: who the client is to access lists and quotas. Where the cell asks for certificates, their common name counts.
     ///   - grace: how long the client looks for a master after its lease has run out, before it gives the session up.
     public init(_ settings: ClientSettings, principal: String = "", grace: Duration = .seconds(45))
@@ -50,7 +51,7 @@ public final class Cell: Sendable {
 
     /// Opens a node, and checks its access lists. Throws ``ClientError/Code/notFound`` where there is none, which is cached too.
     ///
-    /// - Parameter lockDelay: how long nobody gets the node's lock after this session has failed while holding it; a minute at most.
+    /// `lockDelay` is how long nobody gets the node's lock after this session has failed while holding it; a minute at most.
     public func open(
         _ path: String, for rights: Rights = .read, creating new: NewNode? = nil,
         events: NodeEvent.Kinds = [],

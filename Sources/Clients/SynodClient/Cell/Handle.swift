@@ -49,7 +49,7 @@ public final class Handle: Sendable {
     // MARK: Writing, which waits until no client has the old state in its cache
 
     /// Replaces the contents, 256 KiB at most.
-    /// - Parameter generation: the write fails with ``ClientError/Code/conflict`` unless the file has this content generation.
+    /// With a `generation`, the write fails with ``ClientError/Code/conflict`` unless the file has this content generation.
     @discardableResult
     public func write(_ contents: some BytesConvertible, ifGeneration generation: Int64? = nil) async throws
         -> Stat

@@ -22,7 +22,7 @@ extension EtcdClient {
     /// Waits for a lock, in the order of arrival, runs `body` and gives the lock back.
     ///
     /// When the lock is lost, `body` is cancelled and the call throws ``ClientError/Code/expired`` or ``ClientError/Code/superseded``.
-    /// - Parameter leaseSeconds: how long the others wait at most for a holder that has crashed.
+    /// `leaseSeconds` is how long the others wait at most for a holder that has crashed.
     public func withLock<Result: Sendable>(
         _ name: String, leaseSeconds: Int64 = 10,
         _ body: @escaping @Sendable (FencingToken) async throws -> Result

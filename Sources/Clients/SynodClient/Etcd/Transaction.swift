@@ -71,7 +71,7 @@ public struct StepRequest: Hashable, Sendable {
 public struct Put: TransactionStep {
     public let request: StepRequest
 
-    /// - Parameter returningPrevious: the result has the entry that was replaced.
+    /// With `returningPrevious`, the result has the entry that was replaced.
     public init(
         _ key: some BytesConvertible, _ value: some BytesConvertible, lease: Lease.ID? = nil,
         returningPrevious: Bool = false
@@ -84,7 +84,7 @@ public struct Put: TransactionStep {
 public struct Get: TransactionStep {
     public let request: StepRequest
 
-    /// - Parameter limit: 0 for none.
+    /// A `limit` of 0 is none.
     public init(_ keys: Keys, limit: Int = 0) {
         request = StepRequest(
             kind: .get, message: RangeRequest(keys: keys, limit: limit).message, writes: false)
@@ -94,7 +94,7 @@ public struct Get: TransactionStep {
 public struct Delete: TransactionStep {
     public let request: StepRequest
 
-    /// - Parameter returningPrevious: the result has the entries that were deleted.
+    /// With `returningPrevious`, the result has the entries that were deleted.
     public init(_ keys: Keys, returningPrevious: Bool = false) {
         let message = EtcdRequest.delete(keys, previous: returningPrevious)
         request = StepRequest(kind: .delete, message: message, writes: true)
