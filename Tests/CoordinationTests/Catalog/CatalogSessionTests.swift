@@ -139,6 +139,26 @@ import Testing
         #expect(try catalog.key("a")?.lockIndex == 2)
     }
 
+    @Test("the time that a former leader has told shortens no delay, however late it reaches the log")
+    func formerLeader() throws {
+        let catalog = try Catalog()
+        var leaders = Leaders(catalog: catalog)
+        let gone = try catalog.session(delay: .seconds(5), .release)
+        let other = try catalog.session(ttl: 60_000)
+        try catalog.put("a", "1", .acquired(by: gone))
+        try leaders.look()
+        leaders.now = leaders.now + .seconds(1)
+        let late = leaders.clock.onLook(try catalog.read { try $0.clock() }, at: leaders.now)
+        leaders.clock = CatalogClock()
+        try catalog.apply(.endSession(gone))
+        try leaders.look()
+        try catalog.apply(try #require(late))
+        try leaders.pass(4_950)
+        #expect(try catalog.put("a", "2", .acquired(by: other)) != nil)
+        try leaders.pass(250)
+        #expect(try catalog.put("a", "2", .acquired(by: other)) == nil)
+    }
+
     @Test("whoever lets go leaves no delay")
     func released() throws {
         let catalog = try Catalog()

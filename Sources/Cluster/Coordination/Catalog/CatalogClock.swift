@@ -68,7 +68,10 @@ public struct CatalogClock {
         return seen.time + min(now.since(seen.at), Self.mostAtOnce).nanoseconds / 1_000_000
     }
 
-    private mutating func tell(_ look: Look, _ time: UInt64, at now: Instant) -> CatalogCommand {
+    /// A command must move the clock. Otherwise another leader's that names the same time would count behind it, and add what
+    /// had passed before a delay began.
+    private mutating func tell(_ look: Look, _ time: UInt64, at now: Instant) -> CatalogCommand? {
+        guard time > look.time else { return nil }
         told = (time, now, look.next)
         return .tellTime(from: look.time, to: time, seen: look.revision)
     }
