@@ -116,10 +116,11 @@ faults: release
 	@scripts/bootstrap test
 	$(SHIPPED) python3 -u Tests/System/leader_faults.py --seconds $(FAULT_SECONDS)
 
-# Groups on sockets, of three and five members, in every order, GROUP_SECONDS each, two at a time. Takes root.
+# Groups on sockets, of three and five members, in every order, and the replicated maps, GROUP_SECONDS each. Takes root.
 GROUP_SECONDS ?= 60
 group-faults: release
 	swift build -c release --package-path Benchmarks/Groups $(RELEASE_FLAGS)
+	swift build --package-path Examples/ReplicatedMap --scratch-path .build-examples
 	$(SHIPPED) python3 -u Tests/System/group_faults.py --seconds $(GROUP_SECONDS)
 
 # A cluster of three under load goes from the program of an earlier commit to this one, process by process.

@@ -106,6 +106,77 @@ extension Caller<WireEvent> {
         await server.stop()
     }
 
+    @Test("a state of any size travels in pieces, and who cannot take it is told so")
+    func pieces() async throws {
+        let server = try await server(maxMessageBytes: 10_000)
+        func join(_ name: String, _ seeds: [String], inPieces: Bool) async throws -> Member {
+            var request = request(name, seeds: seeds)
+            (request.hasState_p, request.stateInPieces) = (true, inPieces)
+            return try await Member.join(server, request)
+        }
+        let (anna, state) = (
+            try await join("anna", [], inPieces: false), Data((0..<45_000).map { UInt8($0 % 251) })
+        )
+        func give() async throws {
+            let question = try await anna.next { $0.stateWanted.question > 0 ? $0.stateWanted.question : nil }
+            for start in stride(from: 0, to: state.count, by: 9_000) {
+                let piece = WireGiveStateRequest.with {
+                    ($0.membership, $0.question) = (anna.membership, question ?? 0)
+                    ($0.state, $0.more) = (state[start..<start + 9_000], start + 9_000 < state.count)
+                }
+                #expect(try await anna.call("GiveState", piece).status == .ok)
+            }
+        }
+        let bob = try await join("bob", [anna.address], inPieces: true)
+        try await give()
+        var taken = Data()
+        _ = try await bob.next { event in
+            taken += event.statePiece + event.state
+            return event.state.isEmpty ? nil : true
+        }
+        #expect(taken == state)
+        let carol = try await join("carol", [anna.address], inPieces: false)
+        try await give()
+        #expect(try await carol.next { $0.event } == nil)
+        let reply = try await carol.reply()
+        #expect(reply.status == .resourceExhausted && reply.message.contains("45000 bytes"))
+        await server.stop()
+    }
+
+    @Test("members say who they are, and send to and call each other")
+    func direct() async throws {
+        let server = try await server(maxMessageBytes: 32 << 20)
+        var described = request("anna")
+        (described.role, described.tags) = ("cache", ["zone": "a"])
+        let anna = try await Member.join(server, described)
+        let bob = try await Member.join(server, request("bob", seeds: [anna.address]))
+        let view = try #require(try await bob.view(of: 2))
+        let first = view.members[0]
+        #expect(first.address == anna.address && first.role == "cache" && first.tags == ["zone": "a"])
+        let request = WireDirectRequest.with {
+            ($0.membership, $0.to, $0.payload) = (bob.membership, first.process, Data("hello".utf8))
+        }
+        #expect(try await bob.call("Send", request).status == .ok)
+        let message = try await anna.next { $0.message.sender > 0 ? $0.message : nil }
+        #expect(message?.sender == view.me && message?.payload == request.payload)
+        for declines in [false, true] {
+            async let reply = bob.call("Call", request)
+            let call = try #require(try await anna.next { $0.call.question > 0 ? $0.call : nil })
+            let answer = WireAnswerRequest.with {
+                ($0.membership, $0.question) = (anna.membership, call.question)
+                ($0.payload, $0.declines) = (Data("here".utf8), declines)
+            }
+            #expect(try await anna.call("Answer", answer).status == .ok)
+            #expect(try await reply.status == (declines ? .aborted : .ok))
+        }
+        var stray = request
+        stray.to = 5
+        #expect(try await bob.call("Call", stray).status == .unavailable)
+        let large = try await anna.multicast(String(repeating: "x", count: 16 << 20 + 1))
+        #expect(large.status == .resourceExhausted && large.message.contains("16777217 bytes"))
+        await server.stop()
+    }
+
     @Test("what cannot be meant, or cannot be done, is said")
     func refusals() async throws {
         let server = try await server(maxMessageBytes: 10_000)
@@ -123,6 +194,11 @@ extension Caller<WireEvent> {
             (.invalidArgument, "order: there is no order 9", { $0.order = .UNRECOGNIZED(9) }),
             (.invalidArgument, "1 is not from 250 to 60000", { $0.silenceLimitMilliseconds = 1 }),
             (.invalidArgument, "cannot listen at 192.0.2.1:1", { $0.address = "192.0.2.1:1" }),
+            (
+                .invalidArgument, "role and tags have 3000 bytes",
+                { $0.role = String(repeating: "x", count: 3000) }
+            ),
+            (.failedPrecondition, "both are called \"anna\"", { $0.seeds = [anna.address] }),
             (.alreadyExists, "something listens at \(anna.address)", { $0.address = anna.address }),
             (
                 .failedPrecondition, "this is \"test\", not \"other\"",

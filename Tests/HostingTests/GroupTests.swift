@@ -8,33 +8,6 @@ import Testing
 
 @testable import Hosting
 
-/// Reads the events of a member as they come, and keeps them.
-private final class Listener: Sendable {
-    let group: Group
-    private let heard = Mutex([GroupEvent]())
-
-    init(_ group: Group) {
-        self.group = group
-        Task { [weak self] in
-            for await event in group.events { self?.heard.withLock { $0.append(event) } }
-        }
-    }
-
-    var events: [GroupEvent] { heard.withLock { $0 } }
-    var views: [View] { events.compactMap { if case .installed(let view, as: _) = $0 { view } else { nil } } }
-    var texts: [String] {
-        events.compactMap { if case .delivered(_, let payload) = $0 { "\(payload)" } else { nil } }
-    }
-
-    func waits(_ seconds: Int = 20, for condition: @Sendable (Listener) -> Bool) async throws -> Bool {
-        for _ in 0..<seconds * 100 {
-            if condition(self) { return true }
-            try await Task.sleep(for: .milliseconds(10))
-        }
-        return condition(self)
-    }
-}
-
 /// Groups of processes that talk over loopback.
 @Suite("A group on sockets", .serialized) struct GroupTests {
     private func settings(_ cluster: String = "test") -> HostSettings {
@@ -48,20 +21,22 @@ private final class Listener: Sendable {
         return monitoring
     }
 
-    private func members(_ count: Int, _ order: MulticastOrder) async throws -> [Listener] {
-        var members: [Listener] = []
+    private func members(_ count: Int, _ order: MulticastOrder) async throws -> [GroupListener] {
+        var members: [GroupListener] = []
         for _ in 0..<count {
             var seeds: [HostAddress] = []
             if let first = members.first { seeds = [try await first.group.address] }
             let group = try await Group.join(
                 settings(), seeds: seeds, member: .init(order: order), monitoring: monitoring)
-            members.append(Listener(group))
+            members.append(GroupListener(group))
         }
         for member in members { #expect(try await member.waits { $0.views.last?.members.count == count }) }
         return members
     }
 
-    private func end(_ members: [Listener]) async { for member in members { await member.group.close() } }
+    private func end(_ members: [GroupListener]) async {
+        for member in members { await member.group.close() }
+    }
 
     @Test("every member hears everything, in the order that was chosen", arguments: MulticastOrder.allCases)
     func orders(order: MulticastOrder) async throws {
@@ -99,7 +74,7 @@ private final class Listener: Sendable {
         #expect(try await members[0].waits { $0.views.last?.members.count == 2 })
         #expect(members[0].texts == ["last words"])
         let seed = try await members[3].group.address
-        let late = Listener(
+        let late = GroupListener(
             try await Group.join(
                 settings(), seeds: [seed], member: .init(order: .agreed), monitoring: monitoring))
         try await late.group.multicast(Payload("hello"))
@@ -163,7 +138,7 @@ private final class Listener: Sendable {
 
     @Test("a member that does not read makes those wait who multicast, and is a member all the same")
     func slowReader() async throws {
-        let writer = Listener(try await Group.join(settings(), seeds: [], monitoring: monitoring))
+        let writer = GroupListener(try await Group.join(settings(), seeds: [], monitoring: monitoring))
         let seed = try await writer.group.address
         let slow = try await Group.join(settings(), seeds: [seed], monitoring: monitoring)
         let sent = Atomic<Int>(0)
@@ -183,7 +158,7 @@ private final class Listener: Sendable {
         }
         // For a second nothing more was taken.
         #expect(sent.load(ordering: .relaxed) == before && writer.views.last?.members.count == 2)
-        let (blocked, reader) = (before, Listener(slow))
+        let (blocked, reader) = (before, GroupListener(slow))
         #expect(try await writer.waits { _ in sent.load(ordering: .relaxed) > blocked + 20 })
         sending.cancel()
         _ = await sending.result
@@ -200,7 +175,7 @@ private final class Listener: Sendable {
         let seed = try await members[0].group.address
         // A loop of its own, as the others are to go on.
         let loops = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let frozen = Listener(
+        let frozen = GroupListener(
             try await Group.join(settings(), seeds: [seed], monitoring: monitoring, on: loops))
         for member in members { #expect(try await member.waits { $0.views.last?.members.count == 3 }) }
         let before = try await frozen.group.process
@@ -237,9 +212,9 @@ private final class Listener: Sendable {
             places.append(try await group.address)
             await group.close()
         }
-        func join(at place: HostAddress, _ seeds: [HostAddress]) async throws -> Listener {
+        func join(at place: HostAddress, _ seeds: [HostAddress]) async throws -> GroupListener {
             let settings = HostSettings(cluster: "test", listening: place)
-            return Listener(try await Group.join(settings, seeds: seeds, monitoring: monitoring))
+            return GroupListener(try await Group.join(settings, seeds: seeds, monitoring: monitoring))
         }
         let lone = try await join(at: places[0], places)
         #expect(try await lone.waits { $0.views.last?.members.count == 1 })

@@ -1,54 +1,89 @@
 import Automata
-import GroupCommunication
 import NIOCore
 import NIOPosix
 import PeerLinks
 import Synchronization
 import Testing
 
+@testable import GroupCommunication
 @testable import Hosting
 
 @Suite("Joining through seeds") struct HostedMemberTests {
+    /// Notes whom it is to ask, and is never taken in.
+    private final class Lodger: Resident, Sendable {
+        let asked = Mutex<[[ProcessID]]>([])
+
+        func join(_ contacts: [ProcessID], _ lineage: Lineage) { asked.withLock { $0.append(contacts) } }
+        func onRenamed(isLeftBehind: Bool) {}
+        func found(_ lineage: Lineage, view: UInt64) {}
+        func askToLeave() {}
+        func onWaiting() {}
+        var holding: (kept: KeptState?, isCurrent: Bool) { (nil, false) }
+    }
+
     @Test("who is not taken in by those that it asks finds them under the names that they have by now")
     func seeksAnew() async throws {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let settings = HostSettings(cluster: "seeking", listening: "127.0.0.1:0")
-        let places = Mutex<[Place]>([])
-        func place(_ number: Int) async throws -> Place? {
-            for _ in 0..<1500 where places.withLock({ $0.count < number }) {
+        let lodger = Lodger()
+        func contacts(_ number: Int) async throws -> [ProcessID]? {
+            for _ in 0..<1500 where lodger.asked.withLock({ $0.count < number }) {
                 try await Task.sleep(for: .milliseconds(10))
             }
-            return places.withLock { $0.count < number ? nil : $0[number - 1] }
+            return lodger.asked.withLock { $0.count < number ? nil : $0[number - 1] }
         }
+        // Belongs to a group, and takes nobody in.
         let seed = try await loop.submit {
-            NIOLoopBound(SocketHost(settings, protocolVersion: 1, on: loop), eventLoop: loop)
+            let host = SocketHost(settings, protocolVersion: 1, on: loop)
+            host.onInquiry = { [unowned host] _ in
+                var standing = Standing(host.me, name: "")
+                (standing.stage, standing.hasState) = (.going, true)
+                standing.lineage = Lineage(origin: 1, generation: 0, founder: ProcessID(1))
+                return standing
+            }
+            return NIOLoopBound(host, eventLoop: loop)
         }.get()
-        /// Belongs to a group, and takes nobody in.
         func rename() async throws -> ProcessID {
             try await loop.submit {
                 seed.value.takeName()
-                seed.value.isIn = true
                 return seed.value.me
             }.get()
         }
         try await loop.flatSubmit { seed.value.listen() }.get()
         let before = try await rename()
         let member = try await loop.submit {
-            let host = SocketHost(settings, protocolVersion: 1, on: loop)
-            let member = HostedMember(host) { place in
-                places.withLock { $0.append(place) }
-            } askToLeave: {
-            } exclude: {
-            }
+            let member = HostedMember(SocketHost(settings, protocolVersion: 1, on: loop))
+            member.resident = lodger
             _ = member.join(through: [seed.value.address])
             return NIOLoopBound(member, eventLoop: loop)
         }.get()
-        let first = try #require(try await place(1))
-        #expect(first.contacts == [before])
+        #expect(try await contacts(1) == [before])
         let now = try await rename()
-        let second = try #require(try await place(2))
-        #expect(second.contacts.contains(now) && second.process != first.process)
+        #expect(try await contacts(2) == [now])
         try await loop.flatSubmit { member.value.close().flatMap { seed.value.stop() } }.get()
+    }
+
+    @Test("a name stands for all its addresses, of one kind, and is looked up anew")
+    func names() async throws {
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        let pods = Mutex<[HostAddress]>(["10.0.0.1:7"])
+        let seeds = try await loop.submit {
+            let seeds = Seeds(["pods.example:7", "10.0.0.9:7"], on: loop) { given in
+                Seeds.Resolved(given: given, addresses: pods.withLock { $0 })
+            }
+            return NIOLoopBound(seeds, eventLoop: loop)
+        }.get()
+        func resolved() async throws -> [Seeds.Resolved] {
+            let promise = loop.makePromise(of: [Seeds.Resolved].self)
+            loop.execute { seeds.value.resolve(isCalm: false, then: promise.succeed) }
+            return try await promise.futureResult.get()
+        }
+        #expect(try await resolved().map(\.addresses) == [["10.0.0.1:7"], ["10.0.0.9:7"]])
+        pods.withLock { $0 += ["10.0.0.2:7", "[fd00::2]:7"] }
+        let pod = try await resolved()[0]
+        #expect(pod.addresses(ofWhichAnswer: []) == ["10.0.0.1:7", "10.0.0.2:7"])
+        #expect(pod.addresses(ofWhichAnswer: ["[fd00::2]:7"]) == ["[fd00::2]:7"])
+        #expect(Seeds.lookUp("localhost:7").addresses.contains("127.0.0.1:7"))
     }
 
     @Test("what only this machine reaches is not told to others, and hearsay does not replace what was seen")
@@ -81,10 +116,7 @@ import Testing
         settings.times = LinkTimes(electionTimeout: .milliseconds(20))
         let entries = (1...100).map { HostEntry(ProcessID($0), at: "127.0.0.1:1", name: "") }
         let member = try await loop.submit { [settings] in
-            let member = HostedMember(SocketHost(settings, protocolVersion: 1, on: loop)) { _ in
-            } askToLeave: {
-            } exclude: {
-            }
+            let member = HostedMember(SocketHost(settings, protocolVersion: 1, on: loop))
             return NIOLoopBound(member, eventLoop: loop)
         }.get()
         // In one turn, as strangers are forgotten soon.

@@ -96,7 +96,10 @@ struct Subcommand: Sendable {
             ),
             Subcommand(
                 name: "group", abstract: GroupCommand.configuration.abstract,
-                run: { GroupCommand.run(arguments: $0) }),
+                run: {
+                    $0.first == "go-on"
+                        ? GoOnCommand.run(arguments: Array($0.dropFirst())) : GroupCommand.run(arguments: $0)
+                }),
         ]
         + FileCommand.all.map { command in
             Subcommand(name: command.name, abstract: command.abstract, run: { command.run($0) })

@@ -57,11 +57,11 @@ public nonisolated struct WireJoinRequest: Sendable {
   public var address: String = String()
 
   /// Addresses of members, those that may not run yet among them. Everybody can have the same list, with the own address in
-  /// it: who finds a member joins it, and where nobody is the first of the list founds the group. Without seeds the caller
-  /// founds a group of its own.
+  /// it: who finds a member joins it, and where nobody is one of the list founds the group. A name stands for all its addresses.
+  /// Without seeds the caller founds a group of its own.
   public var seeds: [String] = []
 
-  /// What the others are told that this member is called; its address where it is empty.
+  /// What the others are told that this member is called; its address where it is empty. No two members have the same.
   public var name: String = String()
 
   public var order: WireJoinRequest.Order = .fifo
@@ -77,6 +77,19 @@ public nonisolated struct WireJoinRequest: Sendable {
 
   /// After how long without a sign of life a member is left out of the group; half a second where it is 0.
   public var silenceLimitMilliseconds: UInt32 = 0
+
+  /// What the member says of itself in each view, in 2 KiB at most.
+  public var role: String = String()
+
+  public var tags: Dictionary<String,String> = [:]
+
+  /// Of two groups of one name that find each other the one stays that has the member with the greatest.
+  public var precedence: UInt64 = 0
+
+  public var mergeRule: WireJoinRequest.MergeRule = .older
+
+  /// Whether the caller reads `state_piece`, and so takes a state of any size.
+  public var stateInPieces: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -127,6 +140,45 @@ public nonisolated struct WireJoinRequest: Sendable {
       .causal,
       .sequencer,
       .agreed,
+    ]
+
+  }
+
+  /// Which of two groups of one name stays when they find each other, where `precedence` does not decide it: the same for all.
+  public nonisolated enum MergeRule: SwiftProtobuf.Enum, Swift.CaseIterable {
+    public typealias RawValue = Int
+
+    /// The one that was founded first.
+    case older // = 0
+
+    /// The one with more members.
+    case larger // = 1
+    case UNRECOGNIZED(Int)
+
+    public init() {
+      self = .older
+    }
+
+    public init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .older
+      case 1: self = .larger
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    public var rawValue: Int {
+      switch self {
+      case .older: return 0
+      case .larger: return 1
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    public static let allCases: [WireJoinRequest.MergeRule] = [
+      .older,
+      .larger,
     ]
 
   }
@@ -206,6 +258,62 @@ public nonisolated struct WireEvent: Sendable {
     set {event = .excluded(newValue)}
   }
 
+  /// This member has come into another group of the same name, or one that another survivor has founded anew, which may lack
+  /// what the caller has heard. The `state` that follows is that group's: the caller multicasts what it misses there. Every member
+  /// that yields does so, and it must do no harm when that comes twice.
+  public var yielded: WireYielded {
+    get {
+      if case .yielded(let v)? = event {return v}
+      return WireYielded()
+    }
+    set {event = .yielded(newValue)}
+  }
+
+  /// The group lacks these multicasts of the caller, and they do not go out again: they were delivered in a group that has yielded.
+  public var lost: WireLost {
+    get {
+      if case .lost(let v)? = event {return v}
+      return WireLost()
+    }
+    set {event = .lost(newValue)}
+  }
+
+  /// Every other member was asked for the state, and none has given it. They are asked again.
+  public var lacksState: WireLacksState {
+    get {
+      if case .lacksState(let v)? = event {return v}
+      return WireLacksState()
+    }
+    set {event = .lacksState(newValue)}
+  }
+
+  /// From Send.
+  public var message: WireDirect {
+    get {
+      if case .message(let v)? = event {return v}
+      return WireDirect()
+    }
+    set {event = .message(newValue)}
+  }
+
+  /// From Call, to be answered by Answer.
+  public var call: WireDirect {
+    get {
+      if case .call(let v)? = event {return v}
+      return WireDirect()
+    }
+    set {event = .call(newValue)}
+  }
+
+  /// The beginning of a state that does not fit into one event; its end comes as `state`. Only with `state_in_pieces`.
+  public var statePiece: Data {
+    get {
+      if case .statePiece(let v)? = event {return v}
+      return Data()
+    }
+    set {event = .statePiece(newValue)}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public nonisolated enum OneOf_Event: Equatable, Sendable {
@@ -224,6 +332,20 @@ public nonisolated struct WireEvent: Sendable {
     /// The others went on without this member, which they could not reach, and it joins them again. What was delivered
     /// meanwhile it never hears; with `has_state` it is given the state.
     case excluded(WireExcluded)
+    /// This member has come into another group of the same name, or one that another survivor has founded anew, which may lack
+    /// what the caller has heard. The `state` that follows is that group's: the caller multicasts what it misses there. Every member
+    /// that yields does so, and it must do no harm when that comes twice.
+    case yielded(WireYielded)
+    /// The group lacks these multicasts of the caller, and they do not go out again: they were delivered in a group that has yielded.
+    case lost(WireLost)
+    /// Every other member was asked for the state, and none has given it. They are asked again.
+    case lacksState(WireLacksState)
+    /// From Send.
+    case message(WireDirect)
+    /// From Call, to be answered by Answer.
+    case call(WireDirect)
+    /// The beginning of a state that does not fit into one event; its end comes as `state`. Only with `state_in_pieces`.
+    case statePiece(Data)
 
   }
 
@@ -251,7 +373,7 @@ public nonisolated struct WireView: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Grows by one with each view of a group.
+  /// Grows by one with each view of a group. Who has yielded goes on with the numbers of the group that stays.
   public var number: UInt64 = 0
 
   /// Those that have been there longest first.
@@ -274,6 +396,13 @@ public nonisolated struct WireMember: Sendable {
   public var process: UInt64 = 0
 
   public var name: String = String()
+
+  /// Of the members of groups: what each has said of itself when it joined.
+  public var address: String = String()
+
+  public var role: String = String()
+
+  public var tags: Dictionary<String,String> = [:]
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -321,6 +450,59 @@ public nonisolated struct WireExcluded: Sendable {
   public init() {}
 }
 
+public nonisolated struct WireYielded: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// By `MulticastResponse.number`, both included.
+public nonisolated struct WireLost: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var first: UInt64 = 0
+
+  public var last: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireLacksState: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireDirect: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The `process` of who has sent it.
+  public var sender: UInt64 = 0
+
+  public var payload: Data = Data()
+
+  /// Of a call: to be given back with the answer.
+  public var question: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 public nonisolated struct WireMulticastRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -340,6 +522,9 @@ public nonisolated struct WireMulticastResponse: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// Counts the multicasts of the membership, from 1.
+  public var number: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -354,9 +539,12 @@ public nonisolated struct WireGiveStateRequest: Sendable {
 
   public var question: UInt64 = 0
 
-  /// As it is after all events before `state_wanted`, and without those behind it. Where no answer comes within ten seconds
+  /// As it is after all events before `state_wanted`, and without those behind it. Where nothing comes for ten seconds
   /// another member is asked.
   public var state: Data = Data()
+
+  /// This is a piece, and the next follows once this call is answered. Only for groups.
+  public var more: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -373,13 +561,95 @@ public nonisolated struct WireGiveStateResponse: Sendable {
   public init() {}
 }
 
+public nonisolated struct WireDirectRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var membership: String = String()
+
+  /// The `process` of a member.
+  public var to: UInt64 = 0
+
+  public var payload: Data = Data()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireDirectResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Of a call: the answer.
+  public var payload: Data = Data()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireAnswerRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var membership: String = String()
+
+  public var question: UInt64 = 0
+
+  public var payload: Data = Data()
+
+  /// There is no answer, and the caller is told so.
+  public var declines: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireAnswerResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireGoOnRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Its name.
+  public var group: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireGoOnResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "synod.group.v1"
 
 nonisolated extension WireJoinRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JoinRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}address\0\u{1}seeds\0\u{1}name\0\u{1}order\0\u{1}uniform\0\u{3}has_state\0\u{3}advertised_address\0\u{3}silence_limit_milliseconds\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}address\0\u{1}seeds\0\u{1}name\0\u{1}order\0\u{1}uniform\0\u{3}has_state\0\u{3}advertised_address\0\u{3}silence_limit_milliseconds\0\u{1}role\0\u{1}tags\0\u{1}precedence\0\u{3}merge_rule\0\u{3}state_in_pieces\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -396,6 +666,11 @@ nonisolated extension WireJoinRequest: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 7: try { try decoder.decodeSingularBoolField(value: &self.hasState_p) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.advertisedAddress) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.silenceLimitMilliseconds) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.role) }()
+      case 11: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.tags) }()
+      case 12: try { try decoder.decodeSingularUInt64Field(value: &self.precedence) }()
+      case 13: try { try decoder.decodeSingularEnumField(value: &self.mergeRule) }()
+      case 14: try { try decoder.decodeSingularBoolField(value: &self.stateInPieces) }()
       default: break
       }
     }
@@ -429,6 +704,21 @@ nonisolated extension WireJoinRequest: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.silenceLimitMilliseconds != 0 {
       try visitor.visitSingularUInt32Field(value: self.silenceLimitMilliseconds, fieldNumber: 9)
     }
+    if !self.role.isEmpty {
+      try visitor.visitSingularStringField(value: self.role, fieldNumber: 10)
+    }
+    if !self.tags.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.tags, fieldNumber: 11)
+    }
+    if self.precedence != 0 {
+      try visitor.visitSingularUInt64Field(value: self.precedence, fieldNumber: 12)
+    }
+    if self.mergeRule != .older {
+      try visitor.visitSingularEnumField(value: self.mergeRule, fieldNumber: 13)
+    }
+    if self.stateInPieces != false {
+      try visitor.visitSingularBoolField(value: self.stateInPieces, fieldNumber: 14)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -442,6 +732,11 @@ nonisolated extension WireJoinRequest: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.hasState_p != rhs.hasState_p {return false}
     if lhs.advertisedAddress != rhs.advertisedAddress {return false}
     if lhs.silenceLimitMilliseconds != rhs.silenceLimitMilliseconds {return false}
+    if lhs.role != rhs.role {return false}
+    if lhs.tags != rhs.tags {return false}
+    if lhs.precedence != rhs.precedence {return false}
+    if lhs.mergeRule != rhs.mergeRule {return false}
+    if lhs.stateInPieces != rhs.stateInPieces {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -451,9 +746,13 @@ nonisolated extension WireJoinRequest.Order: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FIFO\0\u{1}CAUSAL\0\u{1}SEQUENCER\0\u{1}AGREED\0")
 }
 
+nonisolated extension WireJoinRequest.MergeRule: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0OLDER\0\u{1}LARGER\0")
+}
+
 nonisolated extension WireEvent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Event"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}joined\0\u{1}view\0\u{1}delivered\0\u{3}state_wanted\0\u{1}state\0\u{1}waits\0\u{1}excluded\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}joined\0\u{1}view\0\u{1}delivered\0\u{3}state_wanted\0\u{1}state\0\u{1}waits\0\u{1}excluded\0\u{1}yielded\0\u{1}lost\0\u{3}lacks_state\0\u{1}message\0\u{1}call\0\u{3}state_piece\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -542,6 +841,79 @@ nonisolated extension WireEvent: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
           self.event = .excluded(v)
         }
       }()
+      case 8: try {
+        var v: WireYielded?
+        var hadOneofValue = false
+        if let current = self.event {
+          hadOneofValue = true
+          if case .yielded(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.event = .yielded(v)
+        }
+      }()
+      case 9: try {
+        var v: WireLost?
+        var hadOneofValue = false
+        if let current = self.event {
+          hadOneofValue = true
+          if case .lost(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.event = .lost(v)
+        }
+      }()
+      case 10: try {
+        var v: WireLacksState?
+        var hadOneofValue = false
+        if let current = self.event {
+          hadOneofValue = true
+          if case .lacksState(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.event = .lacksState(v)
+        }
+      }()
+      case 11: try {
+        var v: WireDirect?
+        var hadOneofValue = false
+        if let current = self.event {
+          hadOneofValue = true
+          if case .message(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.event = .message(v)
+        }
+      }()
+      case 12: try {
+        var v: WireDirect?
+        var hadOneofValue = false
+        if let current = self.event {
+          hadOneofValue = true
+          if case .call(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.event = .call(v)
+        }
+      }()
+      case 13: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.event != nil {try decoder.handleConflictingOneOf()}
+          self.event = .statePiece(v)
+        }
+      }()
       default: break
       }
     }
@@ -580,6 +952,30 @@ nonisolated extension WireEvent: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     case .excluded?: try {
       guard case .excluded(let v)? = self.event else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .yielded?: try {
+      guard case .yielded(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
+    case .lost?: try {
+      guard case .lost(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    }()
+    case .lacksState?: try {
+      guard case .lacksState(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    }()
+    case .message?: try {
+      guard case .message(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    }()
+    case .call?: try {
+      guard case .call(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+    }()
+    case .statePiece?: try {
+      guard case .statePiece(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 13)
     }()
     case nil: break
     }
@@ -670,7 +1066,7 @@ nonisolated extension WireView: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireMember: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Member"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}process\0\u{1}name\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}process\0\u{1}name\0\u{1}address\0\u{1}role\0\u{1}tags\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -680,6 +1076,9 @@ nonisolated extension WireMember: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.process) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.role) }()
+      case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.tags) }()
       default: break
       }
     }
@@ -692,12 +1091,24 @@ nonisolated extension WireMember: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
     }
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 3)
+    }
+    if !self.role.isEmpty {
+      try visitor.visitSingularStringField(value: self.role, fieldNumber: 4)
+    }
+    if !self.tags.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.tags, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: WireMember, rhs: WireMember) -> Bool {
     if lhs.process != rhs.process {return false}
     if lhs.name != rhs.name {return false}
+    if lhs.address != rhs.address {return false}
+    if lhs.role != rhs.role {return false}
+    if lhs.tags != rhs.tags {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -792,6 +1203,119 @@ nonisolated extension WireExcluded: SwiftProtobuf.Message, SwiftProtobuf._Messag
   }
 }
 
+nonisolated extension WireYielded: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Yielded"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireYielded, rhs: WireYielded) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireLost: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Lost"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}first\0\u{1}last\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.first) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.last) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.first != 0 {
+      try visitor.visitSingularUInt64Field(value: self.first, fieldNumber: 1)
+    }
+    if self.last != 0 {
+      try visitor.visitSingularUInt64Field(value: self.last, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireLost, rhs: WireLost) -> Bool {
+    if lhs.first != rhs.first {return false}
+    if lhs.last != rhs.last {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireLacksState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LacksState"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireLacksState, rhs: WireLacksState) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireDirect: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Direct"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sender\0\u{1}payload\0\u{1}question\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.sender) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.payload) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.question) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.sender != 0 {
+      try visitor.visitSingularUInt64Field(value: self.sender, fieldNumber: 1)
+    }
+    if !self.payload.isEmpty {
+      try visitor.visitSingularBytesField(value: self.payload, fieldNumber: 2)
+    }
+    if self.question != 0 {
+      try visitor.visitSingularUInt64Field(value: self.question, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireDirect, rhs: WireDirect) -> Bool {
+    if lhs.sender != rhs.sender {return false}
+    if lhs.payload != rhs.payload {return false}
+    if lhs.question != rhs.question {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireMulticastRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".MulticastRequest"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}payload\0")
@@ -829,18 +1353,29 @@ nonisolated extension WireMulticastRequest: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension WireMulticastResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".MulticastResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
+      default: break
+      }
+    }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.number != 0 {
+      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 1)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: WireMulticastResponse, rhs: WireMulticastResponse) -> Bool {
+    if lhs.number != rhs.number {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -848,7 +1383,7 @@ nonisolated extension WireMulticastResponse: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension WireGiveStateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".GiveStateRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}question\0\u{1}state\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}question\0\u{1}state\0\u{1}more\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -859,6 +1394,7 @@ nonisolated extension WireGiveStateRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeSingularStringField(value: &self.membership) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.question) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.state) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.more) }()
       default: break
       }
     }
@@ -874,6 +1410,9 @@ nonisolated extension WireGiveStateRequest: SwiftProtobuf.Message, SwiftProtobuf
     if !self.state.isEmpty {
       try visitor.visitSingularBytesField(value: self.state, fieldNumber: 3)
     }
+    if self.more != false {
+      try visitor.visitSingularBoolField(value: self.more, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -881,6 +1420,7 @@ nonisolated extension WireGiveStateRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.membership != rhs.membership {return false}
     if lhs.question != rhs.question {return false}
     if lhs.state != rhs.state {return false}
+    if lhs.more != rhs.more {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -900,6 +1440,189 @@ nonisolated extension WireGiveStateResponse: SwiftProtobuf.Message, SwiftProtobu
   }
 
   public static func ==(lhs: WireGiveStateResponse, rhs: WireGiveStateResponse) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireDirectRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DirectRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}to\0\u{1}payload\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.membership) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.to) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.payload) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.membership.isEmpty {
+      try visitor.visitSingularStringField(value: self.membership, fieldNumber: 1)
+    }
+    if self.to != 0 {
+      try visitor.visitSingularUInt64Field(value: self.to, fieldNumber: 2)
+    }
+    if !self.payload.isEmpty {
+      try visitor.visitSingularBytesField(value: self.payload, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireDirectRequest, rhs: WireDirectRequest) -> Bool {
+    if lhs.membership != rhs.membership {return false}
+    if lhs.to != rhs.to {return false}
+    if lhs.payload != rhs.payload {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireDirectResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DirectResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}payload\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.payload) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.payload.isEmpty {
+      try visitor.visitSingularBytesField(value: self.payload, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireDirectResponse, rhs: WireDirectResponse) -> Bool {
+    if lhs.payload != rhs.payload {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAnswerRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".AnswerRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}question\0\u{1}payload\0\u{1}declines\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.membership) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.question) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.payload) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.declines) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.membership.isEmpty {
+      try visitor.visitSingularStringField(value: self.membership, fieldNumber: 1)
+    }
+    if self.question != 0 {
+      try visitor.visitSingularUInt64Field(value: self.question, fieldNumber: 2)
+    }
+    if !self.payload.isEmpty {
+      try visitor.visitSingularBytesField(value: self.payload, fieldNumber: 3)
+    }
+    if self.declines != false {
+      try visitor.visitSingularBoolField(value: self.declines, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireAnswerRequest, rhs: WireAnswerRequest) -> Bool {
+    if lhs.membership != rhs.membership {return false}
+    if lhs.question != rhs.question {return false}
+    if lhs.payload != rhs.payload {return false}
+    if lhs.declines != rhs.declines {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAnswerResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".AnswerResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireAnswerResponse, rhs: WireAnswerResponse) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireGoOnRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".GoOnRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.group) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.group.isEmpty {
+      try visitor.visitSingularStringField(value: self.group, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireGoOnRequest, rhs: WireGoOnRequest) -> Bool {
+    if lhs.group != rhs.group {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireGoOnResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".GoOnResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireGoOnResponse, rhs: WireGoOnResponse) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

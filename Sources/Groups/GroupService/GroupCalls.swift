@@ -1,3 +1,4 @@
+import FoundationEssentials
 import GRPC
 import GroupProtobuf
 import Hosting
@@ -5,37 +6,109 @@ import Hosting
 /// The calls of `service Group`. `group.proto` says what each promises.
 struct GroupCalls: Sendable {
     let table: MembershipTable
+    let maxMessageBytes: Int
     let notice: @Sendable (String) -> Void
 
     func join(_ request: WireJoinRequest, _ events: Responses) async throws {
-        let plan = try JoinPlan(request, to: request.group, notice)
+        var plan = try JoinPlan(request, to: request.group, notice)
+        try plan.settings.take(request)
         let settings = try GroupMember.Settings(request)
         try await table.keep(listening: plan.settings.listening, for: events) {
             try await plan.carryOut { plan in
                 let group = try await Group.join(
                     plan.settings, seeds: plan.seeds, member: settings, monitoring: plan.monitoring,
-                    hasState: request.hasState_p)
-                return GroupMembership(
-                    group,
-                    Stay(at: try await group.address, listening: plan.settings.listening) {
-                        await group.leave()
-                    })
+                    hasState: request.hasState_p, on: JoinPlan.loops)
+                let stay = Stay(at: try await group.address, plan.settings) { await group.leave() }
+                return GroupMembership(group, stay, request, maxMessageBytes: maxMessageBytes)
             }
         }
     }
 
     func multicast(_ request: WireMulticastRequest, _ response: Responses) async throws {
-        let membership: GroupMembership = try table.find(request.membership)
-        do { try await membership.multicast(Payload([UInt8](request.payload))) } catch is HostError {
-            throw GRPCStatus.ended(request.membership)
+        let number = try await carryOut(for: request.membership) {
+            try await $0.multicast(try Self.payload(request.payload))
         }
-        await response.send(WireMulticastResponse())
+        await response.send(WireMulticastResponse.with { $0.number = number })
     }
 
     func giveState(_ request: WireGiveStateRequest, _ response: Responses) async throws {
-        let membership: GroupMembership = try table.find(request.membership)
-        try membership.answer(request.question, with: Payload([UInt8](request.state)))
+        try await carryOut(for: request.membership) {
+            try $0.answer(request.question, with: request.state, isWhole: !request.more)
+        }
         await response.send(WireGiveStateResponse())
+    }
+
+    func send(_ request: WireDirectRequest, _ response: Responses) async throws {
+        try await carryOut(for: request.membership) {
+            try await $0.group.send(
+                try Self.payload(request.payload), to: ProcessID(request.to),
+                within: GroupMembership.callPatience)
+        }
+        await response.send(WireDirectResponse())
+    }
+
+    func call(_ request: WireDirectRequest, _ response: Responses) async throws {
+        let answer = try await carryOut(for: request.membership) {
+            try await $0.group.call(
+                ProcessID(request.to), with: try Self.payload(request.payload),
+                within: GroupMembership.callPatience)
+        }
+        await response.send(WireDirectResponse.with { $0.payload = Data(answer.bytes) })
+    }
+
+    func answer(_ request: WireAnswerRequest, _ response: Responses) async throws {
+        try await carryOut(for: request.membership) {
+            let payload = try Self.payload(request.payload)
+            let call = try $0.takeCall(request.question)
+            if !request.declines { try call.answer(payload) }
+        }
+        await response.send(WireAnswerResponse())
+    }
+
+    func goOn(_ request: WireGoOnRequest, _ response: Responses) async throws {
+        let memberships = table.all.filter { $0.stay.group == request.group && !$0.stay.isLeaving }
+        guard !memberships.isEmpty else {
+            throw GRPCStatus(.notFound, "this synod group has no member of \"\(request.group)\"")
+        }
+        do { for membership in memberships { try await membership.goOn() } } catch {
+            throw GRPCStatus(.unavailable, "\(error)")
+        }
+        await response.send(WireGoOnResponse())
+    }
+
+    private static func payload(_ data: Data) throws(GRPCStatus) -> Payload {
+        try JoinPlan.check(data.count)
+        return Payload([UInt8](data))
+    }
+
+    /// Throws `GRPCStatus` with what stands in the way.
+    private func carryOut<Made>(
+        for name: String, _ body: (GroupMembership) async throws -> Made
+    ) async throws -> Made {
+        do { return try await body(try table.find(name)) } catch is HostError {
+            throw GRPCStatus.ended(name)
+        } catch let error as GroupError {
+            let code: GRPCStatus.Code =
+                switch error.code {
+                case .timedOut: .deadlineExceeded
+                case .unanswered: .aborted
+                case .busy: .resourceExhausted
+                default: .unavailable
+                }
+            throw GRPCStatus(code, "\(error)")
+        }
+    }
+}
+
+extension HostSettings {
+    fileprivate mutating func take(_ request: WireJoinRequest) throws(GRPCStatus) {
+        (role, tags, precedence) = (request.role, request.tags, request.precedence)
+        switch request.mergeRule {
+        case .older: mergeRule = .older
+        case .larger: mergeRule = .larger
+        case .UNRECOGNIZED(let number):
+            throw GRPCStatus(.invalidArgument, "merge_rule: there is no rule \(number)")
+        }
     }
 }
 

@@ -31,7 +31,8 @@ public final class GroupServer: Sendable {
     {
         let found = try SocketAddress.makeAddressResolvingHost(address.host, port: address.port)
         let table = MembershipTable()
-        let groups = GroupCalls(table: table, notice: options.notice)
+        let groups = GroupCalls(
+            table: table, maxMessageBytes: options.maxMessageBytes, notice: options.notice)
         let programs = ProgramCalls(
             table: table, maxMessageBytes: options.maxMessageBytes, notice: options.notice)
         var serving = GRPCServer.Options()
@@ -54,6 +55,25 @@ public final class GroupServer: Sendable {
     public var address: HostAddress {
         let address = server.localAddresses[0]
         return HostAddress(address.ipAddress ?? "", address.port ?? 0)
+    }
+
+    /// Of each member of a group that lives here.
+    package func numbers() async -> [(group: String, member: String, numbers: GroupNumbers)] {
+        var all: [(group: String, member: String, numbers: GroupNumbers)] = []
+        for case let membership as GroupMembership in table.all {
+            guard let numbers = try? await membership.group.numbers else { continue }
+            all.append((membership.stay.group, membership.label, numbers))
+        }
+        return all.sorted { ($0.group, $0.member) < ($1.group, $1.member) }
+    }
+
+    /// Calls `GoOn` of the server at that address. Throws what the system says where nobody answers.
+    package static func tellToGoOn(_ group: String, at address: HostAddress) throws -> GRPCStatus {
+        try GRPCRequest.send(
+            try WireGoOnRequest.with { $0.group = group }.serializedBytes(), to: "/synod.group.v1.Group/GoOn",
+            host: address.host, port: address.port, on: MultiThreadedEventLoopGroup.singleton,
+            within: .seconds(40)
+        ).wait()
     }
 
     /// Has all members leave in order, which takes ten seconds at most, tells their callers, and ends.
@@ -84,6 +104,10 @@ private final class GroupConnection: GRPCService {
         case "/\(Self.package).Group/Join": answered(call, by: groups.join)
         case "/\(Self.package).Group/Multicast": answered(call, by: groups.multicast)
         case "/\(Self.package).Group/GiveState": answered(call, by: groups.giveState)
+        case "/\(Self.package).Group/Send": answered(call, by: groups.send)
+        case "/\(Self.package).Group/Call": answered(call, by: groups.call)
+        case "/\(Self.package).Group/Answer": answered(call, by: groups.answer)
+        case "/\(Self.package).Group/GoOn": answered(call, by: groups.goOn)
         case "/\(Self.package).Program/Join": answered(call, by: programs.join)
         case "/\(Self.package).Program/Send": answered(call, by: programs.send)
         case "/\(Self.package).Program/GiveState": answered(call, by: programs.giveState)

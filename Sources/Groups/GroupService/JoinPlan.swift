@@ -3,6 +3,8 @@ import Glibc
 import GroupProtobuf
 import Hosting
 import NIOCore
+import NIOPosix
+import Synchronization
 
 /// What requests to join a group and a program have in common.
 protocol JoiningRequest {
@@ -23,7 +25,17 @@ struct JoinPlan: Sendable {
     /// Less would take every hesitation for a crash; more would keep a group waiting that could go on.
     private static let silenceLimits: ClosedRange<UInt32> = 250...60_000
 
-    private(set) var settings: HostSettings
+    /// Members have a thread of their own: a large request keeps that of the calls for long, and they would be taken for crashed.
+    static let loops = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    private static let payloadLimit = HostSettings(cluster: "", listening: "0.0.0.0:0").payloadLimit
+
+    /// What the member has noticed last.
+    private final class LastNotice: Sendable {
+        let text = Mutex("")
+    }
+
+    var settings: HostSettings
+    private let last = LastNotice()
     private(set) var seeds: [HostAddress] = []
     private(set) var monitoring = MonitoredGroupMember.Monitoring()
 
@@ -37,7 +49,10 @@ struct JoinPlan: Sendable {
         }
         settings = HostSettings(cluster: group, listening: try Self.address(request.address, "address"))
         settings.name = request.name
-        settings.notice = notice
+        settings.notice = { [last] text in
+            last.text.withLock { $0 = text }
+            notice("\(group): \(text)")
+        }
         if !request.advertisedAddress.isEmpty {
             settings.advertised = try Self.address(request.advertisedAddress, "advertised_address")
         }
@@ -50,6 +65,11 @@ struct JoinPlan: Sendable {
             }
             monitoring.timeout = .milliseconds(UInt64(request.silenceLimitMilliseconds))
         }
+    }
+
+    static func check(_ payloadBytes: Int) throws(GRPCStatus) {
+        guard payloadBytes > payloadLimit else { return }
+        throw GRPCStatus(.resourceExhausted, "\(HostError.tooLarge(payloadBytes, limit: payloadLimit))")
     }
 
     private static func refusal(_ text: String) -> GRPCStatus { GRPCStatus(.invalidArgument, text) }
@@ -65,7 +85,10 @@ struct JoinPlan: Sendable {
     func carryOut<Made>(_ join: (JoinPlan) async throws -> Made) async throws -> Made {
         do { return try await join(self) } catch let error as HostError {
             if case .refused = error { throw GRPCStatus(.failedPrecondition, "\(error)") }
-            throw GRPCStatus(.unavailable, "\(error)")
+            let notice = error == .notTakenIn ? last.text.withLock { $0 } : ""
+            throw GRPCStatus(.unavailable, "\(error)" + (notice.isEmpty ? "" : "; \(notice)"))
+        } catch let error as GroupError {
+            throw Self.refusal("\(error)")
         } catch let error as IOError where error.errnoCode == EADDRINUSE {
             throw GRPCStatus(.alreadyExists, "something listens at \(settings.listening) already")
         } catch {

@@ -8,6 +8,7 @@ protocol Membership: AnyObject, Sendable {
     /// Brings the events to the caller, until there are no more. Takes them also where nobody listens any more: who is not read
     /// holds up those whom it leaves.
     func tell(_ caller: Responses) async
+    func goOn() async throws
 }
 
 /// The members that live here, by what their callers name them.
@@ -19,7 +20,7 @@ final class MembershipTable: Sendable {
 
     private let state = Mutex(State())
 
-    private var all: [any Membership] { state.withLock { Array($0.memberships.values) } }
+    var all: [any Membership] { state.withLock { Array($0.memberships.values) } }
 
     /// Keeps a member as long as the call of which this is the task. Throws `GRPCStatus` at its end.
     func keep(
@@ -43,7 +44,7 @@ final class MembershipTable: Sendable {
             Task { await stay.leave() }
         }
         await stay.leave()
-        throw GRPCStatus(.unavailable, "this synod group stops")
+        throw stay.ending
     }
 
     /// Throws `GRPCStatus` where there is none of that name and kind.

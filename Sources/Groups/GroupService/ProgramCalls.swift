@@ -15,10 +15,11 @@ struct ProgramCalls: Sendable {
             try await plan.carryOut { plan in
                 var process = RecoverableProcess.Settings()
                 process.monitoring = plan.monitoring
-                let program = try await Program.join(plan.settings, seeds: plan.seeds, process: process)
+                let program = try await Program.join(
+                    plan.settings, seeds: plan.seeds, process: process, on: JoinPlan.loops)
                 return ProgramMembership(
                     program,
-                    Stay(at: try await program.address, listening: plan.settings.listening) {
+                    Stay(at: try await program.address, plan.settings) {
                         await program.leave()
                     })
             }
@@ -27,6 +28,7 @@ struct ProgramCalls: Sendable {
 
     func send(_ request: WireSendRequest, _ response: Responses) async throws {
         let membership: ProgramMembership = try table.find(request.membership)
+        try JoinPlan.check(request.payload.count)
         try membership.send(
             Payload([UInt8](request.payload)), to: ProcessID(request.to), heard: request.heard)
         await response.send(WireSendResponse())
@@ -34,6 +36,9 @@ struct ProgramCalls: Sendable {
 
     func giveState(_ request: WireGiveStateRequest, _ response: Responses) async throws {
         let membership: ProgramMembership = try table.find(request.membership)
+        guard !request.more else {
+            throw GRPCStatus(.invalidArgument, "more: a program's state comes in one piece")
+        }
         try membership.answer(request.question, with: Payload([UInt8](request.state)))
         await response.send(WireGiveStateResponse())
     }

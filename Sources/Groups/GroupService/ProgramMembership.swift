@@ -56,6 +56,8 @@ final class ProgramMembership: Membership {
         }
     }
 
+    func goOn() async throws { try await program.goOn() }
+
     func answer(_ number: UInt64, with answer: Payload) throws(GRPCStatus) {
         let asked = state.withLock { state in
             let asked = state.question

@@ -1,3 +1,4 @@
+import GRPC
 import Hosting
 import Synchronization
 
@@ -5,6 +6,8 @@ import Synchronization
 final class Stay: Sendable {
     /// What the caller names the membership by. Nobody guesses that of another.
     let name = (0..<2).map { _ in String(UInt64.random(in: .min ... .max), radix: 36) }.joined()
+    /// Of the group, or the program.
+    let group: String
     /// Where other members reach this one.
     let address: HostAddress
     /// The same without a translation of addresses, and with a real port.
@@ -12,15 +15,27 @@ final class Stay: Sendable {
     private let depart: @Sendable () async -> Void
     private let leaving = Mutex<Task<Void, Never>?>(nil)
 
-    /// - Parameter listening: where it was to listen, perhaps at any port.
-    init(at address: HostAddress, listening: HostAddress, leave depart: @escaping @Sendable () async -> Void)
-    {
-        self.address = address
+    private let failure = Mutex<GRPCStatus?>(nil)
+
+    init(
+        at address: HostAddress, _ settings: HostSettings, leave depart: @escaping @Sendable () async -> Void
+    ) {
+        (group, self.address) = (settings.cluster, address)
+        let listening = settings.listening
         self.listening = listening.port == 0 ? HostAddress(listening.host, address.port) : listening
         self.depart = depart
     }
 
     var isLeaving: Bool { leaving.withLock { $0 != nil } }
+
+    /// What the caller of `Join` is told in the end.
+    var ending: GRPCStatus { failure.withLock { $0 } ?? GRPCStatus(.unavailable, "this synod group stops") }
+
+    /// The member leaves, as it cannot serve its caller.
+    func fail(_ status: GRPCStatus) {
+        failure.withLock { $0 = $0 ?? status }
+        Task { await leave() }
+    }
 
     /// Returns when it has left, whoever asked first.
     func leave() async {

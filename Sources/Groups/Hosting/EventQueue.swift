@@ -102,6 +102,9 @@ final class EventQueue<Event: QueuedEvent>: Sendable {
         if isDrained { drained() }
     }
 
+    /// Of what waits for the reader.
+    var bytes: Int { state.withLock { $0.bytes } }
+
     /// For tests.
     var hasReader: Bool { state.withLock { $0.reader != nil } }
 

@@ -4,6 +4,8 @@ import Automata
 public struct HostAddress: Hashable, Sendable, CustomStringConvertible, ExpressibleByStringLiteral {
     public var host: String
     public var port: Int
+    /// For an error that names the address: what is wrong with it. It is no part of its value.
+    private var remark: String?
 
     public init(_ host: String, _ port: Int) {
         self.host = host
@@ -32,6 +34,24 @@ public struct HostAddress: Hashable, Sendable, CustomStringConvertible, Expressi
     }
 
     public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+
+    public static func == (a: HostAddress, b: HostAddress) -> Bool { a.host == b.host && a.port == b.port }
+
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(host)
+        hasher.combine(port)
+    }
+
+    func remarking(_ remark: String) -> HostAddress {
+        var address = self
+        address.remark = remark
+        return address
+    }
+
+    /// Each with its remark.
+    static func list(_ addresses: [HostAddress]) -> String {
+        addresses.map { "\($0)" + ($0.remark.map { " (\($0))" } ?? "") }.joined(separator: ", ")
+    }
 
     /// Whether it stands for every address of a machine, so that nobody else can use it.
     var isOfAny: Bool { host == "0.0.0.0" || host == "::" }

@@ -1,4 +1,5 @@
 import Automata
+import GroupCommunication
 import PeerLinks
 
 /// How a process is reached, and how it reaches others.
@@ -9,8 +10,16 @@ public struct HostSettings: Sendable {
     public var listening: HostAddress
     /// What others are told to call, where that is another address: behind a translation of addresses, say.
     public var advertised: HostAddress? = nil
-    /// For people; the address where there is none.
+    /// For people; the address where there is none. No two members have the same, and a process that has a member's name is taken
+    /// for that member, started again, at whatever address.
     public var name = ""
+    /// What a member of a group says of itself beside that (`MemberProfile`), in 2 KiB at most.
+    public var role = ""
+    public var tags: [String: String] = [:]
+    /// Of two groups of one name that find each other the one stays that has the member with the greatest.
+    public var precedence: UInt64 = 0
+    /// Which stays where that does not decide it. The same for all.
+    public var mergeRule = MergeRule.older
     /// Nil for connections in the clear. The same for all: who encrypts and who does not refuse each other.
     public var encryption: HostEncryption? = nil
     /// A file in which the process writes down what it does and hears, for `synod lab view`; it goes on where it ended. Past 16 MiB
@@ -35,6 +44,20 @@ public struct HostSettings: Sendable {
     /// Of what those say who are not known yet, and of the answer.
     static let greetingLimit = 1 << 20
 
+    /// Every member keeps what each says of itself, and passes it on in a greeting.
+    private static let aboutLimit = 2 << 10
+
+    func checkAbout() throws(GroupError) {
+        let bytes = tags.reduce(role.utf8.count) { $0 + $1.key.utf8.count + $1.value.utf8.count }
+        guard bytes <= Self.aboutLimit else {
+            throw GroupError(
+                .invalidSettings, "role and tags have \(bytes) bytes, and may have \(Self.aboutLimit)")
+        }
+    }
+
+    /// For the terms that all members are to be told alike.
+    var mergeTerms: String { mergeRule == .older ? "" : ", where the \(mergeRule) of two groups stays" }
+
     func check(_ payload: Payload) throws(HostError) {
         guard payload.count <= payloadLimit else {
             throw .tooLarge(payload.count, limit: payloadLimit)
@@ -44,7 +67,7 @@ public struct HostSettings: Sendable {
 
 /// Why a process cannot take part.
 public enum HostError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// None of those that it was told of is there.
+    /// It has found no group, and founds none while these seeds do not answer.
     case nobodyAnswers([HostAddress])
     /// Somebody is there, and the two have nothing to say to each other, for this reason.
     case refused(HostAddress, String)
@@ -61,7 +84,7 @@ public enum HostError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .nobodyAnswers(let seeds):
-            "nobody answers at \(seeds.map(\.description).joined(separator: ", "))"
+            "nobody answers at \(HostAddress.list(seeds)), for whom this process waits"
         case .refused(let address, let reason): "\(address) and this process do not go together: \(reason)"
         case .unusableFile(let reason): reason
         case .tooLarge(let count, let limit):

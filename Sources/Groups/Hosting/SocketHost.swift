@@ -1,4 +1,5 @@
 import Automata
+import GroupCommunication
 import NIOCore
 import NIOPosix
 
@@ -11,17 +12,27 @@ final class SocketHost: LinkHost {
     private let protocolVersion: UInt64
     private let terms: String
     private(set) var me = ProcessID(0)
+    private var formerNames: [ProcessID] = []
     /// Given the bytes of a message. What it throws ends the connection.
     var onMessage: (ByteBuffer, ProcessID) throws -> Void = { _, _ in }
+    /// Says how a process stands that `Reunion` brings among others, to the one that asks. Nil for other processes.
+    var onInquiry: ((HostEntry) -> Standing?)?
+
+    private struct Way: Hashable {
+        let receiver: ProcessID
+        let lane: HostLane
+    }
+
+    /// An urgent frame of more bytes goes as freight.
+    private static let urgentLimit = 32 << 10
 
     private(set) var encryption: (any LinkEncryption)?
     private var listener: (any Channel)?
     private var known: [ProcessID: HostEntry] = [:]
     private var asked: [ProcessID: Instant] = [:]
     /// For whom somebody wants to know who they are.
-    private var sought: [ProcessID: [EventLoopPromise<String>]] = [:]
-    private var urgent: [ProcessID: HostLink] = [:]
-    private var bulk: [ProcessID: HostLink] = [:]
+    private var sought: [ProcessID: [EventLoopPromise<HostEntry>]] = [:]
+    private var links: [Way: HostLink] = [:]
     private var dirty: [HostLink] = []
     /// On which others speak, and whether that may be much.
     private var accepted: [ObjectIdentifier: (channel: any Channel, isBulk: Bool)] = [:]
@@ -89,6 +100,12 @@ final class SocketHost: LinkHost {
                 }
             }
             .bind(host: settings.listening.host, port: settings.listening.port)
+            .flatMapErrorThrowing { [address = settings.listening] error in
+                throw (error as? IOError).map {
+                    IOError(errnoCode: $0.errnoCode, reason: "cannot listen at \(address)")
+                }
+                    ?? error
+            }
             .assumeIsolated().map { [self] in listener = $0 }.nonisolated()
     }
 
@@ -97,6 +114,8 @@ final class SocketHost: LinkHost {
         case member(ProcessID)
         /// One that is looking for members as well.
         case seeker(ProcessID)
+        /// With the other members of its view.
+        case stands(Standing, [HostEntry])
         /// This process.
         case itself
     }
@@ -113,6 +132,12 @@ final class SocketHost: LinkHost {
                 promise.succeed(
                     other.process == self?.me
                         ? .itself : isIn ? .member(other.process) : .seeker(other.process))
+            case .stands(let other, let standing, let members):
+                if standing.isOpen {
+                    self?.learn([other.seen(at: address.host)])
+                    self?.hear(of: members)
+                }
+                promise.succeed(other.process == self?.me ? .itself : .stands(standing, members))
             case .refused(let reason): promise.fail(HostError.refused(address, reason))
             case .gone, nil: promise.fail(ChannelError.eof)
             }
@@ -124,11 +149,12 @@ final class SocketHost: LinkHost {
 
     /// Takes a name that nobody has had, without taking part yet; or its own again.
     func takeName(_ name: ProcessID = ProcessID(.random(in: 1 ... .max >> 1))) {
+        // The application may still read events of views that it was in.
+        if isIn { formerNames = formerNames.suffix(15) + [me] }
         isIn = false
         me = name
-        for link in urgent.values { link.close() }
-        for link in bulk.values { link.close() }
-        (urgent, bulk, dirty) = ([:], [:], [])
+        for link in links.values { link.close() }
+        (links, dirty) = ([:], [])
         // What others say to the one that was is not for the next.
         for (channel, _) in accepted.values { channel.close(promise: nil) }
     }
@@ -145,12 +171,13 @@ final class SocketHost: LinkHost {
 
     func send(_ frame: ByteBuffer, to receiver: ProcessID, _ lane: HostLane) {
         guard !hasStopped else { return }
-        let link: HostLink
-        if let known = lane == .urgent ? urgent[receiver] : bulk[receiver] {
-            link = known
-        } else {
-            link = HostLink(to: receiver, lane, of: self)
-            if lane == .urgent { urgent[receiver] = link } else { bulk[receiver] = link }
+        // Other participants may speak to a process that was built before there was freight.
+        let isFreight = lane == .urgent && frame.readableBytes > Self.urgentLimit && onInquiry != nil
+        let way = Way(receiver: receiver, lane: isFreight ? .freight : lane)
+        var link: HostLink! = links[way]
+        if link == nil {
+            link = HostLink(to: receiver, way.lane, of: self)
+            links[way] = link
         }
         link.send(frame)
         if dirty.isEmpty { loop.assumeIsolated().execute { [weak self] in self?.flush() } }
@@ -183,18 +210,21 @@ final class SocketHost: LinkHost {
         for entry in entries where entry.process != me {
             // At the address that was known somebody else may have answered.
             if known[entry.process]?.address != entry.address {
-                if urgent[entry.process]?.isGone == true { urgent[entry.process] = nil }
-                if bulk[entry.process]?.isGone == true { bulk[entry.process] = nil }
+                for way in ways(to: entry.process) where links[way]?.isGone == true { links[way] = nil }
             }
             known[entry.process] = entry
-            for promise in sought.removeValue(forKey: entry.process) ?? [] { promise.succeed(entry.name) }
+            for promise in sought.removeValue(forKey: entry.process) ?? [] { promise.succeed(entry) }
         }
     }
 
-    /// What a process calls itself, once that is known. Fails when it is forgotten before.
-    func findName(of process: ProcessID) -> EventLoopFuture<String> {
-        if let name = name(of: process) { return loop.makeSucceededFuture(name) }
-        let promise = loop.makePromise(of: String.self)
+    private func ways(to process: ProcessID) -> [Way] {
+        [.urgent, .bulk, .freight].map { Way(receiver: process, lane: $0) }
+    }
+
+    /// What a process says of itself, once that is known. Fails when it is forgotten before.
+    func findEntry(of process: ProcessID) -> EventLoopFuture<HostEntry> {
+        if let entry = entry(of: process) { return loop.makeSucceededFuture(entry) }
+        let promise = loop.makePromise(of: HostEntry.self)
         sought[process, default: []].append(promise)
         seek(process)
         return promise.futureResult
@@ -209,9 +239,12 @@ final class SocketHost: LinkHost {
 
     var others: [ProcessID] { known.keys.sorted() }
     func entries(of processes: [ProcessID]) -> [HostEntry] { processes.compactMap { known[$0] } }
-    /// Of the others.
-    var addresses: [HostAddress] { known.values.map(\.address) }
-    func name(of process: ProcessID) -> String? { process == me ? ownEntry.name : known[process]?.name }
+    func name(of process: ProcessID) -> String? { entry(of: process)?.name }
+
+    func entry(of process: ProcessID) -> HostEntry? {
+        process == me || formerNames.contains(process)
+            ? ownEntry.seen(at: address.host).called(process) : known[process]
+    }
 
     /// They are gone, and nobody will have their names again.
     func forget(_ processes: [ProcessID]) {
@@ -219,8 +252,7 @@ final class SocketHost: LinkHost {
             known[process] = nil
             for promise in sought.removeValue(forKey: process) ?? [] { promise.fail(HostError.hasStopped) }
             asked[process] = nil
-            urgent.removeValue(forKey: process)?.close()
-            bulk.removeValue(forKey: process)?.close()
+            for way in ways(to: process) { links.removeValue(forKey: way)?.close() }
         }
     }
 
@@ -237,10 +269,13 @@ final class SocketHost: LinkHost {
             .sorted { $0.process < $1.process }
     }
 
-    private var ownEntry: HostEntry {
+    var ownEntry: HostEntry {
         var address = address
         if address.isOfAny { address.host = "" }
-        return HostEntry(me, at: address, name: settings.name.isEmpty ? "\(self.address)" : settings.name)
+        var entry = HostEntry(
+            me, at: address, name: settings.name.isEmpty ? "\(self.address)" : settings.name)
+        entry.about = .init(role: settings.role, tags: settings.tags, precedence: settings.precedence)
+        return entry
     }
 
     func hello(to receiver: ProcessID?, _ lane: HostLane) -> HostHello {
@@ -262,7 +297,12 @@ final class SocketHost: LinkHost {
         }
         if let receiver = hello.receiver, receiver != me { return .gone }
         let entries = entries(reachableFrom: hello.sender)
-        if hello.lane != .inquiry { learn([hello.sender]) }
+        if hello.lane != .inquiry {
+            learn([hello.sender])
+        } else if let standing = onInquiry?(hello.sender) {
+            let members = entries.filter { standing.view?.contains($0.process) == true }
+            return .stands(ownEntry, standing, members: members)
+        }
         return .taken(ownEntry, isIn: isIn, known: entries)
     }
 

@@ -202,6 +202,12 @@ public struct GroupMember: Participant, Hashable {
         stage = .member(membership(of: View(founders: founders)))
     }
 
+    /// One that founds a group, or founds it anew, in a view of its own.
+    init(process: ProcessID, alone view: View, settings: Settings) {
+        self.init(process: process, contacts: [], settings: settings, speaksAtOnce: false)
+        stage = .member(membership(of: view))
+    }
+
     /// One that joins a group, of which it knows some members. Its name must never have been that of a member.
     public init(
         process: ProcessID, contacts: [ProcessID], settings: Settings = Settings(), speaksAtOnce: Bool = true
@@ -265,7 +271,9 @@ public struct GroupMember: Participant, Hashable {
                 process: process, group: view.members, guarantee: settings.guarantee,
                 // The order's own words need room beside the user's.
                 window: isOrdered ? 2 * settings.window : settings.window,
-                waitsForUser: settings.order == .causal, digestInterval: settings.interval),
+                // A uniform stream delivers what most have said they have, so they cannot wait for the delivery to say it.
+                waitsForUser: settings.order == .causal && settings.guarantee == .reliable,
+                digestInterval: settings.interval),
             order: ViewOrder(
                 settings.order, process: process, group: view.members,
                 flaw: flaw == .ordersAgain ? .ordersAgain : nil),

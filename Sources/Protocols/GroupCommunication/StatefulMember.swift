@@ -141,6 +141,10 @@ public struct StatefulMember: Participant, Hashable {
     /// Nil for a member that has the state, or whose group has none.
     private var wish: Wish?
     private let hasState: Bool
+    /// False where the state says nothing of what was delivered, so that who joins is told all of that.
+    private var stateHoldsDeliveries = true
+    /// Whether all other members of a view have said that they do not give the state.
+    private(set) var hasAskedAll = false
     /// Empty between steps, for what the member wants.
     private var room: [MonitoredGroupMember.Output] = []
 
@@ -153,6 +157,12 @@ public struct StatefulMember: Participant, Hashable {
         member = MonitoredGroupMember(place, settings: settings, monitoring: monitoring)
         self.hasState = hasState
         wish = hasState && !place.contacts.isEmpty ? Wish() : nil
+    }
+
+    init(_ member: MonitoredGroupMember, stateHoldsDeliveries: Bool) {
+        (process, self.member, hasState) = (member.member.process, member, true)
+        self.stateHoldsDeliveries = stateHoldsDeliveries
+        wish = member.member.view == nil ? Wish() : nil
     }
 
     public mutating func step(_ input: Input, at now: Instant, into outputs: inout [Output]) {
@@ -312,6 +322,7 @@ extension StatefulMember {
         if giver != nil { return ask(&outputs) }
         // Nobody has it. The oldest begins, and the others ask it again.
         wish?.lacking = []
+        hasAskedAll = true
         if view.members.first == process { release(wish?.held ?? [], &outputs) }
     }
 
@@ -325,6 +336,10 @@ extension StatefulMember {
     /// out of what was held back.
     private mutating func begin(_ outputs: inout [Output]) {
         guard let point = wish?.point, let view, view.number >= point.view else { return }
+        guard stateHoldsDeliveries else {
+            outputs.append(.report(.event(.state(Payload(wish?.arrived ?? [])))))
+            return release(wish?.held ?? [], &outputs)
+        }
         if view.number == point.view, !zip(delivered, point.counts).allSatisfy(>=) { return }
         let held = wish?.held ?? []
         let views = held.indices.filter { held[$0].event.view != nil }

@@ -111,7 +111,7 @@ public struct RecoverableProcess: Participant, Hashable {
         public init() {}
     }
 
-    public static let protocolVersion: UInt64 = 1
+    public static let protocolVersion: UInt64 = 2
     /// Of a snapshot while the program waits for others.
     static let patienceAlone = TimeSpan.seconds(5)
 

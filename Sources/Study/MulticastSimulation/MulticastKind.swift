@@ -5,10 +5,12 @@ enum MulticastKind: CaseIterable {
     case groups
     /// Members that make the same state of what they hear, and give it to those that join.
     case states
+    /// Processes that found, leave and merge groups by themselves, whoever crashes and however the network is cut.
+    case reunions
 
     static var allCases: [MulticastKind] {
         StaticKind.allCases.map(MulticastKind.members) + GroupKind.allCases.map(MulticastKind.views) + [
-            .groups, .states,
+            .groups, .states, .reunions,
         ]
     }
 
@@ -18,6 +20,7 @@ enum MulticastKind: CaseIterable {
         case .views(let kind): kind.rawValue
         case .groups: "skeen"
         case .states: "states"
+        case .reunions: "reunions"
         }
     }
 
@@ -31,6 +34,7 @@ enum MulticastKind: CaseIterable {
         case .members(let kind): kind.run(seed: seed, keepsTrace: keepsTrace)
         case .views(let kind): GroupRun(kind, seed: seed, keepsTrace: keepsTrace).tally
         case .groups: SkeenRun(seed: seed, keepsTrace: keepsTrace).tally
+        case .reunions: ReunionRun(seed: seed, keepsTrace: keepsTrace).tally
         case .states: StatefulRun(seed: seed, keepsTrace: keepsTrace).tally
         }
     }

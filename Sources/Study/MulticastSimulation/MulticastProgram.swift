@@ -87,11 +87,11 @@ public struct MulticastProgram {
         do {
             let recorded = try RecordedGroup(
                 kind, files: paths.map { (name: $0, text: try FileText($0).text) })
-            let history = recorded.history
-            let views = Set(history.processes.flatMap { $0.log.map(\.view.number) }).count
-            let violation = history.violation ?? history.unfinished(lonely: nil)
+            let processes = recorded.histories.flatMap(\.processes)
+            let views = Set(processes.flatMap { $0.log.map(\.view) }).count
+            let violation = recorded.violation
             say(
-                "\(kind.rawValue): \(history.processes.count) processes, \(views) views, \(history.causes.count) multicasts, "
+                "\(kind.rawValue): \(processes.count) processes, \(views) views, \(recorded.multicasts) multicasts, "
                     + "\(recorded.deliveries) deliveries: \(violation ?? "every promise was kept")")
             return violation == nil ? 0 : 1
         } catch {

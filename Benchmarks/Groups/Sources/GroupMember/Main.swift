@@ -15,7 +15,7 @@ enum Main {
             settings, seeds: options.seeds,
             member: .init(
                 order: options.order, guarantee: options.isUniform ? .uniform : .reliable,
-                window: options.window))
+                window: options.window), hasState: options.hasState)
         if options.record.isEmpty {
             try await Measurement(group, options).run()
         } else {

@@ -5,14 +5,16 @@ struct Options {
         usage: group-member --listen HOST:PORT --seeds HOST:PORT,… [--name NAME]
                [--order fifo|causal|sequencer|agreed] [--uniform] [--window N]
                [--members N] [--rate N] [--size BYTES] [--warm-up SECONDS] [--seconds N]
-               [--record FILE] [--until TIME]
+               [--record FILE [--state]] [--until TIME]
         """
 
-    var name = "member"
+    var name = ""
     var listen = HostAddress("127.0.0.1", 0)
     var seeds: [HostAddress] = []
     var order = MulticastOrder.fifo
     var isUniform = false
+    /// Whether the members make a state of what is delivered; only where it writes down what it sees.
+    var hasState = false
     /// Multicasts a second; as many as it takes when it is 0.
     var rate = 0.0
     /// Of each, in bytes.
@@ -31,8 +33,8 @@ struct Options {
     init?(_ arguments: [String]) {
         var rest = arguments[...]
         while let flag = rest.popFirst() {
-            if flag == "--uniform" {
-                isUniform = true
+            if flag == "--uniform" || flag == "--state" {
+                if flag == "--state" { hasState = true } else { isUniform = true }
                 continue
             }
             guard let value = rest.popFirst() else { return nil }

@@ -7,6 +7,7 @@ struct RecordedRun {
     let group: Group
     let options: Options
     let record: Record
+    let tally = Tally()
 
     init(_ group: Group, _ options: Options) throws {
         self.group = group
@@ -27,6 +28,7 @@ struct RecordedRun {
         }
         // Others may still send, and all is to come to rest, and to be there until all have said so.
         try await Task.sleep(until: end + .seconds(5))
+        if options.hasState { record.say("state \(tally.state)") }
         record.end()
         try await Task.sleep(for: .seconds(2))
         listening.cancel()
@@ -34,7 +36,12 @@ struct RecordedRun {
 
     private func listen() async {
         var own: ProcessID?
-        for await event in group.events {
+        for await news in group.news {
+            if case .lost(let numbers) = news {
+                record.say("lost \(numbers.lowerBound) \(numbers.upperBound)")
+            }
+            if case .yielded = news { record.say("yields") }
+            guard case .event(let event) = news else { continue }
             switch event {
             case .installed(let view, as: let name):
                 if name != own { record.say("is \(name.rawValue)") }
@@ -43,8 +50,11 @@ struct RecordedRun {
                 record.say("view \(view.number) \(members)")
             case .delivered(let id, let payload):
                 record.say("delivers \(id.sender.rawValue) \(id.number) \(payload)")
+                if options.hasState, !tally.add(payload) { record.say("again \(payload)") }
             case .excluded: record.say("excluded")
-            case .stateWanted, .state, .waits: break
+            case .stateWanted(let question): question.answer(tally.state)
+            case .state(let state): tally.state = state
+            case .waits: break
             }
         }
     }

@@ -12,7 +12,8 @@ struct GroupCommand: ParsableCommand {
         abstract: "Make programs in any language members of groups.",
         discussion: """
             It runs beside the programs, which say over gRPC what they want to join. Whoever reaches the address can. The interface
-            is group.proto and program.proto: see docs/groups.md.
+            is group.proto and program.proto: see docs/groups.md. synod group go-on NAME has a group that waits go on with those
+            who are left.
             """)
 
     /// Members cut off whoever sends them much more.
@@ -21,6 +22,8 @@ struct GroupCommand: ParsableCommand {
     @Option(help: "Where programs call: HOST:PORT.") var listen: HostAddress = "127.0.0.1:7100"
     @Option(help: "The largest request. Programs have to allow their library more than the default as well.")
     var maxMessageBytes = GroupServer.Options().maxMessageBytes
+
+    @Option(help: "Where Prometheus reads /metrics: HOST:PORT.") var listenMetrics: HostAddress?
 
     func validate() throws {
         guard Self.messageLimits.contains(maxMessageBytes) else {
@@ -46,7 +49,14 @@ struct GroupCommand: ParsableCommand {
             writeAll("synod group: cannot listen on \(listen): \(reason(of: error))\n", to: 2)
             throw ExitCode(1)
         }
+        var metrics: HostAddress?
+        do { metrics = try listenMetrics.map { try GroupMetrics.serve(server, at: $0) } } catch {
+            writeAll(
+                "synod group: cannot listen on \(listenMetrics ?? listen): \(reason(of: error))\n", to: 2)
+            throw ExitCode(1)
+        }
         print("Serving groups on \(server.address)")
+        if let metrics { print("Serving metrics on http://\(metrics)/metrics") }
         fflush(nil)
         _ = signals.wait()
         // Who asks again does not want to wait for members that cannot leave.

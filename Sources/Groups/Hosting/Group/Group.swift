@@ -15,32 +15,30 @@ import Synchronization
 /// }
 /// ```
 ///
-/// The first process of all has no seeds, or only its own address, and founds the group. Members come, leave and crash; all
-/// see the same sequence of views, and those that go from one to the next together have delivered the same in between
-/// (virtual synchrony; see `GroupMember`). Where a network is cut in two the side with a majority goes on; the members on the
-/// other wait, are told that they were excluded once they hear of the others, and join again.
+/// Members come, leave and crash; all see the same sequence of views, and those that go from one to the next together have delivered
+/// the same in between (virtual synchrony; see `GroupMember`). Where a network is cut in two the side with a majority goes on; the
+/// members on the other wait, are told that they were excluded once they hear of the others, and join again. Where most members have
+/// crashed and come back, a survivor founds the group anew with its state. Two groups of one name that find each other become one.
+///
+/// The process is a member for as long as somebody holds the group, its `events` or its `news`.
 public final class Group: Sendable {
     public typealias Order = MulticastOrder
 
     public let events: GroupEvents
+    /// The events and all else that a member hears. Read this or `events`.
+    public var news: GroupNewsFeed { GroupNewsFeed(events: events) }
     private let outgoing: MulticastQueue
+    private let settings: HostSettings
     private let core: NIOLoopBound<GroupCore>
     private let loop: any EventLoop
-    /// Its loop may have ended since.
-    private let isClosed = Atomic(false)
+    private let tickets = Atomic<UInt64>(0)
 
     private init(_ core: GroupCore) {
-        loop = core.loop
-        self.core = NIOLoopBound(core, eventLoop: core.loop)
-        events = GroupEvents(queue: core.events)
-        outgoing = core.outgoing
-    }
-
-    /// Who holds no group any more is no member of it.
-    deinit {
-        guard !isClosed.load(ordering: .relaxed) else { return }
-        let core = core
-        loop.execute { _ = core.value.close() }
+        (loop, outgoing, settings) = (core.loop, core.outgoing, core.member.host.settings)
+        let bound = NIOLoopBound(core, eventLoop: core.loop)
+        self.core = bound
+        events = GroupEvents(
+            queue: core.events, tenancy: Tenancy { [loop] in loop.execute { _ = bound.value.close() } })
     }
 
     /// Returns once this process is a member. Where the group has a state, which its members make of what is delivered, who joins
@@ -78,9 +76,11 @@ public final class Group: Sendable {
         return made
     }
 
-    private func on(_ body: @escaping @Sendable (GroupCore) -> EventLoopFuture<Void>) async throws {
+    private func on<Answer: Sendable>(
+        _ body: @escaping @Sendable (GroupCore) -> EventLoopFuture<Answer>
+    ) async throws -> Answer {
         let core = core
-        try await loop.flatSubmit { body(core.value) }.get()
+        return try await loop.flatSubmit { body(core.value) }.get()
     }
 
     /// Where other processes reach this one: a seed for them.
@@ -90,10 +90,21 @@ public final class Group: Sendable {
     public var process: ProcessID { get async throws { try await ask { $0.member.host.me } } }
 
     /// What a member calls itself; nil for one that is gone and forgotten.
-    public func name(of process: ProcessID) async -> String? {
-        let core = core
-        return try? await loop.flatSubmit { core.value.member.findName(of: process) }.get()
+    public func name(of process: ProcessID) async -> String? { await profile(of: process)?.name }
+
+    /// What a member says of itself; nil for one that is gone and forgotten.
+    public func profile(of process: ProcessID) async -> MemberProfile? {
+        try? await on { $0.member.findEntry(of: process).map(MemberProfile.init) }
     }
+
+    /// The same of the members of a view, in its order.
+    public func profiles(of view: View) async -> [MemberProfile] {
+        var profiles: [MemberProfile] = []
+        for member in view.members { if let profile = await profile(of: member) { profiles.append(profile) } }
+        return profiles
+    }
+
+    public var numbers: GroupNumbers { get async throws { try await ask(\.numbers) } }
 
     private func ask<Answer: Sendable>(_ body: @escaping @Sendable (GroupCore) -> Answer) async throws
         -> Answer
@@ -105,9 +116,55 @@ public final class Group: Sendable {
     /// Sends it to all members, this one among them. Returns when there is room for more, of which there is none while as much
     /// is under way as may be, or the view changes for long. Throws `HostError`: `.hasStopped` after `leave` and `close`,
     /// `.tooLarge` for more than `HostSettings.payloadLimit`.
+    ///
+    /// As long as this process lives the group delivers it once, behind those before it, or `GroupNews.lost` names it.
     public func multicast(_ payload: Payload) async throws {
-        if try !outgoing.add(payload) { await outgoing.room() }
+        if try !outgoing.add(payload).hasRoom { await outgoing.room() }
     }
+
+    /// As `multicast`, and returns its number: all multicasts of this process count, from 1.
+    public func submit(_ payload: Payload) async throws -> UInt64 {
+        let (number, hasRoom) = try outgoing.add(payload)
+        if !hasRoom { await outgoing.room() }
+        return number
+    }
+
+    /// Sends it to one member, which hears it once as `GroupNews.message`, behind what was sent to it before and in no order with
+    /// multicasts. Returns when it has arrived there. Throws `GroupError`, and `HostError` as `multicast` does.
+    public func send(_ payload: Payload, to member: ProcessID, within limit: Duration = .seconds(30))
+        async throws
+    {
+        _ = try await post(.message, payload, to: member, within: limit)
+    }
+
+    /// The same for `GroupNews.call`, and returns what the member answers. The task that reads this member's news must not wait for it
+    /// where the other may call this one.
+    public func call(
+        _ member: ProcessID, with payload: Payload, within limit: Duration = .seconds(30)
+    ) async throws -> Payload {
+        try await post(.call, payload, to: member, within: limit)
+    }
+
+    private func post(
+        _ kind: Letter.Kind, _ payload: Payload, to member: ProcessID, within limit: Duration
+    ) async throws -> Payload {
+        try settings.check(payload)
+        let letter = Letter(kind, ticket: tickets.add(1, ordering: .relaxed).newValue, payload)
+        let core = core
+        let reply = loop.flatSubmit { core.value.post.post(letter, to: member, within: limit) }
+        return try await withTaskCancellationHandler {
+            try await reply.get()
+        } onCancel: { [loop] in
+            loop.execute { core.value.post.end(letter.ticket, .failure(CancellationError())) }
+        }
+    }
+
+    /// Ends the wait for members that do not answer: of those who do, the one with the latest state founds the group anew, and the others
+    /// join it. Returns when this process is in a group that goes on, at once where it is; throws `HostError.notTakenIn` after half a
+    /// minute.
+    ///
+    /// For who knows that the others are gone. Where they are only cut off there are two groups then, of which one yields later.
+    public func goOn() async throws { try await on { $0.member.goOn() } }
 
     /// Leaves the group in order: what this process has multicast is delivered. Where that takes more than ten seconds, as when
     /// most others are away, it ends as by `close`.
@@ -118,7 +175,7 @@ public final class Group: Sendable {
 
     /// Ends at once, as a crash would: the others notice that this process is gone.
     public func close() async {
-        guard !isClosed.exchange(true, ordering: .relaxed) else { return }
+        guard events.tenancy.end() else { return }
         try? await on { $0.close() }
     }
 }

@@ -6,63 +6,58 @@ import NIOCore
 /// What a `Group` does on its event loop.
 final class GroupCore {
     let loop: any EventLoop
-    private(set) var events: EventQueue<GroupNews>!
+    private(set) var events: EventQueue<QueuedNews>!
     /// For the queue, whose reader outlives the member; nil when that has ended.
     private var myself: NIOLoopBoundBox<GroupCore?>!
-    private var process: HostedProcess<StatefulMember>!
-    private(set) var member: HostedMember!
+    private var process: HostedProcess<LastingMember>!
+    let member: HostedMember
+    private(set) var post: PostDesk!
     /// The reader of the events keeps up.
     private var hasRoom = true
     private(set) var outgoing: MulticastQueue!
-    /// What the member has refused for now.
-    private var refused: PackedPayloads?
     private var left: EventLoopPromise<Void>?
-    private var isRefused = false
+    /// It has been asked to leave, and has not left in order.
+    private var isLeaving = false
     /// The member waits for the group's state, and has much to hold back until then.
     private var holdsBack = false
+    /// What the application was told last.
+    private var isWaiting = false
+    private var counts = GroupNumbers()
     private var journal: GroupJournal?
 
     init(
         _ settings: HostSettings, _ member: GroupMember.Settings,
         _ monitoring: MonitoredGroupMember.Monitoring, hasState: Bool, on loop: any EventLoop
     ) throws {
+        try settings.checkAbout()
         self.loop = loop
+        let terms =
+            "\(member.order) order, \(member.guarantee) multicast and \(hasState ? "a" : "no") state"
+        let host = SocketHost(
+            settings, protocolVersion: LastingMember.protocolVersion, terms: terms + settings.mergeTerms,
+            on: loop)
+        journal = try GroupJournal(of: host)
+        self.member = HostedMember(host)
         let myself = NIOLoopBoundBox<GroupCore?>(self, eventLoop: loop)
         self.myself = myself
         events = EventQueue { loop.execute { myself.value?.onDrained() } }
         outgoing = MulticastQueue(settings) { loop.execute { myself.value?.proceed() } }
-        let host = SocketHost(
-            settings, protocolVersion: StatefulMember.protocolVersion,
-            terms: "\(member.order) order, \(member.guarantee) multicast and \(hasState ? "a" : "no") state",
-            on: loop)
-        let process = HostedProcess<StatefulMember>(on: host) { [weak self] in self?.onReport($0) }
-        journal = try GroupJournal(of: host)
+        let process = HostedProcess<LastingMember>(on: host) { [weak self] in self?.onReport($0) }
         host.onMessage = { [weak process] in try process?.receive($0, from: $1) }
-        self.process = process
-        self.member = HostedMember(host) { [weak process] place in
-            process?.start(
-                StatefulMember(place, settings: member, monitoring: monitoring, hasState: hasState))
-        } askToLeave: { [weak process] in
-            process?.step(.requested(.leave))
-        } exclude: { [weak self] in
-            self?.onReport(.stopped(.excluded))
-        }
+        (self.process, post) = (process, PostDesk(process))
+        self.member.resident = self
+        let life = LifeID(.random(in: .min ... .max))
+        process.start(
+            LastingMember(life, as: host.me, settings: member, monitoring: monitoring, hasState: hasState))
     }
 
     // MARK: Multicasting
 
     private func proceed() {
-        isRefused = false
-        while hasRoom, !member.isOver, let payloads = refused ?? outgoing.next() {
-            journal?.multicasts(payloads)
+        while hasRoom, process.process?.hasRoom == true, let payloads = outgoing.next() {
             process.step(.requested(.multicast(payloads)))
-            refused = isRefused ? payloads : nil
-            if isRefused {
-                journal?.wasRefused()
-                return
-            }
         }
-        guard let left, refused == nil && outgoing.isEmpty || member.isOver else { return }
+        guard let left, process.process?.hasSentAll != false, outgoing.isEmpty else { return }
         self.left = nil
         member.leave().cascade(to: left)
     }
@@ -71,7 +66,7 @@ final class GroupCore {
     func leave() -> EventLoopFuture<Void> {
         let promise = left ?? loop.makePromise(of: Void.self)
         if left == nil {
-            left = promise
+            (left, isLeaving) = (promise, true)
             loop.assumeIsolated().scheduleTask(in: HostedMember.leavingLimit) { promise.succeed() }
         }
         proceed()
@@ -89,44 +84,108 @@ final class GroupCore {
 
     // MARK: What the member reports
 
-    private func onReport(_ report: StatefulMember.Report) {
+    private func onReport(_ report: LastingMember.Report) {
         switch report {
-        case .event(.installed(let view)): tell(.installed(view, as: member.host.me))
-        case .event(.delivered(let first, let payloads)):
-            let deliveries = GroupDeliveries(first: first, payloads)
-            if let journal { for delivery in deliveries { journal.told(delivery) } }
-            add(.deliveries(deliveries))
-        case .event(.stateWanted(let receiver, let since)):
-            tell(.stateWanted(question(from: receiver, since)))
-        case .event(.state(let state)): tell(.state(state))
-        case .event(.waits(let waits)): tell(.waits(waits))
-        case .installed(let view):
-            journal?.installed(view)
-            member.onInstalled(view)
-            proceedSoon()
-        case .refused: isRefused = true
+        case .event(let event): onEvent(event)
+        case .installed(let view): onInstalled(view)
+        case .sends(let payloads): journal?.multicasts(payloads)
         case .ready: proceedSoon()
         case .holdsBack(let isHolding):
             holdsBack = isHolding
             read()
         case .stopped(let reason):
-            if reason == .excluded { tell(.excluded) }
+            if reason == .left { isLeaving = false }
             member.onStopped(reason)
+        case .abandoned: member.seekAnew(isLeftBehind: false)
+        case .yielded(let state):
+            counts.yields += 1
+            tell(
+                .yielded(GroupMerge(state: state, outgoing: outgoing)),
+                "has yielded to another group of its name")
+        case .lost(let numbers): tell(lost: numbers, "are lost with the group that has yielded")
+        case .lacksState: tell(.lacksState, "has asked every member for the state, and none gives it")
+        case .received(let letter, let sender): onLetter(letter, from: sender)
+        case .arrived(let ticket): post.end(ticket, .success(Payload([])))
         }
     }
 
-    private func question(from receiver: ProcessID, _ since: UInt64) -> GroupStateQuestion {
-        GroupStateQuestion(from: receiver) { [loop, myself] state in
-            loop.execute { myself?.value?.process.step(.requested(.gave(state, to: receiver, since: since))) }
+    private func onInstalled(_ view: View) {
+        let isBack = !member.host.isIn
+        counts.views += 1
+        if !isBack { counts.departures += UInt64(member.members.count { !view.contains($0) }) }
+        journal?.installed(view)
+        member.onInstalled(view)
+        post.keepOnly(view.members)
+        if isBack { tell(waits: false) }
+    }
+
+    private func onEvent(_ event: MemberEvent) {
+        switch event {
+        case .installed(let view): tell(.installed(view, as: member.host.me))
+        case .delivered(let first, let payloads):
+            let deliveries = GroupDeliveries(first: first, payloads)
+            if let journal { for delivery in deliveries { journal.told(delivery) } }
+            counts.delivered += UInt64(payloads.count)
+            add(.deliveries(deliveries))
+        case .stateWanted(let receiver, let since):
+            let question = GroupStateQuestion(from: receiver) { [later] in
+                later(.gave($0, to: receiver, since: since))
+            }
+            tell(.stateWanted(question))
+        case .state(let state): tell(.state(state))
+        case .waits(let waits):
+            member.onWaits(waits)
+            tell(waits: waits)
         }
     }
+
+    private func onLetter(_ letter: Letter, from sender: ProcessID) {
+        switch letter.kind {
+        case .message: add(.news(.message(letter.payload, from: sender)))
+        case .call:
+            let call = GroupCall(letter.payload, from: sender, member.host.settings) { [later] answer in
+                let reply = Letter(
+                    answer == nil ? .refusal : .answer, ticket: letter.ticket, answer ?? Payload([]))
+                later(.post(reply, to: sender))
+            }
+            add(.news(.call(call)))
+        case .answer, .refusal: post.onReply(letter, from: sender)
+        }
+    }
+
+    /// Asks the member from any thread.
+    private var later: @Sendable (LastingMember.Request) -> Void {
+        { [loop, myself] request in loop.execute { myself?.value?.process.step(.requested(request)) } }
+    }
+
+    // MARK: What the application is told
 
     private func tell(_ event: GroupEvent) {
         journal?.told(event)
-        add(.event(event))
+        add(.news(.event(event)))
     }
 
-    private func add(_ news: GroupNews) {
+    private func tell(waits: Bool) {
+        guard waits != isWaiting else { return }
+        isWaiting = waits
+        tell(.waits(waits))
+    }
+
+    /// As a notice too, for an application that reads events alone.
+    private func tell(_ news: GroupNews, _ predicate: String) {
+        member.host.settings.notice("this process \(predicate)")
+        journal?.says(predicate)
+        add(.news(news))
+    }
+
+    private func tell(lost numbers: ClosedRange<UInt64>, _ fate: String) {
+        counts.lost += UInt64(numbers.count)
+        tell(
+            .lost(numbers),
+            "learns that its multicasts \(numbers.lowerBound) to \(numbers.upperBound) \(fate)")
+    }
+
+    private func add(_ news: QueuedNews) {
         guard !events.add(news, wakingAfterTurnOf: loop), hasRoom else { return }
         hasRoom = false
         read()
@@ -134,14 +193,62 @@ final class GroupCore {
 
     private func read() { member.host.setReadingBulk(hasRoom && !holdsBack) }
 
+    var numbers: GroupNumbers {
+        var numbers = counts
+        (numbers.members, numbers.isWaiting) = (member.members.count, !member.isGoing)
+        (numbers.accepted, numbers.queuedBytes) = outgoing.numbers
+        numbers.unreadBytes = events.bytes
+        guard let lasting = process.process else { return numbers }
+        (numbers.settled, numbers.keptBytes) = (lasting.progress.settled, lasting.progress.bytes)
+        numbers.held = lasting.heldCount
+        numbers.lags = lasting.lags.map { other, count in
+            .init(member: member.host.entry(of: other)?.label ?? "\(other)", multicasts: count)
+        }
+        return numbers
+    }
+
     func close() -> EventLoopFuture<Void> {
         guard !member.isOver else { return loop.makeSucceededVoidFuture() }
         outgoing.end()
+        let numbers = numbers
+        if isLeaving, numbers.settled < numbers.accepted {
+            tell(lost: numbers.settled + 1...numbers.accepted, "may be lost: it could not leave in order")
+        }
         left?.succeed()
+        post.keepOnly([])
         events.end()
         myself.value = nil
         process.stop()
         let written = journal?.end() ?? loop.makeSucceededVoidFuture()
         return member.close().flatMap { written }
+    }
+}
+
+extension GroupCore: Resident {
+    func onRenamed(isLeftBehind: Bool) {
+        guard var lasting = process.process else { return }
+        lasting.rename(member.host.me)
+        process.start(lasting)
+        post.keepOnly([])
+        holdsBack = false
+        read()
+        guard isLeftBehind else { return }
+        counts.exclusions += 1
+        tell(.excluded)
+    }
+
+    func join(_ contacts: [ProcessID], _ lineage: Lineage) {
+        process.step(.requested(.join(contacts, lineage)))
+    }
+
+    func found(_ lineage: Lineage, view: UInt64) {
+        counts.foundings += 1
+        process.step(.requested(.found(lineage, view: view)))
+    }
+
+    func askToLeave() { process.step(.requested(.leave)) }
+    func onWaiting() { tell(waits: true) }
+    var holding: (kept: KeptState?, isCurrent: Bool) {
+        (process.process?.kept, process.process?.hasState == true)
     }
 }

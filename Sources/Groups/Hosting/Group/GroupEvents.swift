@@ -17,7 +17,8 @@ public enum GroupEvent: Hashable, Sendable {
     /// So few members are heard that the group cannot go on without the others: it waits for them. Or it goes on again.
     case waits(Bool)
     /// The others went on without this process, which they could not reach. It joins them again under another name. What was
-    /// delivered meanwhile it never hears; in a group that has a state it is given that.
+    /// delivered meanwhile it never hears; in a group that has a state it is given that. What it has multicast and the group lacks
+    /// goes out again, so it may hear its own a second time.
     case excluded
 }
 
@@ -45,10 +46,11 @@ public final class GroupStateQuestion: Hashable, Sendable {
 }
 
 /// The events of one member, for one reader at a time: the next goes on where the last has stopped. As long as nobody reads, whoever
-/// multicasts waits.
+/// multicasts waits. Who holds them stays a member.
 public struct GroupEvents: AsyncSequence, Sendable {
     public typealias Element = GroupEvent
-    let queue: EventQueue<GroupNews>
+    let queue: EventQueue<QueuedNews>
+    let tenancy: Tenancy
 
     public struct AsyncIterator: AsyncIteratorProtocol {
         @usableFromInline let reader: GroupReader
@@ -62,25 +64,33 @@ public struct GroupEvents: AsyncSequence, Sendable {
         }
     }
 
-    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(reader: GroupReader(queue)) }
+    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(reader: GroupReader(self)) }
 }
 
 /// Takes deliveries that came together one by one.
 @usableFromInline final class GroupReader {
-    private let news: EventReader<GroupNews>
+    private let news: EventReader<QueuedNews>
+    private let tenancy: Tenancy
     @usableFromInline var deliveries: GroupDeliveries?
 
-    init(_ queue: EventQueue<GroupNews>) { news = EventReader(queue) }
+    init(_ events: GroupEvents) { (news, tenancy) = (EventReader(events.queue), events.tenancy) }
 
     deinit { if let deliveries { news.putBack(.deliveries(deliveries)) } }
 
     @usableFromInline func next(isolation actor: isolated (any Actor)?) async -> GroupEvent? {
+        while let news = await nextNews(isolation: actor) {
+            if case .event(let event) = news { return event }
+        }
+        return nil
+    }
+
+    @usableFromInline func nextNews(isolation actor: isolated (any Actor)?) async -> GroupNews? {
         while true {
             switch await news.next(isolation: actor) {
-            case .event(let event): return event
+            case .news(let news): return news
             case .deliveries(let several):
                 deliveries = several
-                if let first = deliveries?.next() { return first }
+                if let first = deliveries?.next() { return .event(first) }
             case nil: return nil
             }
         }
@@ -88,15 +98,17 @@ public struct GroupEvents: AsyncSequence, Sendable {
 }
 
 /// What waits for the reader: deliveries of one sender as they came, together.
-enum GroupNews: QueuedEvent {
-    case event(GroupEvent)
+enum QueuedNews: QueuedEvent {
+    case news(GroupNews)
     case deliveries(GroupDeliveries)
 
     var bytes: Int {
         switch self {
         case .deliveries(let deliveries): deliveries.bytes
-        case .event(.state(let state)): state.count
-        case .event: 0
+        case .news(.message(let payload, _)): payload.count
+        case .news(.call(let call)): call.payload.count
+        // A state comes once, and must not keep the merge before it from going out.
+        case .news: 0
         }
     }
 }

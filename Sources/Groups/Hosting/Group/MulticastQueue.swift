@@ -13,6 +13,7 @@ final class MulticastQueue: Sendable {
     private struct State {
         /// All but the last are full.
         var batches = FIFO<PackedPayloads.Packer>()
+        var accepted: UInt64 = 0
         var count = 0
         var bytes = 0
         var senders: [Waiter<Void>] = []
@@ -28,6 +29,7 @@ final class MulticastQueue: Sendable {
                 batches.append(.init(reserving: max(room, 8 + payload.count)))
             }
             batches.change(batches.count - 1) { $0.append(payload) }
+            accepted += 1
             count += 1
             bytes += payload.count
         }
@@ -49,16 +51,16 @@ final class MulticastQueue: Sendable {
         self.wake = wake
     }
 
-    /// Whether there is room for more: otherwise the sender is to await `room`. Throws `HostError`.
-    func add(_ payload: Payload) throws -> Bool {
+    /// The number of the multicast, and whether there is room for more: otherwise the sender is to await `room`. Throws `HostError`.
+    func add(_ payload: Payload) throws -> (number: UInt64, hasRoom: Bool) {
         try settings.check(payload)
-        let (isFirst, isFull) = try state.withLock { state in
+        let (number, isFirst, isFull) = try state.withLock { state in
             guard !state.isOver else { throw HostError.hasStopped }
             state.append(payload)
-            return (state.count == 1, state.isFull)
+            return (state.accepted, state.count == 1, state.isFull)
         }
         if isFirst { wake() }
-        return !isFull
+        return (number, !isFull)
     }
 
     /// Returns when there is room for more, nothing is sent any more, or the task is cancelled.
@@ -87,6 +89,7 @@ final class MulticastQueue: Sendable {
         return batch
     }
 
+    var numbers: (accepted: UInt64, bytes: Int) { state.withLock { ($0.accepted, $0.bytes) } }
     var isEmpty: Bool { state.withLock { $0.batches.isEmpty } }
 
     /// What waits is not sent any more.

@@ -11,8 +11,6 @@ final class GroupJournal {
     /// In which this process multicasts, and how much it has.
     private var view = View(number: 0, members: [])
     private var count: UInt64 = 0
-    /// The same before what it is about to multicast.
-    private var before: UInt64 = 0
     /// To which belongs what the application is told: the same, or where it waits for the group's state, one before it.
     private var toldView: UInt64 = 0
 
@@ -27,12 +25,7 @@ final class GroupJournal {
         "\(view).\(sender).\(number)"
     }
 
-    /// Before the group takes or refuses them.
-    func multicasts(_ payloads: PackedPayloads) {
-        before = count
-        journal.begin()
-        payloads.forEach(multicasts)
-    }
+    func multicasts(_ payloads: PackedPayloads) { payloads.forEach(multicasts) }
 
     private func multicasts(_ payload: Payload) {
         count += 1
@@ -44,10 +37,7 @@ final class GroupJournal {
                 receivers: view.members.map(\.description), label: label))
     }
 
-    func wasRefused() {
-        count = before
-        journal.takeBack()
-    }
+    func says(_ predicate: String) { journal.note("\(journal.me) \(predicate)") }
 
     func told(_ event: GroupEvent) {
         let me = journal.me

@@ -26,8 +26,6 @@ final class Journal {
     let host: SocketHost
     private let file: JournalFile
     private var lines: [UInt8] = []
-    /// Where what may be taken back begins.
-    private var mark = 0
     private var missing = 0
     private var bytesUnderWay = 0
     private var written: EventLoopFuture<Void>
@@ -84,12 +82,6 @@ final class Journal {
             flush()
         }
     }
-
-    /// What is noted from here on may be taken back, in the same turn of the loop.
-    func begin() { mark = lines.count }
-
-    /// What was noted since did not come to pass.
-    func takeBack() { lines.removeSubrange(mark...) }
 
     /// Fulfilled when everything is written.
     @discardableResult

@@ -93,6 +93,7 @@ final class HostLink {
         case .refused(let reason):
             host.settings.notice("\(receiver) and this process do not go together: \(reason)")
             onClosed()
+        case .stands: channel.close(promise: nil)
         case nil: onClosed()
         }
     }

@@ -1,4 +1,5 @@
 import Automata
+import GroupCommunication
 
 // What hosts say to each other, on connections over which one side speaks and the other only greets back:
 //
@@ -14,11 +15,34 @@ struct HostEntry: Hashable, Sendable, WireForm {
     var address: HostAddress
     /// For people.
     var name: String
+    var about = About()
+
+    /// What a process says of itself beside its name.
+    struct About: Hashable, Sendable {
+        var role = ""
+        var tags: [String: String] = [:]
+        var precedence: UInt64 = 0
+    }
+
+    /// `about` travels behind the name and this byte, which no text has: an entry without it has the form that files hold.
+    private static let aboutMark: UInt8 = 0xFF
+
+    /// Empty where it goes by its address, which processes that listen on every address of their machines may share.
+    var givenName: String { HostAddress(name) == nil ? name : "" }
+    /// What no other process that runs has.
+    var label: String { givenName.isEmpty ? "\(address)" : name }
+    var seat: Seat<HostAddress> { Seat(process, at: address, name: givenName) }
 
     init(_ process: ProcessID, at address: HostAddress, name: String) {
         self.process = process
         self.address = address
         self.name = name
+    }
+
+    func called(_ process: ProcessID) -> HostEntry {
+        var entry = self
+        entry.process = process
+        return entry
     }
 
     func seen(at host: String) -> HostEntry {
@@ -31,7 +55,15 @@ struct HostEntry: Hashable, Sendable, WireForm {
         form.append(process)
         form.append(text: address.host)
         form.append(UInt64(address.port))
-        form.append(text: name)
+        guard about != About() else { return form.append(text: name) }
+        var rest = ByteForm()
+        rest.append(text: about.role)
+        rest.append(about.tags.sorted { $0.key < $1.key }) {
+            $0.append(text: $1.key)
+            $0.append(text: $1.value)
+        }
+        rest.append(about.precedence)
+        form.append(Payload(Array(name.utf8) + [Self.aboutMark] + rest.bytes))
     }
 
     init(from reader: inout ByteFormReader) throws {
@@ -39,7 +71,17 @@ struct HostEntry: Hashable, Sendable, WireForm {
         let host = try reader.text64()
         guard let port = UInt16(exactly: try reader.word()) else { throw ByteFormError.malformed }
         address = HostAddress(host, Int(port))
-        name = try reader.text64()
+        let bytes = try reader.payload().bytes
+        let mark = bytes.firstIndex(of: Self.aboutMark)
+        name = String(decoding: bytes[..<(mark ?? bytes.count)], as: UTF8.self)
+        guard let mark else { return }
+        let about = Payload(Array(bytes[(mark + 1)...])).read { rest in
+            let (role, tags) = (try rest.text64(), try rest.list { (try $0.text64(), try $0.text64()) })
+            return About(
+                role: role, tags: Dictionary(tags) { first, _ in first }, precedence: try rest.word())
+        }
+        guard let about else { throw ByteFormError.malformed }
+        self.about = about
     }
 }
 
@@ -49,6 +91,8 @@ enum HostLane: UInt8, Sendable {
     case bulk = 2
     /// Nothing comes but the question who is there.
     case inquiry = 3
+    /// What others wait for and is much, such as a state: signs of life do not stand behind that either.
+    case freight = 4
 }
 
 struct HostHello: Hashable, Sendable, WireForm {
@@ -102,6 +146,8 @@ struct HostHello: Hashable, Sendable, WireForm {
 enum HostWelcome: Hashable, Sendable, WireForm {
     /// Who is there, and whom it knows. `isIn`: it belongs to the others, and does not look for them itself.
     case taken(HostEntry, isIn: Bool, known: [HostEntry])
+    /// The same to an inquiry, from a process that `Reunion` brings among others; with the other members of its view.
+    case stands(HostEntry, Standing, members: [HostEntry])
     /// The process that was called is not there any more.
     case gone
     /// The two have nothing to say to each other, for this reason.
@@ -114,6 +160,11 @@ enum HostWelcome: Hashable, Sendable, WireForm {
             own.append(to: &form)
             form.append(isIn ? 1 : 0 as UInt8)
             form.append(known)
+        case .stands(let own, let standing, let members):
+            form.append(4 as UInt8)
+            own.append(to: &form)
+            standing.append(to: &form)
+            form.append(members)
         case .gone: form.append(2 as UInt8)
         case .refused(let reason):
             form.append(3 as UInt8)
@@ -129,6 +180,9 @@ enum HostWelcome: Hashable, Sendable, WireForm {
             self = .taken(own, isIn: isIn == 1, known: try reader.list())
         case 2: self = .gone
         case 3: self = .refused(try reader.text64())
+        case 4:
+            self = .stands(
+                try HostEntry(from: &reader), try Standing(from: &reader), members: try reader.list())
         default: throw ByteFormError.malformed
         }
         try reader.end()

@@ -89,7 +89,7 @@ final class ParticipantCore<Process: Participant> {
                 let names = there.compactMap { found -> ProcessID? in
                     switch found {
                     case .member(let name), .seeker(let name): name
-                    case .itself: nil
+                    case .itself, .stands: nil
                     }
                 }
                 memory.others = host.entries(of: names)

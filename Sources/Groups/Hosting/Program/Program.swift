@@ -4,7 +4,6 @@ import GroupCommunication
 import NIOCore
 import NIOPosix
 import RollbackRecovery
-import Synchronization
 
 /// A process of a distributed program: it has a channel to every other, and the program can be recorded as a whole while it
 /// runs, and go back to what was recorded.
@@ -40,8 +39,6 @@ public final class Program: Sendable {
     private let port: ProgramPort
     private let settings: HostSettings
     private let loop: any EventLoop
-    /// Its loop may have ended since.
-    private let isClosed = Atomic(false)
 
     private init(_ core: ProgramCore) {
         loop = core.loop
@@ -49,17 +46,11 @@ public final class Program: Sendable {
         settings = core.member.host.settings
         let core = NIOLoopBound(core, eventLoop: core.loop)
         self.core = core
-        events = ProgramEvents(source: core.value.news, port: core.value.port) { [loop] process in
+        let tenancy = Tenancy { [loop] in loop.execute { _ = core.value.close() } }
+        events = ProgramEvents(source: core.value.news, port: core.value.port, tenancy) { [loop] process in
             let name = try? await loop.flatSubmit { core.value.member.findName(of: process) }.get()
             return Peer(id: process, name: name ?? "\(process)")
         }
-    }
-
-    /// Who holds no program any more is no process of it.
-    deinit {
-        guard !isClosed.load(ordering: .relaxed) else { return }
-        let core = core
-        loop.execute { _ = core.value.close() }
     }
 
     /// Returns once this process is one of the program's. Throws `HostError`, and what listening throws; `HostError.hasStopped`
@@ -149,6 +140,9 @@ public final class Program: Sendable {
         get async throws { try await on { $0.loop.makeSucceededFuture($0.history) } }
     }
 
+    /// As `Group.goOn`: ends the wait for processes that do not answer.
+    public func goOn() async throws { try await on { $0.member.goOn() } }
+
     // MARK: Ending
 
     /// Ends in order: what this process has sent arrives. Where that takes more than ten seconds, as when most others are away, it
@@ -160,7 +154,7 @@ public final class Program: Sendable {
 
     /// Ends at once, as a crash would: the others notice that this process is gone.
     public func close() async {
-        guard !isClosed.exchange(true, ordering: .relaxed) else { return }
+        guard events.tenancy.end() else { return }
         try? await on { $0.close() }
     }
 }

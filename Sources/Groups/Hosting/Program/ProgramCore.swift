@@ -37,26 +37,28 @@ final class ProgramCore {
     private var snapshots: [UInt64: EventLoopPromise<(RecordedSnapshot, [String])>] = [:]
     private var returns: [UInt64: EventLoopPromise<Void>] = [:]
     private var journal: ProgramJournal?
+    private let settings: RecoverableProcess.Settings
+    /// The last view that the process was in.
+    private var kept: KeptState?
+    /// Whether it has installed a view under the name that it has, and whether the application was last told that it waits.
+    private var isIn = false
+    private var isWaiting = false
 
     init(_ settings: HostSettings, _ process: RecoverableProcess.Settings, on loop: any EventLoop) throws {
-        self.loop = loop
+        try settings.checkAbout()
+        (self.loop, self.settings) = (loop, process)
         let myself = NIOLoopBoundBox<ProgramCore?>(self, eventLoop: loop)
         self.myself = myself
         port = ProgramPort(on: loop) { myself.value?.onActs() }
-        let host = SocketHost(settings, protocolVersion: RecoverableProcess.protocolVersion, on: loop)
+        let host = SocketHost(
+            settings, protocolVersion: RecoverableProcess.protocolVersion,
+            terms: "channels" + settings.mergeTerms, on: loop)
         let hosted = HostedProcess<RecoverableProcess>(on: host) { [weak self] in self?.onReport($0) }
         journal = try ProgramJournal(of: host)
         host.onMessage = { [weak hosted] in try hosted?.receive($0, from: $1) }
         self.process = hosted
-        member = HostedMember(host) { [weak self] place in
-            self?.incarnation += 1
-            self?.journal?.begins()
-            hosted.start(RecoverableProcess(place, settings: process))
-        } askToLeave: { [weak hosted] in
-            hosted?.step(.requested(.leave))
-        } exclude: { [weak self] in
-            self?.onReport(.stopped(.excluded))
-        }
+        member = HostedMember(host)
+        member.resident = self
     }
 
     /// Who takes part, as this process knows it.
@@ -104,7 +106,7 @@ final class ProgramCore {
     private func onReport(_ report: RecoverableProcess.Report) {
         switch report {
         case .event(let event):
-            if case .installed(let view) = event { member.onInstalled(view) }
+            if case .installed(let view) = event { onInstalled(view) }
             tell(.event(event, incarnation: incarnation))
         case .full(let receiver): port.setFull(receiver, true)
         case .roomy(let receiver): port.setFull(receiver, false)
@@ -120,13 +122,27 @@ final class ProgramCore {
         case .wentBack(let number): returns.removeValue(forKey: number)?.succeed()
         case .didNotGoBack(let number, let reason):
             returns.removeValue(forKey: number)?.fail(ProgramError(reason))
-        case .waits(let waits): tell(.waits(waits))
+        case .waits(let waits):
+            member.onWaits(waits)
+            tell(waits: waits)
         case .stopped(let reason):
             giveUp(HostError.excluded)
             port.empty()
-            if reason == .excluded { tell(.excluded) }
             member.onStopped(reason)
         }
+    }
+
+    private func onInstalled(_ view: View) {
+        kept = member.lineage.map { KeptState($0, view: view.number, multicasts: 0) }
+        member.onInstalled(view)
+        if !isIn { tell(waits: false) }
+        isIn = true
+    }
+
+    private func tell(waits: Bool) {
+        guard waits != isWaiting else { return }
+        isWaiting = waits
+        tell(.waits(waits))
     }
 
     private func tell(_ event: ProgramNews) {
@@ -150,4 +166,26 @@ final class ProgramCore {
         let written = journal?.end() ?? loop.makeSucceededVoidFuture()
         return member.close().flatMap { written }
     }
+}
+
+extension ProgramCore: Resident {
+    /// Who founds the program anew has lost its channels as well.
+    func onRenamed(isLeftBehind: Bool) {
+        process.stop()
+        giveUp(.excluded)
+        port.empty()
+        if isIn { tell(.excluded) }
+        isIn = false
+    }
+
+    func join(_ contacts: [ProcessID], _ lineage: Lineage) {
+        incarnation += 1
+        journal?.begins()
+        process.start(RecoverableProcess(Place(member.host.me, contacts: contacts), settings: settings))
+    }
+
+    func found(_ lineage: Lineage, view: UInt64) { join([], lineage) }
+    func askToLeave() { process.step(.requested(.leave)) }
+    func onWaiting() { tell(waits: true) }
+    var holding: (kept: KeptState?, isCurrent: Bool) { (kept, isIn) }
 }

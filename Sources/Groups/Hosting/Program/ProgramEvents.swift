@@ -3,7 +3,7 @@ import GlobalSnapshot
 import RollbackRecovery
 
 /// The events of a process, for one reader at a time: the next goes on where the last has stopped. One is done with when the next
-/// is asked for; as long as none is, others wait who send to this process.
+/// is asked for; as long as none is, others wait who send to this process. Who holds them stays a process of the program.
 public struct ProgramEvents: AsyncSequence, Sendable {
     public enum Element: Sendable {
         /// Who takes part from here on, those that have been there longest first. What others had sent that are gone is lost.
@@ -22,14 +22,16 @@ public struct ProgramEvents: AsyncSequence, Sendable {
 
     let source: EventQueue<ProgramNews>
     let port: ProgramPort
+    let tenancy: Tenancy
     let peer: @Sendable (ProcessID) async -> Program.Peer
 
     init(
-        source: EventQueue<ProgramNews>, port: ProgramPort,
+        source: EventQueue<ProgramNews>, port: ProgramPort, _ tenancy: Tenancy,
         peer: @escaping @Sendable (ProcessID) async -> Program.Peer
     ) {
         self.source = source
         self.port = port
+        self.tenancy = tenancy
         self.peer = peer
     }
 

@@ -6,6 +6,7 @@ enum GroupKind: String, CaseIterable {
     case viewsFIFO = "views"
     case viewsUniform = "views-uniform"
     case viewsCausal = "views-causal"
+    case viewsCausalUniform = "views-causal-uniform"
     case sequencer
     case sequencerUniform = "sequencer-uniform"
     case agreed
@@ -14,13 +15,13 @@ enum GroupKind: String, CaseIterable {
     var order: MulticastOrder {
         switch self {
         case .viewsFIFO, .viewsUniform: .fifo
-        case .viewsCausal: .causal
+        case .viewsCausal, .viewsCausalUniform: .causal
         case .sequencer, .sequencerUniform: .sequencer
         case .agreed, .agreedUniform: .agreed
         }
     }
 
-    var isUniform: Bool { self == .viewsUniform || self == .sequencerUniform || self == .agreedUniform }
+    var isUniform: Bool { rawValue.hasSuffix("-uniform") }
     var isTotal: Bool { order == .sequencer || order == .agreed }
     /// A total order over uniform streams is causal too.
     var isCausal: Bool { order == .causal || isTotal && isUniform }

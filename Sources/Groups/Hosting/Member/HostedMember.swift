@@ -1,0 +1,311 @@
+import Automata
+import Glibc
+import GroupCommunication
+import NIOCore
+
+/// What lives on a `HostedMember`: a member of a group, or a process of a program.
+protocol Resident: AnyObject {
+    /// The membership under the former name is over, and the host has a new one.
+    /// - Parameter isLeftBehind: the process was a member, and the others go on without it.
+    func onRenamed(isLeftBehind: Bool)
+    func join(_ contacts: [ProcessID], _ lineage: Lineage)
+    func found(_ lineage: Lineage, view: UInt64)
+    func askToLeave()
+    /// It was a member, and finds no group that goes on.
+    func onWaiting()
+    /// Which state it has, and whether that is its group's as it is now.
+    var holding: (kept: KeptState?, isCurrent: Bool) { get }
+}
+
+/// Brings a process among the others of its name, and back whenever it is parted from them: asks who is where, and carries out what
+/// `Reunion` makes of it.
+///
+/// Lives on the host's event loop.
+final class HostedMember {
+    /// So long a process that starts looks for anybody who has been a member, and so long it waits to be taken in.
+    private static let seekingLimit = TimeSpan.seconds(10)
+    private static let joiningLimit = TimeSpan.seconds(30)
+    /// After that it says for whom it waits.
+    private static let quietPatience = TimeSpan.seconds(3)
+    /// So long a member that has left still answers others: see `GroupMember.Report.stopped`.
+    private static let farewell = TimeAmount.milliseconds(200)
+    /// Who leaves and cannot, as so many others are away, ends all the same.
+    static let leavingLimit = TimeAmount.seconds(10)
+    /// Who is excluded again and again, as over a connection that is broken for good, does not hold up the others each time.
+    private static let joiningPauses: [TimeAmount] = [
+        .zero, .zero, .seconds(1), .seconds(2), .seconds(4), .seconds(8),
+    ]
+    private static let exclusionMemory = TimeSpan.seconds(60)
+    /// For so long at least those are known that are no members any more, or none yet: with usual times ten seconds.
+    private var memory: TimeSpan { host.settings.times.silence * 10 }
+
+    let host: SocketHost
+    weak var resident: (any Resident)?
+    private var reunion: Reunion<HostAddress>
+    private let inquiries: Inquiries
+    private var nextRound: Scheduled<Void>?
+    private var exclusions: (count: Int, last: Instant)?
+    /// Since when it is no member of a group that goes on, and for whom it has said that it waits.
+    private var apart: (since: Instant, said: [HostAddress])?
+    private var joined: EventLoopPromise<Void>?
+    private var goneOn: [EventLoopPromise<Void>] = []
+    private var left: EventLoopPromise<Void>?
+    private(set) var isOver = false
+    private var isGivenUp = false
+    /// Of the view that was installed last.
+    private(set) var members: [ProcessID] = []
+
+    init(_ host: SocketHost) {
+        self.host = host
+        host.takeName()
+        let name = host.ownEntry.givenName
+        reunion = Reunion(host.me, name: name, rule: host.settings.mergeRule, at: host.now)
+        inquiries = Inquiries(host)
+        host.onInquiry = { [weak self] in self?.onInquiry(by: $0) }
+        inquiries.onHearsay = { [weak self] in
+            if let self { reunion.heard(of: $0.seat, self.host.now) }
+        }
+    }
+
+    private var loop: any EventLoop { host.loop }
+    var takesRequests: Bool { !isOver && left == nil }
+    var lineage: Lineage? { reunion.own.lineage }
+    var isGoing: Bool { reunion.own.stage == .going }
+
+    // MARK: Joining
+
+    func join(through seeds: [HostAddress]) -> EventLoopFuture<Void> {
+        let promise = loop.makePromise(of: Void.self)
+        joined = promise
+        inquiries.seeds = Seeds(seeds, on: loop)
+        guard !isGivenUp else {
+            failJoining(HostError.hasStopped)
+            return promise.futureResult
+        }
+        host.listen().assumeIsolated().whenComplete { [self] result in
+            switch result {
+            case .failure(let error): failJoining(error)
+            case .success:
+                if seeds.isEmpty { carryOut(reunion.founding(today: Self.today)) } else { ask(after: .zero) }
+                forgetStrangers([])
+            }
+        }
+        return promise.futureResult
+    }
+
+    /// Nobody waits for it any more.
+    func giveUpJoining() {
+        isGivenUp = true
+        failJoining(HostError.hasStopped)
+    }
+
+    private func failJoining(_ error: any Error) {
+        joined?.fail(error)
+        joined = nil
+    }
+
+    /// Fulfilled when the process is a member of a group that goes on.
+    func goOn() -> EventLoopFuture<Void> {
+        guard takesRequests else { return loop.makeFailedFuture(HostError.hasStopped) }
+        guard !isGoing else { return loop.makeSucceededVoidFuture() }
+        let promise = loop.makePromise(of: Void.self)
+        goneOn.append(promise)
+        reunion.goOn()
+        loop.scheduleTask(in: TimeAmount(Self.joiningLimit)) { promise.fail(HostError.notTakenIn) }
+        return promise.futureResult
+    }
+
+    // MARK: Rounds
+
+    private static var today: UInt64 {
+        var now = timespec()
+        clock_gettime(CLOCK_REALTIME, &now)
+        return UInt64(max(0, now.tv_sec)) * 1_000_000_000 + UInt64(now.tv_nsec)
+    }
+
+    private func ask(after pause: TimeAmount) {
+        nextRound?.cancel()
+        inquiries.breakOff()
+        nextRound = loop.assumeIsolated().scheduleTask(in: pause) { [weak self] in
+            guard let self, takesRequests else { return }
+            refresh()
+            // Who has been a member need not hear from all before it comes back.
+            let isEager = reunion.own.stage == .seeking && reunion.own.view != nil
+            inquiries.begin(isCalm: isGoing, isEager: isEager) { [weak self] seeds in
+                guard let self else { return [] }
+                return reunion.addresses(seeds: seeds, at: host.now)
+            } end: { [weak self] in
+                self?.onRound($0)
+            }
+        }
+    }
+
+    private func onRound(_ round: Inquiries.Outcome) {
+        guard takesRequests else { return }
+        if joined != nil, let refusal = round.refusal { return failJoining(refusal) }
+        refresh()
+        carryOut(reunion.consider(round.findings, seeds: round.seeds, at: host.now, today: Self.today))
+        guard !isGoing else { return }
+        if reunion.own.stage == .seeking, reunion.own.view != nil { resident?.onWaiting() }
+        let since = apart?.since ?? host.now
+        apart = (since, apart?.said ?? [])
+        let (waited, awaited) = (host.now.since(since), reunion.awaited + round.unresolved)
+        if waited >= Self.quietPatience, !awaited.isEmpty, awaited != apart?.said {
+            apart?.said = awaited
+            host.settings.notice("this process waits for \(HostAddress.list(awaited))")
+        }
+        if waited >= Self.seekingLimit, reunion.own.stage == .seeking, !round.hasFoundMember,
+            !round.absentSeeds.isEmpty
+        {
+            failJoining(HostError.nobodyAnswers(round.absentSeeds))
+        }
+        if waited >= Self.joiningLimit { failJoining(HostError.notTakenIn) }
+    }
+
+    private func carryOut(_ step: Reunion<HostAddress>.Step) {
+        let wasMember = [.going, .waiting].contains(reunion.own.stage)
+        switch step {
+        case .stay: break
+        case .withdraw: rename(isLeftBehind: false)
+        case .giveUp(let address):
+            let reason = "both are called \"\(host.settings.name)\", and a name is for one member"
+            failJoining(HostError.refused(address, reason))
+        case .join(let contacts, let lineage):
+            rename(isLeftBehind: wasMember)
+            reunion.joins(contacts, lineage, as: host.me, at: host.now)
+            resident?.join(contacts, lineage)
+        case .found(let lineage, let view):
+            if reunion.own.kept != nil {
+                host.settings.notice("this process founds its group anew, with its state")
+            }
+            rename(isLeftBehind: false)
+            reunion.joins([], lineage, as: host.me, at: host.now)
+            resident?.found(lineage, view: view)
+        }
+        ask(after: .nanoseconds(.random(in: reunion.pause)))
+    }
+
+    private func rename(isLeftBehind: Bool) {
+        refresh()
+        host.takeName()
+        inquiries.forget()
+        reunion.seek(as: host.me, at: host.now)
+        resident?.onRenamed(isLeftBehind: isLeftBehind)
+    }
+
+    /// Tells `reunion` what has changed without an event.
+    private func refresh() {
+        let entries = host.entries(of: members)
+        reunion.seats = reunion.seats.map { seat in entries.first { $0.process == seat.process }?.seat ?? seat
+        }
+        let holding = resident?.holding
+        let precedence = entries.reduce(host.settings.precedence) { max($0, $1.about.precedence) }
+        reunion.has(holding?.kept, isCurrent: holding?.isCurrent == true, precedence: precedence)
+    }
+
+    private func onInquiry(by caller: HostEntry) -> Standing {
+        if caller.process != host.me { reunion.wasAsked(by: caller.process, at: caller.address, host.now) }
+        refresh()
+        return reunion.own
+    }
+
+    // MARK: Views
+
+    func onInstalled(_ view: View) {
+        host.isIn = true
+        members = view.members
+        reunion.installed(view)
+        reunion.seats = members.filter { $0 != host.me }.map { Seat($0, at: host.address(of: $0), name: "") }
+        refresh()
+        host.seekOnly(members)
+        joined?.succeed()
+        joined = nil
+        onGoing()
+    }
+
+    func onWaits(_ waits: Bool) {
+        reunion.waits(waits, at: host.now)
+        if waits { ask(after: .zero) } else { onGoing() }
+    }
+
+    private func onGoing() {
+        apart = nil
+        for promise in goneOn { promise.succeed() }
+        goneOn = []
+    }
+
+    /// What a process says of itself. One that belongs to the view may have to be asked for.
+    func findEntry(of process: ProcessID) -> EventLoopFuture<HostEntry> {
+        if let entry = host.entry(of: process) { return loop.makeSucceededFuture(entry) }
+        return members.contains(process)
+            ? host.findEntry(of: process) : loop.makeFailedFuture(HostError.hasStopped)
+    }
+
+    func findName(of process: ProcessID) -> EventLoopFuture<String> { findEntry(of: process).map(\.name) }
+
+    /// Again and again those who were no members the last time either. Whoever has left is told so until then; who says something
+    /// is known again.
+    private func forgetStrangers(_ last: Set<ProcessID>) {
+        loop.assumeIsolated().scheduleTask(in: TimeAmount(memory)) { [weak self] in
+            guard let self, !isOver else { return }
+            let strangers = reunion.own.stage == .joining ? [] : Set(host.others).subtracting(members)
+            host.forget(Array(strangers.intersection(last)))
+            forgetStrangers(strangers)
+        }
+    }
+
+    /// The process takes part no more: because it wanted to, or it joins again under another name.
+    func onStopped(_ reason: GroupMember.Reason) {
+        guard reason == .excluded else {
+            let left = left
+            loop.assumeIsolated().scheduleTask(in: Self.farewell) { left?.succeed() }
+            return
+        }
+        var count = 0
+        if let exclusions, host.now.since(exclusions.last) < Self.exclusionMemory {
+            count = exclusions.count + 1
+        }
+        exclusions = (count, host.now)
+        seekAnew(after: Self.joiningPauses[min(count, Self.joiningPauses.count - 1)], isLeftBehind: true)
+    }
+
+    /// The process is in the middle of a step.
+    func seekAnew(after pause: TimeAmount = .zero, isLeftBehind: Bool) {
+        let name = host.me
+        loop.assumeIsolated().execute { [weak self] in
+            guard let self, !isOver, host.me == name else { return }
+            rename(isLeftBehind: isLeftBehind)
+            guard let left else { return ask(after: pause) }
+            reunion.leaves()
+            left.succeed()
+        }
+    }
+
+    // MARK: Ending
+
+    func leave() -> EventLoopFuture<Void> {
+        guard !isOver, reunion.own.stage != .seeking else { return loop.makeSucceededVoidFuture() }
+        let promise = left ?? loop.makePromise(of: Void.self)
+        if left == nil {
+            left = promise
+            loop.assumeIsolated().scheduleTask(in: Self.leavingLimit) { promise.succeed() }
+            reunion.leaves()
+            resident?.askToLeave()
+        }
+        return promise.futureResult
+    }
+
+    func close() -> EventLoopFuture<Void> {
+        isOver = true
+        nextRound?.cancel()
+        inquiries.breakOff()
+        failJoining(HostError.hasStopped)
+        for promise in goneOn { promise.fail(HostError.hasStopped) }
+        left?.succeed()
+        return host.stop()
+    }
+}
+
+extension TimeAmount {
+    init(_ span: TimeSpan) { self = .nanoseconds(Int64(span.nanoseconds)) }
+}

@@ -1,0 +1,134 @@
+import Automata
+import Glibc
+import GroupCommunication
+import NIOCore
+import NIOPosix
+
+/// Asks several addresses at once who is there. A round waits a second at most; an answer that comes later counts in the next.
+///
+/// Lives on the host's event loop.
+final class Inquiries {
+    struct Outcome {
+        var findings: [Finding<HostAddress>] = []
+        /// In their order, each with the addresses that it stands for.
+        var seeds: [[HostAddress]] = []
+        /// As they were given: those at which nobody answers, and those of them whose names do not resolve.
+        var absentSeeds: [HostAddress] = []
+        var unresolved: [HostAddress] = []
+        /// Of a seed that will have nothing to do with this process.
+        var refusal: HostError?
+
+        var hasFoundMember: Bool {
+            findings.contains { if case .there(let other) = $0.result { other.view != nil } else { false } }
+        }
+    }
+
+    private struct Round {
+        let addresses: [HostAddress]
+        let seeds: [Seeds.Resolved]
+        let isEager: Bool
+        let timer: Scheduled<Void>
+        let end: (Outcome) -> Void
+    }
+
+    private static let patience = TimeAmount.seconds(1)
+
+    var seeds: Seeds
+    var onHearsay: (HostEntry) -> Void = { _ in }
+    private let host: SocketHost
+    private var round: Round?
+    /// Rises when a round begins or is broken off.
+    private var turn = 0
+    private var unanswered: Set<HostAddress> = []
+    private var results: [HostAddress: Finding<HostAddress>.Result] = [:]
+    private var refusals: [HostAddress: HostError] = [:]
+
+    init(_ host: SocketHost) {
+        self.host = host
+        seeds = Seeds([], on: host.loop)
+    }
+
+    /// - Parameters:
+    ///   - isCalm: names need not be looked up anew each time.
+    ///   - isEager: the round ends with the first member of a group that goes on.
+    ///   - choose: takes the addresses of the seeds, and returns whom to ask.
+    func begin(
+        isCalm: Bool, isEager: Bool, choose: @escaping ([HostAddress]) -> [HostAddress],
+        end: @escaping (Outcome) -> Void
+    ) {
+        breakOff()
+        let turn = turn
+        seeds.resolve(isCalm: isCalm) { [weak self] seeds in
+            guard let self, self.turn == turn else { return }
+            let addresses = choose(seeds.flatMap(\.addresses))
+            let timer = host.loop.assumeIsolated().scheduleTask(in: Self.patience) { [weak self] () -> Void in
+                self?.finish()
+            }
+            round = Round(addresses: addresses, seeds: seeds, isEager: isEager, timer: timer, end: end)
+            let new = addresses.filter { unanswered.insert($0).inserted }
+            new.forEach(ask)
+            if addresses.isEmpty { finish() }
+        }
+    }
+
+    func breakOff() {
+        turn += 1
+        round?.timer.cancel()
+        round = nil
+    }
+
+    /// What was asked under a former name would take this process for another.
+    func forget() {
+        breakOff()
+        (unanswered, results, refusals) = ([], [:], [:])
+    }
+
+    private func ask(_ address: HostAddress) {
+        let name = host.me
+        host.inquire(at: address).assumeIsolated().whenComplete { [weak self] answer in
+            guard let self, host.me == name else { return }
+            unanswered.remove(address)
+            let result = result(of: answer, at: address)
+            results[address] = result
+            guard let round else { return }
+            var isEnough = unanswered.isDisjoint(with: round.addresses)
+            if round.isEager, case .there(let other) = result, other.isOpen { isEnough = true }
+            if isEnough { finish() }
+        }
+    }
+
+    private func result(
+        of answer: Result<SocketHost.Found, any Error>, at address: HostAddress
+    ) -> Finding<HostAddress>.Result {
+        switch answer {
+        case .success(.itself): return .itself
+        case .success(.stands(let standing, let members)):
+            members.forEach(onHearsay)
+            return .there(standing)
+        case .success(.member), .success(.seeker): return .nobody
+        case .failure(let error as HostError):
+            refusals[address] = error
+            return .nobody
+        case .failure(let error):
+            let causes = (error as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [error]
+            let isRefused = causes.allSatisfy { ($0 as? IOError)?.errnoCode == ECONNREFUSED }
+            return isRefused && !causes.isEmpty ? .nobody : .silent
+        }
+    }
+
+    private func finish() {
+        guard let round else { return }
+        breakOff()
+        var outcome = Outcome()
+        outcome.findings = round.addresses.map { Finding($0, results[$0] ?? .silent) }
+        let answering = Set(outcome.findings.filter(\.isAnswer).map(\.address))
+        for seed in round.seeds {
+            outcome.seeds.append(seed.addresses(ofWhichAnswer: answering))
+            if seed.addresses.isEmpty { outcome.unresolved.append(seed.given) }
+            if answering.isDisjoint(with: seed.addresses) { outcome.absentSeeds.append(seed.given) }
+            outcome.refusal = outcome.refusal ?? seed.addresses.compactMap { refusals[$0] }.first
+        }
+        (results, refusals) = ([:], [:])
+        round.end(outcome)
+    }
+}

@@ -1,0 +1,224 @@
+import Automata
+import Multicast
+
+/// An application's place in a group, through all the names that its process has there: what it multicasts is delivered once and in
+/// order although it is excluded in between, or it is told which multicasts the group lacks.
+///
+/// ```
+///   as p                                  the group                      as q, after it was excluded
+///   ── 1 2 3 ─────────────────────────▶   has 3 of this life
+///   ◀── every member has delivered 2 ──
+///   ── 4 5 ── lost                        goes on without p
+///                                         ── the state, and "3" ─────▶   keeps 3 4 5, and drops 3
+///                                         ◀── 4 5 6 ──────────────────
+/// ```
+///
+/// A sender keeps a multicast until every member has delivered it, so every later view of the lineage has what it does not keep. Only
+/// a group that takes the place of this one (`Reunion`) can lack that.
+///
+/// Each name has a `StatefulMember` of its own, also where the application has no state: the `DeliveryTable` is one.
+package struct LastingMember: Participant, Hashable {
+    package typealias Message = LastingMessage
+    package typealias Input = ParticipantInput<LastingMessage, Timer, Request>
+    package typealias Output = ParticipantOutput<LastingMessage, Timer, Report, Never>
+
+    package enum Timer: Hashable, Sendable {
+        case member(StatefulMember.Timer)
+        case tick
+    }
+
+    package enum Request: Hashable, Sendable {
+        /// This and `join` come once for each name.
+        case found(Lineage, view: UInt64)
+        case join([ProcessID], Lineage)
+        /// Always taken. The host waits while there is no room: `hasRoom`.
+        case multicast(PackedPayloads)
+        case leave
+        case gave(Payload?, to: ProcessID, since: UInt64)
+        /// To a member of `view`.
+        case post(Letter, to: ProcessID)
+    }
+
+    package enum Report: Hashable, Sendable {
+        case event(MemberEvent)
+        /// At once, whatever the application is still to be told before.
+        case installed(View)
+        /// These go out now, for the first time or again.
+        case sends(PackedPayloads)
+        /// There is room again.
+        case ready
+        case holdsBack(Bool)
+        case stopped(GroupMember.Reason)
+        /// The state of another lineage takes the place of this process's. Comes before `.state`; nil where the application has none.
+        case yielded(Payload?)
+        /// The group lacks these multicasts of this life, and they do not go out again.
+        case lost(ClosedRange<UInt64>)
+        /// Every other member was asked for the state, and none has given it. They are asked again.
+        case lacksState
+        /// No member has the state, and this one is the oldest. It takes part no more, so that a survivor can found the group anew.
+        case abandoned
+        case received(Letter, from: ProcessID)
+        /// The message with this ticket has reached its receiver.
+        case arrived(ticket: UInt64)
+    }
+
+    /// What this process knows of another member.
+    struct Peer: Hashable, Sendable {
+        let process: ProcessID
+        /// The last multicast of this life that it has delivered.
+        var confirmed: UInt64 = 0
+        /// Bytes of its multicasts that were delivered here since it was told so.
+        var untold = 0
+    }
+
+    /// The table as it was when the application was asked for its state.
+    struct Promise: Hashable, Sendable {
+        let receiver: ProcessID
+        let since: UInt64
+        let table: DeliveryTable
+    }
+
+    package static let protocolVersion: UInt64 = 4
+    private static let interval = TimeSpan.milliseconds(100) ... .milliseconds(150)
+
+    package static func isUrgent(_ message: LastingMessage) -> Bool {
+        switch message {
+        case .member(let message): StatefulMember.isUrgent(message)
+        case .letter: false
+        case .asks, .delivered, .arrived: true
+        }
+    }
+
+    let life: LifeID
+    private let settings: GroupMember.Settings
+    private let monitoring: MonitoredGroupMember.Monitoring
+    /// Whether the application has a state.
+    let givesState: Bool
+
+    var outbox = Outbox()
+    var table = DeliveryTable()
+    /// The table at the beginning of the view, which all its members agree on.
+    var opening = DeliveryTable()
+    /// The lineage and the view of the application's state.
+    var holding: KeptState?
+
+    // These begin anew with each name.
+    package private(set) var process: ProcessID
+    var member: StatefulMember?
+    var lineage: Lineage?
+    /// Whether `table` and the application's state are the group's.
+    package internal(set) var hasState = false
+    /// Nothing went out under an earlier name, so that the process need not wait for the table.
+    var isFresh = true
+    /// The member below has refused a multicast, and says when it takes one.
+    var isRefused = false
+    var sentInView: UInt64 = 0
+    var peers: [Peer] = []
+    var promises: [Promise] = []
+    var letters = Correspondence()
+    var hasToldOfLack = false
+    /// Empty between steps: what the member below wants, and what it is to be asked.
+    var room: [StatefulMember.Output] = []
+    var requests: [StatefulMember.Request] = []
+
+    package init(
+        _ life: LifeID, as process: ProcessID, settings: GroupMember.Settings,
+        monitoring: MonitoredGroupMember.Monitoring, hasState: Bool
+    ) {
+        (self.life, self.process, self.settings, self.monitoring) = (life, process, settings, monitoring)
+        givesState = hasState
+    }
+
+    /// Ends the membership under the former name, as a crash would. `.start` follows.
+    package mutating func rename(_ process: ProcessID) {
+        (self.process, member, lineage, hasState) = (process, nil, nil, false)
+        (isFresh, isRefused, hasToldOfLack) = (isFresh && outbox.accepted == 0, false, false)
+        (peers, promises, letters, requests) = ([], [], Correspondence(), [])
+    }
+
+    package var view: View? { member?.member.member.view }
+    package var hasRoom: Bool { outbox.hasRoom }
+    /// Whether all that was accepted has gone out under this name.
+    package var hasSentAll: Bool { outbox.isEmpty || maySend && outbox.unsent == nil }
+    var maySend: Bool { view != nil && (hasState || isFresh) }
+
+    package var kept: KeptState? {
+        holding.map { KeptState($0.lineage, view: $0.view, multicasts: table.multicasts) }
+    }
+
+    /// Multicasts of this life: how many were accepted, and up to which every member has delivered them.
+    package var progress: (accepted: UInt64, settled: UInt64, bytes: Int) {
+        (outbox.accepted, outbox.settled, outbox.bytes)
+    }
+
+    /// By other member, how many multicasts of this life it is not known to have delivered.
+    package var lags: [(process: ProcessID, multicasts: UInt64)] {
+        peers.map { ($0.process, outbox.accepted - min(outbox.accepted, max($0.confirmed, outbox.settled))) }
+    }
+
+    package var heldCount: Int { member?.member.member.heldCount ?? 0 }
+    package var letterBytes: Int { letters.bytes }
+
+    package mutating func step(_ input: Input, at now: Instant, into outputs: inout [Output]) {
+        let hadRoom = hasRoom && hasSentAll
+        switch input {
+        case .start: outputs.append(.setTimer(.tick, after: Self.interval))
+        case .requested(let request): onRequest(request, at: now, &outputs)
+        case .received(let message, let sender): onMessage(message, from: sender, at: now, &outputs)
+        case .timerFired(.member(let timer)): pass(.timerFired(timer), at: now, &outputs)
+        case .timerFired(.tick):
+            outputs.append(.setTimer(.tick, after: Self.interval))
+            askWhoLags(&outputs)
+            letters.onTick(&outputs)
+        }
+        while !requests.isEmpty { pass(.requested(requests.removeFirst()), at: now, &outputs) }
+        send(at: now, &outputs)
+        if !hadRoom, hasRoom, hasSentAll { outputs.append(.report(.ready)) }
+    }
+
+    private mutating func onRequest(_ request: Request, at now: Instant, _ outputs: inout [Output]) {
+        switch request {
+        case .found(let lineage, let number):
+            let view = View(number: number, members: [process])
+            begin(GroupMember(process: process, alone: view, settings: settings), in: lineage)
+            take(table, &outputs)
+            pass(.start, at: now, &outputs)
+        case .join(let contacts, let lineage):
+            begin(
+                GroupMember(process: process, contacts: contacts, settings: settings, speaksAtOnce: false),
+                in: lineage)
+            pass(.start, at: now, &outputs)
+        case .multicast(let payloads): outbox.append(payloads)
+        case .leave:
+            if member == nil { outputs.append(.report(.stopped(.left))) } else { requests.append(.leave) }
+        case .gave(let state, let receiver, let since): onGave(state, to: receiver, since)
+        case .post(let letter, let receiver):
+            if view?.contains(receiver) == true { letters.post(letter, to: receiver, &outputs) }
+        }
+    }
+
+    private mutating func begin(_ below: GroupMember, in lineage: Lineage) {
+        self.lineage = lineage
+        member = StatefulMember(
+            MonitoredGroupMember(below, monitoring: monitoring), stateHoldsDeliveries: givesState)
+    }
+
+    private mutating func onMessage(
+        _ message: LastingMessage, from sender: ProcessID, at now: Instant, _ outputs: inout [Output]
+    ) {
+        if case .member(let message) = message {
+            return pass(.received(message, from: sender), at: now, &outputs)
+        }
+        // Who is in no view with this process yet says it again.
+        guard view?.contains(sender) == true else { return }
+        switch message {
+        case .asks(let life):
+            if hasState { outputs.append(.send(.delivered(table.last(of: life)), to: sender)) }
+        case .delivered(let number): onDelivered(number, by: sender)
+        case .letter(let number, let letter):
+            if hasState { letters.onLetter(number, letter, from: sender, &outputs) }
+        case .arrived(let number): letters.onArrived(number, at: sender, &outputs)
+        case .member: break
+        }
+    }
+}

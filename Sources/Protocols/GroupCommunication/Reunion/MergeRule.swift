@@ -1,0 +1,21 @@
+/// Which of two groups of one name stays when they find each other, where their members' precedence does not decide it. The members
+/// of the other join it.
+public struct MergeRule: Hashable, Sendable, CustomStringConvertible {
+    public let description: String
+
+    /// The one that was founded first; of a group and one that was founded anew with its state, the former.
+    public static let older = MergeRule(description: "older")
+    /// The one with more members, and of two with as many the older.
+    public static let larger = MergeRule(description: "larger")
+
+    /// Whether the group of the one stays where it meets that of the other.
+    func prefers(_ one: Standing, to other: Standing) -> Bool {
+        guard let ours = one.lineage, let theirs = other.lineage else { return false }
+        if one.precedence != other.precedence { return one.precedence > other.precedence }
+        let sizes = (one.view?.members.count ?? 0, other.view?.members.count ?? 0)
+        if self == .larger, sizes.0 != sizes.1 { return sizes.0 > sizes.1 }
+        return (ours.origin, ours.generation, ours.founder) < (
+            theirs.origin, theirs.generation, theirs.founder
+        )
+    }
+}
