@@ -46,6 +46,28 @@ import Testing
         #expect(part.cutDown.map(\.text) == ["enqueue 3", "enqueue 4", "dequeue -> 4"])
     }
 
+    /// Five processes take a lock in turns, 300 times.
+    private static let turns = (0..<300).map { $0 % 5 }.map {
+        "\($0) invoke acquire\n\($0) ok acquire\n\($0) invoke release\n\($0) ok release\n"
+    }.joined()
+
+    @Test(
+        "of a lock, only who held it and who did what it could not are left",
+        arguments: [
+            ("1 invoke acquire\n1 ok acquire\n2 invoke acquire\n2 ok acquire\n", ["1 acquire", "2 acquire"]),
+            ("1 invoke acquire\n1 ok acquire\n2 invoke release\n2 ok release\n", ["2 release"]),
+            ("1 invoke acquire\n1 ok acquire\n1 invoke acquire\n1 ok acquire\n", ["1 acquire", "1 acquire"]),
+            (
+                "7 invoke acquire\n7 info acquire\n8 invoke acquire\n8 ok acquire\n8 invoke release\n8 info release\n"
+                    + "1 invoke acquire\n1 ok acquire\n2 invoke acquire\n2 ok acquire\n",
+                ["1 acquire", "2 acquire"]
+            ),
+        ])
+    func lock(wrong: String, left: [String]) throws {
+        let part = try #require(try verdict(Self.turns + wrong + Self.turns, .lock).clearestViolation)
+        #expect(part.cutDown.map { "\($0.process) \($0.text)" } == left)
+    }
+
     @Test("what is cut down has no explanation either, and nothing more can be left out")
     func soundAndSmall() throws {
         let text = """

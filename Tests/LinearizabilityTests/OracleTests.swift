@@ -3,7 +3,9 @@ import Testing
 
 /// The definition itself: some order of some of the operations, which keeps what came before what, explains every
 /// answer. Tries all, so for small histories only.
-private func hasExplanation<Object: SequentialObject>(_ operations: [Operation<Object>]) -> Bool {
+private func hasExplanation<Object: SequentialObject>(
+    _ operations: [Operation<Object>], from initial: Object = Object()
+) -> Bool {
     func extend(_ object: Object, _ left: [Operation<Object>]) -> Bool {
         if left.allSatisfy({ $0.returned == nil }) { return true }
         let firstReturn = left.compactMap(\.returned).min() ?? Int.max
@@ -17,7 +19,7 @@ private func hasExplanation<Object: SequentialObject>(_ operations: [Operation<O
         }
         return false
     }
-    return extend(Object(), operations)
+    return extend(initial, operations)
 }
 
 /// Numbers from a seed (Marsaglia's xorshift).
@@ -158,6 +160,78 @@ private struct Draw {
             Queue.self, seeds: 1...3000,
             calls: { draw, _ in draw.below(2) == 0 ? .dequeue : .enqueue("\(draw.below(4))") },
             other: { .value($0.below(3) == 0 ? nil : "\($0.below(4))") })
+    }
+
+    private func transaction(_ draw: inout Draw, _: Int) -> MultiRegister.Call {
+        (0...draw.below(3)).map { _ in
+            draw.below(2) == 0 ? .read("\(draw.below(2))") : .write("\(draw.below(2))", "\(draw.below(3))")
+        }
+    }
+
+    @Test("transactions on several registers")
+    func transactions() {
+        compare(MultiRegister.self, seeds: 1...3000, calls: transaction) { draw in
+            (0...draw.below(2)).map { _ in "\(draw.below(3))" }
+        }
+    }
+
+    /// Whatever the object calls separable leaves a history that has an explanation with one.
+    private func checkSeparable<Object: SequentialObject>(_ histories: [[Operation<Object>]]) {
+        var tried = 0
+        for operations in histories where hasExplanation(operations) {
+            for set in Object.separable(operations) {
+                tried += 1
+                let rest = operations.indices.filter { !set.contains($0) }.map { operations[$0] }
+                #expect(hasExplanation(rest), "\(operations) without \(set)")
+            }
+        }
+        #expect(tried > 2000)
+    }
+
+    @Test("what is left out of a history of transactions cannot be what is wrong")
+    func separableTransactions() {
+        checkSeparable(
+            (1...2000 as ClosedRange<UInt64>).map { seed -> [Operation<MultiRegister>] in
+                var draw = Draw(state: seed &* 0x9E37_79B9_7F4A_7C15)
+                return history(&draw, calls: transaction) { ["\($0.below(3))"] }
+            })
+    }
+
+    @Test("what is left out of a history of a lock cannot be what is wrong")
+    func separableHolds() {
+        checkSeparable(
+            (1...6000 as ClosedRange<UInt64>).map { seed -> [Operation<Lock>] in
+                var draw = Draw(state: seed &* 0x9E37_79B9_7F4A_7C15)
+                let operations: [Operation<Lock>] = history(&draw) { draw, _ in
+                    draw.below(2) == 0 ? .acquire(process: draw.below(2)) : .release(process: draw.below(2))
+                } other: { _ in
+                    true
+                }
+                // A history leaves out what has failed.
+                return operations.filter { $0.answer != false }
+            })
+    }
+
+    @Test("a register that begins with a value")
+    func initialValue() {
+        var differences = 0
+        for seed in 1...2000 as ClosedRange<UInt64> {
+            var draw = Draw(state: seed &* 0x9E37_79B9_7F4A_7C15)
+            let operations: [Operation<Register>] = history(&draw) { draw, _ in
+                draw.below(2) == 0 ? .read : .write("\(draw.below(3))")
+            } other: {
+                .value("\($0.below(3))")
+            }
+            let expected = hasExplanation(operations, from: Register("0"))
+            let result = LinearizabilitySearch(initial: Register("0")).run(operations)
+            if case .linearizable = result {
+                #expect(expected, "seed \(seed)")
+            } else {
+                #expect(!expected, "seed \(seed)")
+            }
+            if expected != hasExplanation(operations) { differences += 1 }
+        }
+        #expect(differences > 100)
     }
 
     @Test("locks")

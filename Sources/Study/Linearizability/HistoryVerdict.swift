@@ -42,29 +42,43 @@ public struct HistoryVerdict: Sendable {
 }
 
 /// A history that is held against an object: first what the verdict is, and then, if there is time, why.
-struct HistoryCheck<Object: RecordedObject> {
+struct HistoryCheck<Object: SequentialObject> {
     private let history: History
     private let limits: HistoryLimits
     private let keys: [String?]
     private let recorded: [[RecordedOperation]]
     private let operations: [[Operation<Object>]]
+    private let initial: [Object]
 
-    /// Throws `HistoryError` when an operation is none of the object's.
-    init(_ history: History, _ limits: HistoryLimits) throws {
+    /// Throws what `operation` throws for one that is none of the object's. `part` says of which of several objects an operation
+    /// is, and `initial` how that begins.
+    init(
+        _ history: History, _ limits: HistoryLimits, part: (RecordedOperation) -> String?,
+        initial: (String?) -> Object, operation: (RecordedOperation) throws -> Operation<Object>
+    ) throws {
         self.history = history
         self.limits = limits
         var byKey: [String?: [RecordedOperation]] = [:]
-        for operation in history.operations { byKey[operation.key, default: []].append(operation) }
+        for recorded in history.operations { byKey[part(recorded), default: []].append(recorded) }
         keys = byKey.keys.sorted { a, b in
             guard let b else { return false }
             return a.map { $0 < b } ?? true
         }
         recorded = keys.map { byKey[$0] ?? [] }
-        operations = try recorded.map { try $0.map(Object.operation) }
+        operations = try recorded.map { try $0.map(operation) }
+        self.initial = keys.map(initial)
     }
 
-    func verdict() -> HistoryVerdict {
-        let results = SideBySide<Object>(limit: limits.configurations).run(operations)
+    /// `known` is told the verdict before the time begins that is spent on why.
+    func run(known: (HistoryVerdict) throws -> Void) rethrows -> HistoryVerdict {
+        var verdict = verdict()
+        try known(verdict)
+        explain(&verdict)
+        return verdict
+    }
+
+    private func verdict() -> HistoryVerdict {
+        let results = SideBySide<Object>(limit: limits.configurations).run(operations, from: initial)
         return HistoryVerdict(
             eventCount: history.eventCount, operationCount: history.operations.count,
             parts: results.indices.map { part($0, results[$0]) })
@@ -85,18 +99,20 @@ struct HistoryCheck<Object: RecordedObject> {
     }
 
     /// Says of what was refuted how far it can be explained, and makes it smaller, for as long as the limits allow.
-    func explain(_ verdict: inout HistoryVerdict) {
+    private func explain(_ verdict: inout HistoryVerdict) {
         let deadline = Deadline(after: limits.cutDownTime)
         for place in verdict.parts.indices where verdict.parts[place].outcome == .violated {
             let part = verdict.parts[place]
-            let search = LinearizabilitySearch<Object>(configurationLimit: limits.configurations)
+            let search = LinearizabilitySearch(
+                configurationLimit: limits.configurations, initial: initial[place])
             let prefix = search.longestPrefix(
                 of: operations[place], explained: (part.explainedEvents, part.order), until: deadline)
             verdict.parts[place].explainedEvents = prefix.event
             verdict.parts[place].order = prefix.order
             verdict.parts[place].isLongestExplained = prefix.isLongest
             let smaller = CutDown(
-                operations[place], event: prefix.isLongest ? prefix.event : nil, until: deadline)
+                operations[place], from: initial[place], event: prefix.isLongest ? prefix.event : nil,
+                until: deadline)
             verdict.parts[place].cutDown = smaller.kept.map { index in
                 var operation = recorded[place][index]
                 if smaller.isOpen(index) {

@@ -4,10 +4,10 @@ import TextForms
 extension HistoryVerdict {
     /// One object on one line: `history`, `model`, `verdict`, `operations`, `events`, and for each key in `parts` its
     /// `verdict`, `explainedEvents`, whether that is the `longest` beginning with an explanation, the `order` that explains them and the `cutDown` history.
-    public func json(name: String, model: ObjectModel) -> String {
+    public func json(name: String, model: HistoryModel) -> String {
         "{"
             + [
-                "\"history\":\(JSONText.string(name))", "\"model\":\(JSONText.string(model.rawValue))",
+                "\"history\":\(JSONText.string(name))", "\"model\":\(JSONText.string(model.name))",
                 "\"verdict\":\(JSONText.string(outcome.rawValue))", "\"operations\":\(operationCount)",
                 "\"events\":\(eventCount)",
                 "\"parts\":[" + parts.map(\.json).joined(separator: ",") + "]",

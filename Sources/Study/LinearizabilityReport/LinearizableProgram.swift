@@ -6,10 +6,16 @@ import Linearizability
 /// Exit codes: 0 all are, 1 one is not, 2 wrong command line or malformed history, 3 a search reached its bound.
 public struct LinearizableProgram {
     public static let usage = """
-        usage: linearizable --model \(ObjectModel.allCases.map(\.rawValue).joined(separator: "|")) [options] FILE…
+        usage: linearizable --model \(LinearizableArguments.modelNames.joined(separator: "|")) [options] FILE…
+               linearizable --model-program COMMAND [options] FILE…
 
           --model M       what the operations are held against: \
-        read, write, cas; get, put, append; enqueue, dequeue; acquire, release
+        read, write, cas; get, put, append; enqueue, dequeue; acquire, release; txn
+          --initial V     what registers and keys begin with, such as 0; a map such as '{:x 1 :y 2}' gives each its own
+          --model-program COMMAND
+                          a model of your own, in any language: a program that answers lines of JSON (docs/histories.md)
+          --model-timeout S
+                          seconds that such a program may take for an answer (default 30)
           --keyed         each operation is about one of several objects: the value is [KEY VALUE], or KEY stands before it
           --no-keys       all are about one object, and a value of two is one value
           --json          one line of JSON for each history
@@ -23,42 +29,55 @@ public struct LinearizableProgram {
 
     private let say: (String) -> Void
     private let complain: (String) -> Void
+    private let models: [HistoryModel]
 
-    public init(say: @escaping (String) -> Void, complain: @escaping (String) -> Void) {
+    /// `models`: your own, which `--model` names beside those of the library.
+    public init(
+        models: [HistoryModel] = [], say: @escaping (String) -> Void, complain: @escaping (String) -> Void
+    ) {
+        self.models = models
         self.say = say
         self.complain = complain
     }
 
     public func run(_ arguments: [String]) -> Int32 {
         do {
-            let request = try LinearizableArguments(arguments)
-            guard !request.isHelp else {
+            let request = try LinearizableArguments(arguments, others: models)
+            switch request.model {
+            case nil:
                 say(Self.usage)
                 return 0
+            case .named(let model): return try check(request, model)
+            case .program(let command):
+                let program = try ProgramModel(command, patience: request.patience)
+                return try check(request, program.model, vouch: program.vouch)
             }
-            return try check(request)
         } catch {
             complain("linearizable: \(error); see linearizable --help")
             return 2
         }
     }
 
-    private func check(_ request: LinearizableArguments) throws -> Int32 {
+    /// `vouch` throws when the model has failed, so that what was found with it means nothing.
+    private func check(_ request: LinearizableArguments, _ model: HistoryModel, vouch: () throws -> Void = {})
+        throws -> Int32
+    {
         var codes: [Int32] = []
         for file in request.files {
             let verdict: HistoryVerdict
             do {
-                let keys = request.keys ?? (request.model.hasKeys ? .always : .recognized)
-                let history = try HistoryReader(keys: keys).read(try contents(of: file))
+                let history = try HistoryReader(keys: request.keys ?? model.keys).read(try contents(of: file))
                 if let pair = history.doubtfulPair {
                     complain(
                         "\(file): values such as \(pair) are taken for one value each, as reads name no key; "
                             + "--keyed takes them for a key and a value")
                 }
                 let limits = HistoryLimits(bytes: request.memoryBytes, cutDownTime: request.cutDownTime)
-                verdict = try request.model.check(history, limits: limits) { verdict in
-                    if !request.printsJSON { say(verdict.headline(name: file, model: request.model)) }
+                verdict = try model.check(history, limits: limits) { verdict in
+                    try vouch()
+                    if !request.printsJSON { say(verdict.headline(name: file, model: model)) }
                 }
+                try vouch()
             } catch let error as HistoryError {
                 complain(
                     "\(file): \(error)" + (error.isAboutKeys ? "; --keyed or --no-keys says which it is" : "")
@@ -67,12 +86,15 @@ public struct LinearizableProgram {
                 continue
             }
             if request.printsJSON {
-                say(verdict.json(name: file, model: request.model))
+                say(verdict.json(name: file, model: model))
             } else {
                 verdict.explanation.forEach(say)
+                if request.initial == nil, let hint = verdict.hintAtInitialValue(model) {
+                    ["", hint].forEach(say)
+                }
             }
             if let picture = request.picture {
-                try write(verdict.svg(name: file, model: request.model), to: picture)
+                try write(verdict.svg(name: file, model: model), to: picture)
             }
             switch verdict.outcome {
             case .linearizable: codes.append(0)
@@ -97,6 +119,9 @@ public struct LinearizableProgram {
         }
         guard ferror(file) == 0 else {
             throw HistoryError(line: nil, "cannot be read: \(String(cString: strerror(errno)))")
+        }
+        guard !bytes.starts(with: [0xFF, 0xFE]), !bytes.starts(with: [0xFE, 0xFF]) else {
+            throw HistoryError(line: 1, "this is UTF-16; save it as UTF-8")
         }
         return String(decoding: bytes, as: UTF8.self)
     }

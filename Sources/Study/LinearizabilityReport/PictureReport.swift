@@ -9,7 +9,7 @@ extension HistoryVerdict {
 
     /// A picture in SVG: of a history without an explanation what it is cut down to, otherwise its first operations
     /// with the moments, numbered, at which they took effect in the order that was found.
-    public func svg(name: String, model: ObjectModel) -> String {
+    public func svg(name: String, model: HistoryModel) -> String {
         let part = clearestViolation ?? parts.first
         let violated = outcome == .violated
         let all = violated ? part?.cutDown ?? [] : part?.operations ?? []
@@ -22,7 +22,7 @@ extension HistoryVerdict {
         let cut = all.count > shown.count ? ", the first \(shown.count) of \(all.count) operations" : ""
         body += text(
             16, 28, "title",
-            "\(name): \(violated ? "not linearizable" : outcome.rawValue) as \(model.rawValue)")
+            "\(name): \(violated ? "not linearizable" : outcome.rawValue) as \(model.name)")
         body += text(
             16, 48, "note", (violated ? "operations that no order explains" : "one explanation") + key + cut)
         for (lane, process) in lanes.processes.enumerated() {

@@ -3,25 +3,25 @@ import Linearizability
 extension HistoryVerdict {
     /// What was found, for people: the line that stands for itself, and of a history without an explanation why.
     /// `name` says which history it was.
-    public func lines(name: String, model: ObjectModel) -> [String] {
+    public func lines(name: String, model: HistoryModel) -> [String] {
         [headline(name: name, model: model)] + explanation
     }
 
     /// The verdict in a line.
-    public func headline(name: String, model: ObjectModel) -> String {
+    public func headline(name: String, model: HistoryModel) -> String {
         let keys = parts.compactMap(\.key)
         let size =
             "\(operationCount) operations, \(eventCount) events"
             + (keys.isEmpty ? "" : keys.count == 1 ? ", 1 key" : ", \(keys.count) keys")
         switch outcome {
-        case .linearizable: return "\(name): linearizable as \(model.rawValue) (\(size))"
+        case .linearizable: return "\(name): linearizable as \(model.name) (\(size))"
         case .boundReached, .undecided:
             return "\(name): no verdict (\(size)): the search has reached its bound on memory; "
                 + "--memory MIB gives it more"
         case .violated:
             let wrong = parts.filter { $0.outcome == .violated }.compactMap(\.key)
             let which = wrong.isEmpty ? "" : ", key " + wrong.joined(separator: " and key ")
-            return "\(name): NOT linearizable as \(model.rawValue)\(which) (\(size))"
+            return "\(name): NOT linearizable as \(model.name)\(which) (\(size))"
         }
     }
 

@@ -43,6 +43,9 @@ struct KeyEvidence {
         let value = event.values.first ?? .none
         // What an operation answers is shaped as its invocation was.
         guard event.kind == .invoke else { return .none }
+        // A transaction of two steps is no key with a value.
+        if MultiRegister.isTransaction(value) { return .noKey }
+        if let pair = value.pair, MultiRegister.isTransaction(pair.second) { return .key }
         guard let pair = value.pair else {
             switch event.role {
             case .asks: return value == .none ? .noKey : .none

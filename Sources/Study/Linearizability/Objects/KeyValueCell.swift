@@ -1,4 +1,4 @@
-/// What a key-value store holds under one key: `get`, `put V`, `append V`; empty at first.
+/// What a key-value store holds under one key: `get`, `put V`, `append V`; empty at first unless it is given a value.
 ///
 /// Keys do not touch each other, so that a history is linearizable when it is for each key by itself (Herlihy and
 /// Wing 1990, theorem 1: locality). A put of a value that is no part of any answer, in a history without appends, can
@@ -19,6 +19,8 @@ public struct KeyValueCell: RecordedObject {
     private var value: String? = ""
 
     public init() {}
+
+    public init(_ value: String) { self.value = value }
 
     public mutating func apply(_ call: Call) -> Answer {
         switch call {

@@ -1,7 +1,7 @@
 import TextForms
 
-/// A register with `read`, `write V` and `cas [OLD NEW]`; nil at first. A `cas` that is recorded as `ok` found the
-/// old value.
+/// A register with `read`, `write V` and `cas [OLD NEW]`; nil at first unless it is given a value. A `cas` that is
+/// recorded as `ok` found the old value.
 ///
 /// A write of a value that nothing else names can be left out: in a linearization nothing that depends on the
 /// value stands between it and the next write.
@@ -28,6 +28,8 @@ public struct Register: RecordedObject {
     private var content = Content.known(nil)
 
     public init() {}
+
+    public init(_ value: String?) { content = .known(value) }
 
     public mutating func apply(_ call: Call) -> Answer {
         switch call {

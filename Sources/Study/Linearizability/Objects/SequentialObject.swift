@@ -40,6 +40,9 @@ public protocol SequentialObject: Hashable, Sendable {
     /// Only what is certain may be denied.
     static func mayLead(by call: Call, to operation: Operation<Self>) -> Bool
 
+    /// The call as it is known while its answer is not. Only a call that holds its answer is another then.
+    static func withoutAnswer(_ call: Call) -> Call
+
     /// The bytes that the state takes beside those of its type.
     var storedBytes: Int { get }
 }
@@ -54,6 +57,7 @@ extension SequentialObject {
     public static func tells(_ call: Call) -> Bool { false }
     public static func mayLead(from object: Self, to operation: Operation<Self>) -> Bool { true }
     public static func mayLead(by call: Call, to operation: Operation<Self>) -> Bool { true }
+    public static func withoutAnswer(_ call: Call) -> Call { call }
     public var storedBytes: Int { 0 }
 
     public static func separable(_ operations: [Operation<Self>]) -> [[Int]] { [] }
@@ -75,6 +79,9 @@ public struct Operation<Object: SequentialObject>: Hashable, Sendable {
         self.invoked = invoked
         self.returned = returned
     }
+
+    /// As it was known before it returned.
+    var opened: Self { Operation(Object.withoutAnswer(call), answer: nil, invoked: invoked, returned: nil) }
 }
 
 /// An object that can be read from a recorded history.

@@ -13,11 +13,13 @@ struct CutDown<Object: SequentialObject> {
     private var operations: [Operation<Object>]
     /// The operations that are left, by index, in the order of invocation.
     private(set) var kept: [Int]
+    private let initial: Object
     private let deadline: Deadline?
 
     /// `event`: the first event with which there is no explanation; nil when that is not known.
-    init(_ operations: [Operation<Object>], event: Int?, until deadline: Deadline?) {
+    init(_ operations: [Operation<Object>], from initial: Object, event: Int?, until deadline: Deadline?) {
         self.operations = operations
+        self.initial = initial
         self.deadline = deadline
         kept = operations.indices.sorted { operations[$0].invoked < operations[$1].invoked }
         if let event { truncate(after: event) }
@@ -30,8 +32,7 @@ struct CutDown<Object: SequentialObject> {
     private mutating func truncate(after event: Int) {
         for index in kept {
             guard let returned = operations[index].returned, returned > event else { continue }
-            operations[index].returned = nil
-            operations[index].answer = nil
+            operations[index] = operations[index].opened
         }
         kept.removeAll { index in
             let operation = operations[index]
@@ -64,7 +65,7 @@ struct CutDown<Object: SequentialObject> {
     private mutating func leaveOutSeparable() -> Bool {
         var hasShrunk = false
         var isDone = false
-        while !isDone {
+        while !isDone, deadline?.isOver != true {
             let sets = Object.separable(kept.map { operations[$0] })
             isDone = !sets.contains { set in leaveOut(set.map { kept[$0] }) }
             hasShrunk = hasShrunk || !isDone
@@ -76,10 +77,26 @@ struct CutDown<Object: SequentialObject> {
         guard deadline?.isOver != true else { return false }
         let names = Set(names)
         let rest = kept.filter { !names.contains($0) }
-        let search = LinearizabilitySearch<Object>(configurationLimit: Self.configurationLimit)
+        let search = LinearizabilitySearch(configurationLimit: Self.configurationLimit, initial: initial)
         let left = rest.map { operations[$0] }
         guard case .violated = search.verdict(left, until: deadline) else { return false }
         kept = rest
         return true
+    }
+}
+
+extension [[Int]] {
+    /// Of sets that can be left out together as well as each by itself: the halves, then the quarters, down to each. Tried in
+    /// this order, a long history becomes short in a few attempts.
+    var unionsByHalving: [[Int]] {
+        var unions: [[Int]] = []
+        var width = count / 2
+        while width > 1 {
+            for start in stride(from: 0, to: count, by: width) {
+                unions.append(self[start..<Swift.min(start + width, count)].flatMap(\.self))
+            }
+            width /= 2
+        }
+        return unions + self
     }
 }

@@ -23,7 +23,17 @@ public struct LinearizabilitySearch<Object: SequentialObject> {
     /// How many configurations are remembered at most.
     public var configurationLimit: Int
 
-    public init(configurationLimit: Int = 10_000_000) { self.configurationLimit = configurationLimit }
+    /// The object before the first operation.
+    public var initial: Object
+
+    public init(configurationLimit: Int = 10_000_000) {
+        self.init(configurationLimit: configurationLimit, initial: Object())
+    }
+
+    public init(configurationLimit: Int = 10_000_000, initial: Object) {
+        self.configurationLimit = configurationLimit
+        self.initial = initial
+    }
 
     /// The operations in any order; they are numbered as given.
     public func run(_ operations: [Operation<Object>]) -> SearchResult {
@@ -36,7 +46,7 @@ public struct LinearizabilitySearch<Object: SequentialObject> {
     /// Of a history without an explanation the events before `event` have one; that it is the longest beginning
     /// which has one is not said.
     func verdict(_ operations: [Operation<Object>], until deadline: Deadline?) -> SearchResult {
-        var state = SearchState(operations)
+        var state = SearchState(operations, from: initial)
         var seen: Set<SearchState<Object>.Configuration> = []
         while true {
             let result = state.run(
@@ -92,6 +102,6 @@ extension Operation {
     /// invoked later is open too, and the end of the prefix comes before it.
     fileprivate func known(before event: Int) -> Self {
         guard let returned, returned >= event else { return self }
-        return Operation(call, answer: nil, invoked: invoked, returned: nil)
+        return opened
     }
 }

@@ -24,7 +24,7 @@ struct SearchState<Object: SequentialObject> {
     private var place: [Int]
 
     private let observed: Object.Observed
-    private var object = Object()
+    private var object: Object
     private var linearized: LinearizedSet
     private var outlook: Outlook<Object>
     private var path: [Step] = []
@@ -38,8 +38,9 @@ struct SearchState<Object: SequentialObject> {
     /// So many steps of the path are those of `furthest`.
     private var stepsInCommon = 0
 
-    init(_ operations: [Operation<Object>]) {
+    init(_ operations: [Operation<Object>], from initial: Object) {
         self.operations = operations
+        object = initial
         returnEntry = Array(repeating: 0, count: operations.count)
         place = Array(repeating: 0, count: operations.count)
         linearized = LinearizedSet(count: operations.count)

@@ -8,7 +8,7 @@ struct SideBySide<Object: SequentialObject> {
     let limit: Int
 
     /// The result of each, in the same order; nil for those that had not ended when another was refuted.
-    func run(_ all: [[Operation<Object>]]) -> [SearchResult?] {
+    func run(_ all: [[Operation<Object>]], from initial: [Object]) -> [SearchResult?] {
         var results: [SearchResult?] = Array(repeating: nil, count: all.count)
         var searches: [(place: Int, state: SearchState<Object>)] = []
         // By place in `searches`.
@@ -16,7 +16,7 @@ struct SideBySide<Object: SequentialObject> {
         // Most end at once and leave nothing behind.
         var left = limit
         for (place, operations) in all.enumerated() {
-            var state = SearchState(operations)
+            var state = SearchState(operations, from: initial[place])
             var itsSeen: Set<SearchState<Object>.Configuration> = []
             results[place] = state.run(
                 steps: Self.firstSteps, rememberingAtMost: left, in: &itsSeen)

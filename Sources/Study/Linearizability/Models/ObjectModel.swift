@@ -1,4 +1,5 @@
-/// The objects that a recorded history can be held against.
+/// The objects that a recorded history can be held against, as they begin when nothing else is said. `HistoryModel` has
+/// these and all others.
 public enum ObjectModel: String, CaseIterable, Sendable {
     case register
     case compareAndSetRegister = "cas-register"
@@ -15,26 +16,7 @@ public enum ObjectModel: String, CaseIterable, Sendable {
         _ history: History, limits: HistoryLimits = HistoryLimits(),
         known: (HistoryVerdict) throws -> Void = { _ in }
     ) throws -> HistoryVerdict {
-        func check<Object: RecordedObject>(_: Object.Type) throws -> HistoryVerdict {
-            let check = try HistoryCheck<Object>(history, limits)
-            var verdict = check.verdict()
-            try known(verdict)
-            check.explain(&verdict)
-            return verdict
-        }
-        switch self {
-        case .register:
-            if let operation = history.operations.first(where: { $0.function == "cas" }) {
-                throw HistoryError(
-                    line: operation.line,
-                    "cas is not read or write; there is \(Self.compareAndSetRegister.rawValue)")
-            }
-            return try check(Register.self)
-        case .compareAndSetRegister: return try check(Register.self)
-        case .keyValue: return try check(KeyValueCell.self)
-        case .queue: return try check(Queue.self)
-        case .lock: return try check(Lock.self)
-        }
+        try HistoryModel(self).check(history, limits: limits, known: known)
     }
 }
 
