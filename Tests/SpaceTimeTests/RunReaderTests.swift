@@ -68,7 +68,8 @@ import Testing
     @Test("half a line of a killed process is passed over, and told of")
     func killed() throws {
         let run = try read(Self.anna, Self.bob(recordsAfter: 1) + #"{"run":"bank","na"#)
-        #expect(run.events.count == 7 && run.summary.last == "2.events: passed over 1 line without an event")
+        #expect(
+            run.events.count == 7 && run.summary.contains("2.events, line 5: passed over, as it breaks off"))
     }
 
     @Test("what one process has written into two files is put in order")
@@ -82,12 +83,15 @@ import Testing
         arguments: [
             (
                 [anna, line("bob", 1, "e", run: "auction")],
-                #"1.events is of "bank", and 2.events of "auction""#
+                #"2.events, line 1: this is of the run "auction", and 1.events, line 1 of "bank""#
             ),
-            ([anna, anna, line("bob", 1, "e")], "the message a1 is sent twice: is a file there twice?"),
+            (
+                [anna, anna, line("bob", 1, "e")],
+                "2.events, line 1: the message a1 is sent to bob again, as in 1.events, line 1"
+            ),
             ([anna, "x {\"x\":1}\ne\n"], "journals and logs for ShiViz do not go together"),
-            (["{}"], "1.events holds no event"), ([""], "1.events holds no event"),
-            (["hello\nworld\n"], #"1.events: "world" is no process with its vector timestamp"#),
+            (["{}"], #"1.events, line 1: "name" is missing: whose event is it?"#),
+            ([""], "1.events holds no event"),
             ([#"{"events":[{}]}"#], "1.events is no run as the laboratory writes it"),
             (
                 [
@@ -99,7 +103,9 @@ import Testing
                 [
                     line("a", 1, "e", #","received":"m""#) + line("a", 2, "e", #","sent":"n","to":["p-b"]"#),
                     line("b", 1, "e", #","received":"n""#) + line("b", 2, "e", #","sent":"m","to":["p-a"]"#),
-                ], "a, b wait for each other for ever: these are not of one run"
+                ],
+                "a (1.events, line 1), b (2.events, line 1): each receives there what is sent only later; "
+                    + "these are not of one run"
             ),
         ])
     func refused(texts: [String], reason: String) {

@@ -1,42 +1,9 @@
 import TextForms
 
+/// Reads a run as the laboratory writes it in JSON.
 extension SpaceTimeRun {
-    /// Reads what is there of one run: the journals of its processes, logs for ShiViz, or the run as the laboratory's JSON. Throws
-    /// `RunFault` with the file that does not belong.
-    ///
-    /// - Parameter files: with the names by which people know them.
-    public init(reading files: [(name: String, text: String)]) throws(RunFault) {
-        var journals = JournalReader()
-        var logs = ShiVizReader()
-        var kinds: Set<String> = []
-        for (name, text) in files {
-            if text.first(where: { !$0.isWhitespace }) != "{" {
-                kinds.insert("logs for ShiViz")
-                try logs.read(text, from: name)
-            } else if let run = try SpaceTimeRun(json: text, from: name) {
-                guard files.count == 1 else { throw RunFault("\(name) is a whole run: name it alone") }
-                self = run
-                return
-            } else {
-                kinds.insert("journals")
-                try journals.read(text, from: name)
-            }
-        }
-        guard kinds.count == 1 else {
-            throw RunFault(
-                kinds.isEmpty
-                    ? "there is no file" : "\(kinds.sorted().joined(separator: " and ")) do not go together")
-        }
-        if kinds.contains("journals") {
-            try self.init(journals.title, merging: journals.accounts)
-            summary += journals.remarks
-        } else {
-            try self.init(files.map(\.name).joined(separator: ", "), merging: logs.accounts)
-        }
-    }
-
     /// Nil where the text is an object of something else.
-    private init?(json text: String, from file: String) throws(RunFault) {
+    init?(json text: String, from file: String) throws(RunFault) {
         var reader = FormReader(text)
         guard let fields = (try? reader.form())?.fields, let events = fields["events"]?.items else {
             return nil
@@ -75,11 +42,6 @@ extension SpaceTimeRun {
                     && ($0.underWay + $0.uncaused).allSatisfy(numbers.contains)
             }
     }
-}
-
-extension String {
-    /// Without what ends them on any system, and without empty ones.
-    var lines: [Substring] { split { $0 == "\n" || $0 == "\r\n" } }
 }
 
 extension Form {

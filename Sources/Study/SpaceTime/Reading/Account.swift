@@ -12,6 +12,9 @@ struct Account {
         let sentence: String
         /// By the process's own clock, which nobody else need share.
         let at: Int
+        let origin: Origin
+        /// What else is written of it.
+        var details: [SpaceTimeRun.Detail] = []
         var sent: [Sending] = []
         var received: [String] = []
         /// The snapshot for which the process has recorded its state here.
@@ -31,6 +34,8 @@ public struct RunFault: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 
     init(_ description: String) { self.description = description }
+
+    init(at origin: Origin, _ reason: String) { description = "\(origin): \(reason)" }
 }
 
 extension SpaceTimeRun {
@@ -78,14 +83,19 @@ private struct AccountMerger {
             first, _ in first
         }
         var arrows: [Arrow: Int] = [:]
+        var origins: [Origin] = []
         for (lane, account) in accounts.enumerated() {
             for (place, event) in account.events.enumerated() {
                 for sending in event.sent {
                     guard let receiver = lanes[sending.receiver] else { continue }
                     let arrow = Arrow(message: sending.message, receiver: receiver)
-                    guard arrows.updateValue(arrows.count, forKey: arrow) == nil else {
-                        throw RunFault("the message \(sending.message) is sent twice: is a file there twice?")
+                    if let first = arrows.updateValue(arrows.count, forKey: arrow) {
+                        throw RunFault(
+                            at: event.origin,
+                            "the message \(sending.message) is sent to \(accounts[receiver].name) again, "
+                                + event.origin.repeating(origins[first]))
                     }
+                    origins.append(event.origin)
                     links[lane][place].sent.append((arrows.count - 1, receiver, sending.label))
                 }
             }
@@ -108,8 +118,10 @@ private struct AccountMerger {
         let ready = open.filter { links[$0][noted[$0].count].received.allSatisfy { messages[$0] != nil } }
         func time(_ lane: Int) -> Int { accounts[lane].events[noted[lane].count].at }
         guard let first = ready.min(by: { time($0) < time($1) }) else {
-            let names = open.map { accounts[$0].name }.joined(separator: ", ")
-            throw RunFault("\(names) wait for each other for ever: these are not of one run")
+            let names = open.map { "\(accounts[$0].name) (\(accounts[$0].events[noted[$0].count].origin))" }
+            throw RunFault(
+                "\(names.joined(separator: ", ")): each receives there what is sent only later; these are not of one run"
+            )
         }
         return first
     }
@@ -120,7 +132,7 @@ private struct AccountMerger {
         noted[lane].append(recorder.run.events.count)
         let numbers = recorder.note(
             lane, event.kind, event.sentence, receiving: links.received.compactMap { messages[$0] },
-            sending: links.sent.map { .init(to: $0.to, .application, $0.label) })
+            sending: links.sent.map { .init(to: $0.to, .application, $0.label) }, details: event.details)
         for (sending, number) in zip(links.sent, numbers) { messages[sending.arrow] = number }
     }
 
@@ -159,8 +171,11 @@ private struct AccountMerger {
         }
         let links = run.messages.filter { $0.from != $0.to && $0.receivedBy != nil }
         let linked = Set(links.flatMap { [$0.from, $0.to] })
-        for lane in accounts.indices where accounts.count > 1 && !linked.contains(lane) {
-            recorder.say("nothing links \(accounts[lane].name) to the others: it may be of another run")
-        }
+        let alone = accounts.indices.filter { !linked.contains($0) }.map { accounts[$0].name }
+        guard accounts.count > 1, !alone.isEmpty else { return }
+        let names =
+            alone.prefix(3).joined(separator: ", ") + (alone.count > 3 ? " and \(alone.count - 3) more" : "")
+        recorder.say(
+            "nothing links \(names) to the others: \(alone.count == 1 ? "it" : "they") may be of another run")
     }
 }
