@@ -46,6 +46,7 @@ import Testing
         let delays = try SharedData.text("delays.txt", in: folder)
         for golden in try SharedData.cases(in: folder) {
             try Self.check(golden, delays: delays)
+            try Self.check(golden, delays: COS418.assignmentDelays)
             print("\(golden.name): \(golden.snapshots.count) snapshots as they should be")
         }
     }
@@ -119,6 +120,31 @@ import Testing
         #expect(run(["--help"]).code == 0)
     }
 
+    @Test(
+        "without a file of delays they are the assignment's, however the other files were saved",
+        arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian])
+    func withoutDelays(encoding: String.Encoding) throws {
+        let folder = FileManager.default.temporaryDirectory.appending(
+            path: "synod-cos418-\(UUID().uuidString)")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        func file(_ name: String, _ text: String) throws -> String {
+            let path = folder.appending(path: name)
+            try #require(("\u{FEFF}" + text.replacing("\n", with: " \r\n")).data(using: encoding)).write(
+                to: path)
+            return path.path
+        }
+        // The first delay is 3: the token has come after four ticks, and not after three.
+        for (ticks, snapshot) in [(3, ["0", "A 2", "B 0", "A B token(1)"]), (4, ["0", "A 2", "B 1"])] {
+            var lines: [String] = []
+            let code = Cos418Program { lines.append($0) }.run([
+                "--topology", try file("top", "2\nA 3\nB 0\nA B\nB A\n"),
+                "--events", try file("events", "send A B 1\ntick \(ticks)\nsnapshot B\n"),
+            ])
+            #expect(code == 0 && lines == snapshot)
+        }
+    }
+
     @Test("a file that cannot be carried out is refused with the line at fault")
     func faults() {
         let top = "2\nA 1\nB 0\nA B\n"
@@ -127,6 +153,8 @@ import Testing
             (top, "\nsend B A 0", "0", "events line 2: there is no link from B to A"),
             (top, "snapshot C", "0", "events line 1: there is no server C"),
             (top, "tock", "0", "events line 1: write send A B n, snapshot A or tick [n]"),
+            (top, "tick\r\nsend A B one\r\n", "0", "events line 2: one is no number of tokens"),
+            (top, "tick", "0 1\n2 x", "delays line 2: x is no delay"),
             (top, "tick", "", "delays: there are none"),
             ("2\nA 1\n", "tick", "0", "topology: the first line says how many servers follow"),
         ]

@@ -48,7 +48,9 @@ public struct COS418 {
     private var outputs: [Server.Output] = []
 
     /// Carries out the events and returns each snapshot as the text of a `.snap` file, in order of its number.
-    public static func run(topology: String, events: String, delays: String) throws(Fault) -> [String] {
+    public static func run(topology: String, events: String, delays: String = assignmentDelays) throws(Fault)
+        -> [String]
+    {
         var run = try COS418(topology: topology, delays: delays)
         for (line, event) in try COS418Event.parsed(events) { try run.carryOut(event, line: line) }
         try run.finish()
@@ -71,11 +73,13 @@ public struct COS418 {
 
     private static func numbers(_ text: String) throws(Fault) -> [Int] {
         var numbers: [Int] = []
-        for word in text.split(whereSeparator: \.isWhitespace) {
-            guard let number = Int(word), number >= 0 else {
-                throw Fault(message: "delays: \(word) is no delay")
+        for line in COS418Lines(text).all {
+            for word in line.words {
+                guard let number = Int(word), number >= 0 else {
+                    throw Fault(message: "delays line \(line.number): \(word) is no delay")
+                }
+                numbers.append(number)
             }
-            numbers.append(number)
         }
         guard !numbers.isEmpty else { throw Fault(message: "delays: there are none") }
         return numbers

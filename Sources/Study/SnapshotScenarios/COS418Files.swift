@@ -71,7 +71,10 @@ enum COS418Event: Hashable {
             let words = line.words
             switch (words[0], words.count) {
             case ("send", 4):
-                guard let count = UInt64(words[3]) else { fallthrough }
+                guard let count = UInt64(words[3]) else {
+                    throw COS418.Fault(
+                        message: "events line \(line.number): \(words[3]) is no number of tokens")
+                }
                 events.append((line.number, .send(from: words[1], to: words[2], count: count)))
             case ("snapshot", 2): events.append((line.number, .snapshot(words[1])))
             case ("tick", 1): events.append((line.number, .tick(1)))

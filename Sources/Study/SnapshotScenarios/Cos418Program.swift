@@ -2,7 +2,7 @@ import Glibc
 import LongWork
 import TextForms
 
-/// The command line of a run of Princeton's COS 418: three files in, the snapshots out, each as the text of a
+/// The command line of a run of Princeton's COS 418: its files in, the snapshots out, each as the text of a
 /// `.snap` file, with an empty line between two.
 public struct Cos418Program {
     /// Writes a line of the result.
@@ -16,17 +16,19 @@ public struct Cos418Program {
     }
 
     public static let usage = """
-        usage: cos418 --topology F.top --events F.events --delays F.txt [--snapshot N]
+        usage: cos418 --topology F.top --events F.events [--delays F.txt] [--snapshot N]
 
         Carries out the events on the production core of Chandy and Lamport's algorithm and prints every
         snapshot that was taken, or only the one with that number, counted from 0.
+        A packet takes one tick more than the next number of the delays; without a file these are the
+        numbers that the assignment's own tests draw.
         """
 
     public init(say: @escaping (String) -> Void) { self.say = say }
 
     /// `arguments` without the name of the program. The result is the exit code.
     public func run(_ arguments: [String]) -> Int32 {
-        var files = (topology: "", events: "", delays: "")
+        var files: (topology: String, events: String, delays: String?) = ("", "", nil)
         var only: Int?
         var rest = arguments[...]
         while let argument = rest.popFirst() {
@@ -55,14 +57,13 @@ public struct Cos418Program {
                 return refuse("there is no option \(flag)\(NearestName.hint(flag, in: known))")
             }
         }
-        for (flag, file) in [
-            ("topology", files.topology), ("events", files.events), ("delays", files.delays),
-        ]
-        where file.isEmpty { return refuse("--\(flag) is missing") }
+        for (flag, file) in [("topology", files.topology), ("events", files.events)] where file.isEmpty {
+            return refuse("--\(flag) is missing")
+        }
         do {
             let snapshots = try COS418.run(
                 topology: FileText(files.topology).text, events: FileText(files.events).text,
-                delays: FileText(files.delays).text)
+                delays: files.delays.map { try FileText($0).text } ?? COS418.assignmentDelays)
             return print(snapshots, only)
         } catch {
             complain("cos418: \(error)")
