@@ -44,7 +44,7 @@ enum BenOrScenario {
         }
         var deliveries = 0
         while deliveries < 4000, !group.letters.isEmpty {
-            if setting.has("crash"), crashes > 0, deliveries == count, group.crashed == nil {
+            if setting.has("crash"), deliveries == count, group.crashed == nil {
                 group.crash(count - 1, losing: false, "\(names[count - 1]) crashes")
             }
             guard let letter = group.nextLetter() else { break }
@@ -56,9 +56,14 @@ enum BenOrScenario {
         }
         let left = group.staying.map { group.processes[$0].decision }
         let decided = Set(left.compactMap { $0 })
-        group.recorder.say(
-            "decided: \(decided.map { $0 ? "1" : "0" }.sorted().joined(separator: ", ")), in "
-                + "\(group.processes.map(\.round).max() ?? 0) round(s)")
+        let values =
+            decided.isEmpty ? "nothing" : decided.map { $0 ? "1" : "0" }.sorted().joined(separator: ", ")
+        group.recorder.say("decided: \(values), in \(group.processes.map(\.round).max() ?? 0) round(s)")
+        if group.crashed != nil, crashes == 0, left.contains(nil) {
+            group.recorder.say(
+                "\(names[0]) waits for ever: Ben-Or's consensus ends only where fewer than half crash, and one of two is half"
+            )
+        }
         return Scenario.Outcome(
             run: group.recorder.run, isKept: decided.count == 1 && !left.contains(nil))
     }
