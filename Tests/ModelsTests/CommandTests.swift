@@ -83,6 +83,16 @@ import Testing
         #expect(run("counts").text == "interrupted after 0 of 52")
     }
 
+    @Test("the property of a snapshot is called what it is, and programs know it as they did")
+    func rightSum() {
+        #expect(
+            run("chandy-lamport --flaw naive --quiet").text.contains(
+                "\"the recorded sum is right\" is violated"))
+        let json = run("chandy-lamport --flaw naive --json").text
+        #expect(json.contains(#""property": "consistent", "propertyName": "the recorded sum is right""#))
+        #expect(json.contains(#""properties": ["conserved", "consistent", "complete"]"#))
+    }
+
     @Test("a counterexample can be had step by step, with what each changes")
     func steps() {
         let (code, text) = run("chandy-lamport --tokens 1,0 --initiators 1 --non-fifo --trace-json")

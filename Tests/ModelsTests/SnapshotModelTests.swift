@@ -24,7 +24,7 @@ import Testing
                     "initiators": .numbers(initiators), "non-fifo": .said,
                 ]
             ).run()
-            #expect(report.verdict == .violated("consistent"))
+            #expect(report.verdict == .violated("the recorded sum is right"))
             #expect(report.depth == depth && report.steps.count == depth)
             #expect(report.steps.contains { $0.label.contains("overtakes") })
         }
@@ -44,7 +44,7 @@ import Testing
             }
         }
         let flawed = try ModelCatalogue.model("lai-yang", ["flaw": "white-counts"]).run()
-        #expect(flawed.verdict == .violated("consistent"))
+        #expect(flawed.verdict == .violated("the recorded sum is right"))
         #expect(
             flawed.steps.map(\.label) == [
                 "initially", "p1 sends a token to p2", "p1 starts the snapshot",
@@ -60,7 +60,7 @@ import Testing
         ])
     func flaws(flaw: String, depth: Int, last: String) throws {
         let report = try ModelCatalogue.model("chandy-lamport", ["flaw": .word(flaw)]).run()
-        #expect(report.verdict == .violated("consistent"))
+        #expect(report.verdict == .violated("the recorded sum is right"))
         #expect(report.depth == depth && report.steps.last?.label.hasSuffix(last) == true)
     }
 

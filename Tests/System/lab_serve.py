@@ -98,7 +98,7 @@ def agreement(browser, lab, screenshots):
 def money(browser, lab, screenshots):
     browser.open(lab.address + "/steer/chandy-lamport?tokens=1,1&flaw=naive")
     choose(browser, "p1 sends a token", "p1 starts the snapshot", "p2 starts the snapshot")
-    expect("consistent: broken" in browser.evaluate(SENTENCE), browser.evaluate(SENTENCE))
+    expect("the recorded sum is right: broken" in browser.evaluate(SENTENCE), browser.evaluate(SENTENCE))
     photograph(browser, screenshots, "money")
     browser.open(lab.address + "/run/snapshot-bank?naive=yes&seed=3")
     verdict = browser.evaluate("document.querySelector('.verdict').textContent")

@@ -107,8 +107,11 @@ public struct Trace<M: Model>: Sendable {
                 step.changed.count == 1 && step.changed[0].name == StatePart.whole
                 ? [step.changed[0].text]
                 : step.changed.map { "\($0.name): \($0.text)" } + step.gone.map { "no \($0)" }
+            let hidden =
+                changed.isEmpty && index > 0
+                ? model.describeHiddenChange(from: steps[index - 1].state, to: steps[index].state) : nil
             return "\(index + 1). \(step.label)\n      "
-                + (changed.isEmpty ? "nothing changes" : changed.joined(separator: "; "))
+                + (changed.isEmpty ? hidden ?? "nothing changes" : changed.joined(separator: "; "))
         }
         if let cycleStart {
             lines.append(

@@ -43,6 +43,9 @@ public protocol Model: Sendable {
     /// state, where that is possible.
     func parts(of state: State) -> [StatePart]
 
+    /// For a trace: what a step has changed although all parts read as before. Nil where it has changed nothing.
+    func describeHiddenChange(from before: State, to after: State) -> String?
+
     /// Who takes the step, where somebody does: one of the actors.
     func actor(of action: Action) -> String?
 
@@ -84,6 +87,10 @@ extension Model {
     public func describe(_ state: State) -> String { "\(state)" }
     public func parts(of state: State) -> [StatePart] {
         [StatePart(name: StatePart.whole, text: describe(state))]
+    }
+    public func describeHiddenChange(from before: State, to after: State) -> String? {
+        fingerprint(of: before) == fingerprint(of: after)
+            ? nil : "something changes that the description leaves out"
     }
     public func actor(of action: Action) -> String? { nil }
     public var actors: [String] { [] }

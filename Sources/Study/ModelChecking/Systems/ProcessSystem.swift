@@ -140,6 +140,17 @@ extension ProcessSystem {
         return parts + (core.options.network == .everSent ? sent(in: state) : [underWay(in: state)])
     }
 
+    public func describeHiddenChange(from before: SystemState, to after: SystemState) -> String? {
+        guard let process = core.processes.indices.first(where: { before.words[$0] != after.words[$0] })
+        else { return nil }
+        let (old, new) = (store.local(before.words[process]), store.local(after.words[process]))
+        let changes =
+            old.process == new.process
+            ? FieldChanges(from: old.durable, to: new.durable, named: "what is durable")
+            : FieldChanges(from: old.process, to: new.process, named: "")
+        return "\(name(process)): \(changes.sentence ?? "something changes that its description leaves out")"
+    }
+
     private func underWay(in state: SystemState) -> StatePart {
         let messages = state.words[core.network.start...].map { word in
             "\(name(MessageWord.from(word)))→\(name(MessageWord.to(word))) "

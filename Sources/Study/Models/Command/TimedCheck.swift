@@ -91,7 +91,9 @@ struct TimedCheck {
         fields.append(("verdict", JSONText.string(verdictWord)))
         switch report.verdict {
         case .holds: break
-        case .violated(let property): fields.append(("property", JSONText.string(property)))
+        case .violated(let property):
+            fields.append(("property", Self.identifier(property)))
+            fields.append(("propertyName", JSONText.string(property)))
         case .boundReached(let bound):
             fields.append(("bound", JSONText.string(bound)))
             fields.append(("allStatesHold", "\(report.allStatesHold)"))
@@ -105,7 +107,7 @@ struct TimedCheck {
             ("depth", "\(report.depth)"), ("seconds", rounded(seconds, 6)),
             ("statesPerSecond", "\(Int(statesPerSecond))"), ("workers", "\(workers)"),
             ("bytes", "\(report.bytes)"), ("bytesPerState", rounded(report.bytesPerState, 1)),
-            ("properties", "[" + report.properties.map(JSONText.string).joined(separator: ", ") + "]"),
+            ("properties", "[" + report.properties.map(Self.identifier).joined(separator: ", ") + "]"),
         ]
         if !model.notPromised.isEmpty {
             fields.append(
@@ -159,5 +161,12 @@ enum JSONText {
             }
         }
         return result + "\""
+    }
+}
+
+extension TimedCheck {
+    /// By which programs know a property, as JSON. They compare it, so it stays when the name for people becomes a better one.
+    fileprivate static func identifier(_ property: String) -> String {
+        JSONText.string(property == SnapshotSystem.rightSum ? "consistent" : property)
     }
 }

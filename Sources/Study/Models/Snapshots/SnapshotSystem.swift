@@ -12,6 +12,9 @@ struct SnapshotSystem: Sendable {
         case ring
     }
 
+    /// The name of the property that a complete snapshot holds as many tokens as there are. A cut can be consistent without that.
+    static let rightSum = "the recorded sum is right"
+
     var topology = Topology.complete
     /// By process, from p1 on.
     var tokens: [UInt64] = [1, 0]
@@ -87,7 +90,7 @@ struct SnapshotSystem: Sendable {
                 view.forEachMessage { message, _, _ in if Core.holdsToken(message) { sum += 1 } }
                 return sum == total
             },
-            .always("consistent") { view in
+            .always(Self.rightSum) { view in
                 let recorded = Self.recorded(view, channels, flaw)
                 return recorded == nil || recorded == total
             },
