@@ -5,6 +5,10 @@ import PackageDescription
 // tools that stand beside the house); `check()` below refuses the package when one does not, and
 // `Tests/ArchitectureTests` holds every `import` against the same table.
 
+/// `Packaging/Study` is this manifest and `Sources` once more, by links. A package that depends on that folder has the
+/// part `lab` without a variable in its environment, and so resolves no package of others.
+let isStudyOnly = Context.packageDirectory.hasSuffix("/Packaging/Study")
+
 /// How much of the house a build takes.
 enum Part: Int {
     /// What runs in the server and needs neither a network stack nor a C library, and the tools that its tests
@@ -17,10 +21,14 @@ enum Part: Int {
 }
 
 let part: Part =
-    Context.environment["SYNOD_CORE"] != nil
-    ? .core : Context.environment["SYNOD_LAB"] != nil ? .lab : .server
+    isStudyOnly
+    ? .lab
+    : Context.environment["SYNOD_CORE"] != nil
+        ? .core : Context.environment["SYNOD_LAB"] != nil ? .lab : .server
 
-func isBuilt(_ floor: Floor) -> Bool { floor.part.rawValue <= part.rawValue }
+func isBuilt(_ floor: Floor) -> Bool {
+    floor.part.rawValue <= part.rawValue && !(isStudyOnly && floor.in == nil)
+}
 
 /// What only the server needs. A package that uses `Hosting` or a core asks for no traits, and never hears of it:
 /// `.package(url: …, traits: [])`.
@@ -243,7 +251,7 @@ let floors: [Floor] = [
         ], part: .lab),
     Floor(
         level: 7, name: "Exploration", in: .study,
-        uses: ["ModelChecking", "Models", "SpaceTime", "TextForms"], part: .lab
+        uses: ["Automata", "ModelChecking", "SpaceTime", "TextForms"], part: .lab
     ),
     // L8 the commands that study
     Floor(
@@ -315,8 +323,12 @@ let tests: [Floor] = [
     Floor(level: 10, name: "SpaceTimeTests", uses: ["SpaceTime", "TextForms"], part: .lab),
     Floor(level: 10, name: "ScenariosTests", uses: ["Scenarios", "SpaceTime"], part: .lab),
     Floor(
-        level: 10, name: "ExplorationTests", uses: ["Exploration", "ModelChecking", "SpaceTime"], part: .lab),
-    Floor(level: 10, name: "StudyCommandsTests", uses: ["StudyCommands"], part: .lab),
+        level: 10, name: "ExplorationTests",
+        uses: ["Exploration", "ModelChecking", "SpaceTime", "Automata"], part: .lab),
+    Floor(
+        level: 10, name: "StudyCommandsTests",
+        uses: ["StudyCommands", "Exploration", "ModelChecking", "Models", "Scenarios", "SpaceTime"],
+        part: .lab),
     Floor(
         level: 10, name: "ImpossibilityTests",
         uses: ["Impossibility", "Paxos", "Consensus", "Automata", "Simulation"], part: .lab),
@@ -529,6 +541,8 @@ let package = Package(
             ? []
             : [
                 .library(name: "Linearizability", targets: ["Linearizability"]),
+                .library(name: "SpaceTime", targets: ["SpaceTime"]),
+                .library(name: "Exploration", targets: ["Exploration"]),
                 .executable(name: "synod-lab", targets: ["SynodLab"]),
             ])
         + (part != .server

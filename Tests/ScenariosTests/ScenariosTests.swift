@@ -50,6 +50,75 @@ import Testing
         }
     }
 
+    @Test(
+        "what is on its way across a snapshot's cut is what was recorded: no marker, and no piece that is collected"
+    )
+    func channelState() throws {
+        var recorded = 0
+        for (seed, topology) in zip(1...12, ["ring", "complete"].flatMap { Array(repeating: $0, count: 6) }) {
+            let given = ["seed": "\(seed)", "topology": topology]
+            let (plain, collected) = (
+                try run("snapshot-bank", given).run,
+                try run("snapshot-bank", given.merging(["collect": "yes"]) { $1 }).run
+            )
+            for run in [plain, collected] {
+                let across = run.cuts[0].underWay.map { run.messages[$0] }.map {
+                    "p\($0.from + 1)->p\($0.to + 1) \($0.label.replacing("transfer of ", with: ""))"
+                }
+                let said = run.summary[0].split(separator: "; on their way ").dropFirst().joined()
+                #expect(across.sorted() == said.split(separator: ", ").map(String.init).sorted(), "\(given)")
+                recorded += across.count
+            }
+            #expect(plain.summary == collected.summary, "collecting changes the run")
+            #expect(!plain.messages.contains { $0.kind == .control })
+            #expect(collected.messages.contains { $0.kind == .control })
+        }
+        #expect(recorded > 12)
+    }
+
+    @Test(
+        "a multicast shows the timestamp that the definition gives, and a process all that it has not delivered"
+    )
+    func timestamps() throws {
+        var held = 0
+        for seed in 1...10 {
+            let run = try run("causal-chat", ["processes": "4", "questions": "6", "seed": "\(seed)"]).run
+            var delivered = run.processes.map { _ in [0, 0, 0, 0] }
+            var waiting = run.processes.map { _ in Set<String>() }
+            var senders: [String: Int] = [:]
+            for (index, event) in run.events.enumerated() {
+                let me = event.process
+                for number in event.received where run.messages[number].kind == .application {
+                    waiting[me].insert(String(run.messages[number].label.prefix { $0 != "[" }.dropLast()))
+                }
+                let seen = event.details[1].lines
+                waiting[me].subtract(seen)
+                for line in seen where senders[line] == nil { senders[line] = me }
+                delivered[me] = run.processes.indices.map { sender in seen.count { senders[$0] == sender } }
+                let vector = "[" + delivered[me].map(String.init).joined(separator: ",") + "]"
+                #expect(event.state.hasPrefix("delivered \(vector)"))
+                let queue = event.details[0].lines.map { String($0.prefix { $0 != "[" }.dropLast()) }
+                #expect(Set(queue) == waiting[me], "seed \(seed), event \(index + 1)")
+                held += queue.count
+                guard event.received.isEmpty else { continue }
+                #expect(event.sentence.hasSuffix("with the timestamp \(vector)"))
+                #expect(event.sent.count { run.messages[$0].label.hasSuffix(vector) } == 3)
+                #expect(run.notes.marks.contains { $0.event == index && $0.text == vector })
+            }
+        }
+        #expect(held > 10)
+    }
+
+    @Test("a verdict names what was kept or broken, and is no acceptor's word")
+    func verdicts() throws {
+        for scenario in ScenarioCatalogue.scenarios {
+            let verdict = try #require(try scenario.run().run.notes.verdict)
+            #expect(!verdict.contains("promise"), "\(scenario.name)")
+        }
+        #expect(try run("multicast-crash", ["kind": "best-effort"]).run.page.contains(">agreement broken<"))
+        #expect(try run("paxos-duel").run.page.contains(">agreement kept<"))
+    }
+
     @Test("without markers the sum is wrong for some seed, and some such cut is inconsistent")
     func naive() throws {
         let outcomes = try (1...30).map { try run("snapshot-bank", ["naive": "yes", "seed": "\($0)"]) }

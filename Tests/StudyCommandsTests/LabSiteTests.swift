@@ -1,3 +1,5 @@
+import Models
+import Scenarios
 import Testing
 
 @testable import StudyCommands
@@ -5,11 +7,30 @@ import Testing
 @Suite struct LabSiteTests {
     private let site = LabSite(statesLimit: 50_000)
 
-    @Test("every address on the first page leads somewhere")
+    private func links(on path: String) -> [String] {
+        site.answer(path: path, query: [:]).body.matches(of: /(?:href|action)="(\/[^"]*)"/).map {
+            String($0.1)
+        }
+    }
+
+    @Test("each run and each model links to a concept page that the first page lists")
+    func concepts() {
+        let listed = Set(links(on: "/").filter { $0.hasPrefix("/concepts/") })
+        let paths =
+            ScenarioCatalogue.scenarios.map { "/run/\($0.name)" }
+            + ModelCatalogue.entries.map { "/steer/\($0.name)" }
+        for path in paths {
+            let found = Set(links(on: path))
+            #expect(found.contains("/") && found.count > 1 && found.subtracting(listed) == ["/"], "\(path)")
+        }
+    }
+
+    @Test("every address on the first page and on the concept pages leads somewhere")
     func links() throws {
-        let index = site.answer(path: "/", query: [:]).body
-        let addresses = index.matches(of: /(?:href|action)="(\/[^"]*)"/).map { String($0.1) }
-        #expect(addresses.count > 20)
+        let first = links(on: "/")
+        #expect(first.count > 20 && first.contains { $0.hasPrefix("/run/causal-chat?") })
+        let addresses = Set(first + first.filter { $0.hasPrefix("/concepts/") }.flatMap { links(on: $0) })
+        #expect(addresses.contains("/run/causal-chat?questions=1&amp;seed=5&amp;fifo=yes"))
         for address in addresses {
             let parts = address.replacing("&amp;", with: "&").split(separator: "?", maxSplits: 1)
             let words = parts.dropFirst().joined().split(separator: "&").map { word in

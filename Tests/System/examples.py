@@ -13,7 +13,7 @@ import subprocess
 import tempfile
 import time
 
-from harness import peers, places, servers
+from harness import explorers, peers, places, servers
 from harness.browser import Browser
 from harness.report import Report, Skip, expect
 from harness.terminal import Terminal
@@ -21,6 +21,8 @@ from harness.terminal import Terminal
 EXAMPLES = os.path.join(places.ROOT, "Examples")
 FORMS = os.path.join(places.ROOT, "Sources", "Groups", "GroupProtobuf", "proto")
 PYTHON = os.path.join(places.ROOT, ".build-python", "venv-group")
+# Those that open a model in the browser, with the exit code of their check.
+EXPLORED = {"FlawedLock": 1, "RingElection": 0}
 
 
 def uses_sockets(name):
@@ -30,10 +32,14 @@ def uses_sockets(name):
 
 def scratch(name):
     """Those over sockets share what they depend on, which takes most of the time."""
+    if name in EXPLORED:
+        return os.path.join(places.ROOT, ".build-examples-study")
     return os.path.join(places.ROOT, ".build-examples" if uses_sockets(name) else f".build-example-{name}")
 
 
 def run(name):
+    if name in EXPLORED:
+        return explorers.explore(os.path.join(EXAMPLES, name), scratch(name), EXPLORED[name])
     environment = dict(os.environ)
     if name == "Leader":
         # It needs servers, with which swift_client.py runs it.

@@ -25,10 +25,11 @@ RUNS = {
     "failover": (["paxos-failover", "--commands", "3"], 88),
     "broken": (["snapshot-bank", "--naive", "--seed", "6"], 36),
     "overtaken": (["causal-chat", "--fifo", "--seed", "1"], 20),
-    "large": (["snapshot-tokens", "--processes", "16", "--tokens", "24", "--steps", "1700"], 900),
+    "timestamps": (["causal-chat", "--questions", "1", "--seed", "5"], 5),
+    "large": (["snapshot-tokens", "--processes", "16", "--tokens", "24", "--steps", "1700", "--collect"], 900),
 }
-# Those that show a broken promise.
-BROKEN = {"broken", "overtaken"}
+# Those that show a broken property, with their verdicts.
+BROKEN = {"broken": "the sum is wrong", "overtaken": "causal order broken"}
 
 
 def write(name, arguments, folder):
@@ -47,7 +48,8 @@ def check(browser, name, folder, screenshots):
     command = browser.evaluate("document.getElementById('command').textContent")
     expect(command.startswith(f"synod lab run {arguments[0]}") and "--seed" in command, f"the command: {command}")
     verdict = browser.evaluate("document.querySelector('.verdict').textContent")
-    expect(verdict == ("promise broken" if name in BROKEN else "promise kept"), verdict)
+    is_red = browser.evaluate("document.querySelector('.verdict').classList.contains('wrong')")
+    expect(verdict and verdict == BROKEN.get(name, verdict) and is_red == (name in BROKEN), verdict)
     sentence = "document.getElementById('sentence').textContent"
     count = browser.evaluate("run.events.length")
     first = browser.evaluate(sentence)
@@ -149,6 +151,52 @@ def follow(browser, folder, screenshots):
     return "events, processes and cuts"
 
 
+SELECTED = """(() => {
+  const box = $('story').getBoundingClientRect(), all = document.querySelectorAll('#story [aria-selected=true]');
+  const at = all[0].getBoundingClientRect();
+  return all.length === 1 && box.height > 0 && at.top >= box.top - 1 && at.bottom <= box.bottom + 1 && all[0].textContent;
+})()"""
+
+
+def story(browser, folder):
+    """The sentences of all events, on each screen, by mouse and by keys."""
+    page = write("large", RUNS["large"][0], folder)
+    for screen, size in SCREENS.items():
+        browser.resize(*size)
+        browser.open_file(page)
+        if screen != "desktop":
+            browser.press("e")
+        for event in (0, 700, browser.evaluate("run.events.length") - 1, 3):
+            browser.evaluate(f"go({event})")
+            shown = browser.evaluate(SELECTED)
+            expect(shown == browser.evaluate(f"run.events[{event}].sentence"), f"{screen}: at {event + 1} it has {shown}")
+        browser.evaluate("$('event-9').click(); $('story').focus()")
+        browser.press("ArrowDown")
+        expect(browser.evaluate("current") == 9, f"{screen}: the list does not move the diagram")
+    browser.resize(*SCREENS["desktop"])
+
+
+def phases(browser, folder):
+    """Paxos's messages differ by phase, requests from answers, and one phase can be shown alone."""
+    browser.open_file(write("paxos", RUNS["paxos"][0], folder))
+    drawn = """Object.fromEntries([...document.querySelectorAll('#diagram .message:not(.lost)')].map(line =>
+      [line.textContent.split('(')[0], [getComputedStyle(line).stroke, getComputedStyle(line).strokeDasharray]]))"""
+    forms = browser.evaluate(drawn)
+    expect(len({tuple(form) for form in forms.values()}) == len(forms) >= 5, f"{forms}")
+    expect(forms["prepare"][0] == forms["promise"][0] != forms["accept"][0] == forms["accepted"][0], f"{forms}")
+    browser.evaluate("$('kinds').value = 'phase 2'; $('kinds').dispatchEvent(new Event('change'))")
+    expect(set(browser.evaluate(drawn)) == {"accept", "accepted"}, "phase 2 alone")
+
+
+def timestamps(browser, folder):
+    """The page shows the vectors of multicasts, and no other."""
+    browser.open_file(write("timestamps", RUNS["timestamps"][0], folder) + "?event=5")
+    marks = browser.evaluate("[...document.querySelectorAll('#diagram .mark')].map(mark => mark.textContent)")
+    expect(marks == ["[1,0,0]", "[1,1,0]", "held"], f"{marks}")
+    beside = browser.evaluate("$('beside').textContent")
+    expect("holds back [1,1,0] of p2" in beside and "vector clock" not in beside, beside)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--screenshots", help="a folder for pictures of the pages")
@@ -164,6 +212,9 @@ def main():
             for name in RUNS:
                 report.check(f"{name}: loads, scrubs, steps, asks for nothing", check, browser, name, folder, options.screenshots)
             report.check("labels, targets and room, on a desk and on a phone", look, browser, folder, options.screenshots)
+            report.check("the sentences of all events move with the diagram", story, browser, folder)
+            report.check("messages are told apart by phase", phases, browser, folder)
+            report.check("multicasts have their timestamps", timestamps, browser, folder)
             report.check("the page follows the event, and shows cuts when they are made", follow, browser, folder, options.screenshots)
     finally:
         browser.close()

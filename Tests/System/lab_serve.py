@@ -6,9 +6,11 @@ lost, and the run is in its address.
 """
 
 import argparse
+import http.client
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 
@@ -51,7 +53,8 @@ def choose(browser, *beginnings):
 def press_button(browser, beginning):
     """As who has no mouse."""
     for _ in range(200):
-        if browser.evaluate(f"document.activeElement.textContent.replace(/^[0-9]/, '').startsWith({beginning!r})"):
+        is_pressable = browser.evaluate("document.activeElement.matches('a, button')")
+        if is_pressable and browser.evaluate(f"document.activeElement.textContent.replace(/^[0-9]/, '').startsWith({beginning!r})"):
             return browser.press("Enter")
         browser.press("Tab")
     raise AssertionError(f"Tab never comes to a button \"{beginning}\"")
@@ -86,6 +89,10 @@ def agreement(browser, lab, screenshots):
     choose(browser, *quorum("p1", "a1", "a2"), *quorum("p2", "a3", "a4"))
     expect("agreement: broken" in browser.evaluate(SENTENCE), browser.evaluate(SENTENCE))
     browser.wait(f"{PROSPECTS}.includes('agreement: broken')")
+    said = browser.evaluate(PROSPECTS)
+    expect("More than one outcome has come about" in said and "Open" not in said, said)
+    expect(browser.evaluate("run.events.at(-1).outlook") is None, "a broken agreement has the colour of a decision")
+    expect(browser.evaluate("document.querySelector('.verdict').textContent") == "agreement: broken", "the verdict")
     photograph(browser, screenshots, "disagreement")
     # What the checker finds by itself.
     browser.open(lab.address + "/steer/paxos?acceptors=4&quorum-size=2")
@@ -102,7 +109,7 @@ def money(browser, lab, screenshots):
     photograph(browser, screenshots, "money")
     browser.open(lab.address + "/run/snapshot-bank?naive=yes&seed=3")
     verdict = browser.evaluate("document.querySelector('.verdict').textContent")
-    expect(verdict == "promise broken", verdict)
+    expect(verdict == "the sum is wrong", verdict)
     return browser.evaluate("run.summary.join(' ')")[:120]
 
 
@@ -154,7 +161,7 @@ def screens(browser, lab, screenshots):
         browser.resize(width, height)
         for scheme in ("light", "dark"):
             browser.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
-            for path in ("/", "/steer/paxos?ballots=3&steps=0"):
+            for path in ("/", "/concepts/multicast-timestamps", "/concepts/quorums", "/steer/paxos?ballots=3&steps=0"):
                 browser.open(lab.address + path)
                 wide = browser.evaluate("document.documentElement.scrollWidth")
                 expect(wide <= width, f"{screen}: {path} is {wide} wide")
@@ -166,6 +173,45 @@ def screens(browser, lab, screenshots):
             photograph(browser, screenshots, f"{width}x{height}-{scheme}")
     browser.call("Emulation.setEmulatedMedia", features=[])
     browser.resize(*SCREENS["desktop"])
+
+
+def reading(browser, lab, screenshots):
+    """From the first page to a run, from there to its concept page, and by a command there to another run."""
+    browser.open(lab.address + "/")
+    for link, title in [("Read the timestamps", "A chat of 3 in causal order"), ("How are FIFO", "How are FIFO"),
+                        ("synod lab run causal-chat --processes 2", "A chat of 2 in FIFO order")]:
+        browser.events.clear()
+        press_button(browser, link)
+        browser.loaded()
+        expect(browser.evaluate("document.title").startswith(title), browser.evaluate("document.title"))
+        found = browser.complaints(lab.address)
+        expect(not found, f"{found}")
+
+
+def serving(_, lab, __):
+    """What is no request for a page is refused, and a connection that says nothing holds up nobody."""
+    host, port = lab.address.removeprefix("http://").split(":")
+
+    def status(request):
+        with socket.create_connection((host, port), timeout=20) as connection:
+            connection.sendall(request)
+            return int(connection.makefile("rb").readline().split()[1])
+
+    with socket.create_connection((host, port)):
+        for request, expected in [
+            (b"GET /run/paxos%2Dduel?seed=%33&loss= HTTP/1.1\r\n\r\n", 200), (b"GET /run/paxos-duel?seed=%3 HTTP/1.0\n\n", 400),
+            (b"GET /concepts/..%2Flab HTTP/1.1\r\n\r\n", 404), (b"POST / HTTP/1.1\r\nContent-Length: 2\r\n\r\nab", 405),
+            (b"\xff\xfe\r\n\r\n", 400), (b"GET /" + b"a" * 200_000 + b" HTTP/1.1\r\n\r\n", 431),
+        ]:
+            expect(status(request) == expected, f"{request[:60]} is not answered with {expected}")
+    connection = http.client.HTTPConnection(host, port, timeout=20)
+    connection.request("HEAD", "/")
+    expect(int(connection.getresponse().headers["Content-Length"]) > 1000, "HEAD")
+    connection.close()
+    for options, code, said in [(["--listen", f"{host}:{port}"], 1, "cannot listen"), (["--listen", "8470"], 2, "HOST:PORT"),
+                                (["--lisen", "x"], 2, "did you mean --listen?"), (["--states", "0"], 2, "above 0")]:
+        done = subprocess.run([places.synod(), "lab", "serve", *options], capture_output=True, text=True, timeout=20)
+        expect(done.returncode == code and said in done.stderr, f"{options}: {done.returncode}, {done.stderr}")
 
 
 def main():
@@ -184,6 +230,8 @@ def main():
             "quorums that miss each other break agreement": agreement,
             "who counts naively loses money": money,
             "the past can be changed, and the address is the run": past,
+            "runs and concept pages lead to each other": reading,
+            "the server refuses what is no request for a page": serving,
             "room and colours on every screen": screens,
         }.items():
             report.check(name, body, browser, lab, options.screenshots)

@@ -107,11 +107,7 @@ struct Subcommand: Sendable {
             Subcommand(name: "snapshot", abstract: SnapshotCommand.abstract, run: { SnapshotCommand.run($0) })
         ]
         + StudyCommand.all.map { study in
-            Subcommand(name: study.name, abstract: study.abstract) { arguments in
-                // The one that needs a network stack, which the other program that has these commands lacks.
-                study.name == "lab" && arguments.first == "serve"
-                    ? LabServer.run(arguments: Array(arguments.dropFirst())) : study.run(arguments)
-            }
+            Subcommand(name: study.name, abstract: study.abstract) { study.run($0) }
         }
         + [
             printing("flags", "Print the flags of synod serve as a page in Markdown.") { FlagHelp.markdown },

@@ -1,51 +1,73 @@
 import ModelChecking
 import SpaceTime
 
-/// A steered run as a diagram. Where a model tells nobody apart there is one line, and no messages.
+/// A steered run as a diagram. Steps that the model gives to none of its actors have a line of their own.
 struct SteeredDiagram {
-    private let actors: [String]
+    private let lanes: [String]
+    /// The line of steps without an actor.
+    private let nobody: String
     private var recorder: SpaceTimeRecorder
     /// For each event, how many steps have been taken then.
     private(set) var steps: [Int] = []
+    /// The names of the properties that the run has broken.
+    private(set) var broken: [String] = []
+    /// The state after the last event.
+    private var before: [StatePart]
     /// Messages under way, and those that were received and may come again.
     private var sent: [(message: TracedMessage, number: Int, isUnderWay: Bool)] = []
 
     var run: SpaceTimeRun { recorder.run }
 
     init(_ run: any Steering, title: String) {
-        actors = run.actors.isEmpty ? ["everybody"] : run.actors
-        recorder = SpaceTimeRecorder(title: title, processes: actors)
         var rest = run.steps[...]
+        nobody = run.actors.isEmpty ? "everybody" : "environment"
+        let starting = run.actors.isEmpty ? [nobody] : run.actors
+        var lanes = starting
+        for step in rest.dropFirst() where !lanes.contains(step.actor ?? nobody) {
+            lanes.append(step.actor ?? nobody)
+        }
+        self.lanes = lanes
+        recorder = SpaceTimeRecorder(title: title, processes: lanes)
+        before = rest.first?.parts ?? []
         if let first = rest.popFirst() {
             // Everybody starts, and may send something at once.
-            for actor in actors { note([first], at: actor, "\(actor) starts") }
+            for actor in starting { note([first], at: actor, "\(actor) starts", taken: 0) }
         }
         while let step = rest.popFirst() {
             // What follows of itself is part of it.
             let isWhole = rest.first?.nature == .consequence && rest.first?.actor == step.actor
             let parts = isWhole ? [step, rest.removeFirst()] : [step]
-            note(parts, at: step.actor ?? actors[0], step.sentence)
+            note(parts, at: step.actor ?? nobody, step.sentence, taken: (steps.last ?? 0) + parts.count)
         }
     }
 
-    private func place(of actor: String) -> Int { actors.firstIndex(of: actor) ?? 0 }
+    private func place(of actor: String) -> Int { lanes.firstIndex(of: actor) ?? 0 }
 
-    private mutating func note(_ parts: [SteeredStep], at actor: String, _ sentence: String) {
-        let taken = parts.flatMap(\.taken).compactMap { take($0) }
+    private mutating func note(_ parts: [SteeredStep], at actor: String, _ sentence: String, taken: Int) {
+        let received = parts.flatMap(\.taken).compactMap { take($0) }
         for message in parts.flatMap(\.lost) { _ = take(message) }
-        let sending = parts.flatMap(\.sent).filter { $0.from == actor }
-        let state = parts.last?.parts.first { $0.name == actor || $0.name == StatePart.whole }?.text ?? ""
+        let sending = parts.flatMap(\.sent).filter { $0.from == actor && lanes.contains($0.to) }
+        let now = parts.last?.parts ?? []
+        let state = now.first { $0.name == actor || $0.name == StatePart.whole }
+        // Beside the states of the lines: what is nobody's, and what the step has changed at others.
+        let shared = now.filter { part in
+            part != state && !part.isOfNetwork && (!lanes.contains(part.name) || !before.contains(part))
+        }
+        before = now
         let (broken, reached) = (parts.flatMap(\.broken), parts.flatMap(\.reached))
+        self.broken += broken.filter { !self.broken.contains($0) }
         let kind: SpaceTimeRun.Event.Kind =
             !broken.isEmpty
             ? .violation : parts[0].nature == .fault ? .crash : reached.isEmpty ? .step : .milestone
         let numbers = recorder.note(
             place(of: actor), kind,
             ([sentence] + broken.map { "\($0): broken" } + reached).joined(separator: "; "),
-            receiving: taken, sending: sending.map { .init(to: place(of: $0.to), .control, $0.text) },
-            state: state)
+            receiving: received,
+            sending: sending.map { .init(to: place(of: $0.to), $0.isMarker ? .marker : .control, $0.text) },
+            state: state?.text ?? "",
+            details: shared.isEmpty ? [] : [SpaceTimeRun.Detail("the state", shared.map(\.line))])
         for (message, number) in zip(sending, numbers) { sent.append((message, number, true)) }
-        steps.append(steps.count < actors.count ? 0 : steps[steps.count - 1] + parts.count)
+        steps.append(taken)
     }
 
     private mutating func take(_ message: TracedMessage) -> Int? {
@@ -54,4 +76,8 @@ struct SteeredDiagram {
         sent[place].isUnderWay = false
         return sent[place].number
     }
+}
+
+extension TracedMessage {
+    fileprivate var isMarker: Bool { text == "the marker" || text == "marker" }
 }

@@ -5,7 +5,8 @@ import SpaceTime
 /// A chat in which nobody sees an answer before its question.
 enum ChatScenario {
     static let chat = Scenario(
-        "causal-chat", "A question and answers to it; with causal order nobody sees an answer first.",
+        "causal-chat",
+        "Questions and answers with their timestamps and hold-back queues; in causal order nobody sees an answer first.",
         [
             ScenarioParameter("processes", .number(3, 2...8), "how many chat"),
             ScenarioParameter(
@@ -43,14 +44,13 @@ private struct ChatWatch {
                 self = .fifo(core)
             }
         }
-
-        var heldBack: [MulticastID] { if case .causal(let core) = self { core.heldBack } else { [] } }
     }
 
     private let questions: Int
     private var group: WatchedProcesses<Member>
     /// By process, the lines that it saw.
     private var seen: [[String]]
+    private var queues: HoldBackQueues
     private var isWrong = false
     private var names: [ProcessID] { group.names }
 
@@ -67,6 +67,7 @@ private struct ChatWatch {
                 : .causal(CausalMulticast(process: $0, group: $1))
         }
         seen = group.names.map { _ in [] }
+        queues = HoldBackQueues(group.names, isCausal: !isFIFO)
     }
 
     mutating func run() -> Scenario.Outcome {
@@ -81,27 +82,39 @@ private struct ChatWatch {
             }
         }
         if !isWrong { group.recorder.say("everybody saw each question before its answers") }
-        return Scenario.Outcome(run: group.recorder.run, isKept: !isWrong)
+        var run = group.recorder.run
+        run.notes.hasOwnTimestamps = true
+        return Scenario.Outcome(run: run, isKept: !isWrong)
     }
 
     private mutating func receive(_ letter: WatchedProcesses<Member>.Letter) {
         let step = group.step(receiving: letter)
         let lines = Self.lines(step)
-        let waiting = group.processes[letter.to].heldBack
+        let new = queues.receive(letter.message, at: letter.to)
+        queues.deliver(step.reports, at: letter.to)
+        let reason = new.flatMap { queues.whyHeld($0, at: letter.to) }
         let what =
-            lines.isEmpty
-            ? (waiting.isEmpty ? "nothing new" : "held back until its cause is here")
-            : "sees " + lines.joined(separator: " and ")
+            !lines.isEmpty
+            ? "sees " + lines.joined(separator: " and then ")
+            : reason.map { "holds it back, as \($0)" } ?? "nothing new"
         note(
             step, lines.isEmpty ? .step : .milestone,
-            "\(names[letter.to]) receives from \(names[letter.from]): \(what)")
+            "\(names[letter.to]) receives \(queues.words(letter.message)) from \(names[letter.from]): \(what)"
+        )
+        if reason != nil { group.recorder.mark("held") }
         for line in lines where line.hasPrefix("question") && group.random.chance(700_000) {
             say("answer of \(names[letter.to]) to \(line)", letter.to, "\(names[letter.to]) answers \(line)")
         }
     }
 
     private mutating func say(_ line: String, _ index: Int, _ sentence: String) {
-        note(group.step(index, .requested(.multicast(Payload(line)))), .step, sentence, label: line)
+        let step = group.step(index, .requested(.multicast(Payload(line))))
+        queues.deliver(step.reports, at: index)
+        guard let stamp = step.sent.first.flatMap({ queues.send($0.message) }) else {
+            return note(step, .step, "\(names[index]) must keep quiet: too much of it is on its way")
+        }
+        note(step, .step, "\(sentence), with the timestamp \(stamp)")
+        group.recorder.mark(stamp)
     }
 
     private static func lines(_ step: WatchedProcesses<Member>.Step) -> [String] {
@@ -111,21 +124,26 @@ private struct ChatWatch {
     }
 
     private mutating func note(
-        _ step: WatchedProcesses<Member>.Step, _ kind: SpaceTimeRun.Event.Kind, _ sentence: String,
-        label: String = "passed on"
+        _ step: WatchedProcesses<Member>.Step, _ kind: SpaceTimeRun.Event.Kind, _ sentence: String
     ) {
         let index = step.index
         var isInOrder = true
         for line in Self.lines(step) { isInOrder = see(line, index) && isInOrder }
+        let queues = queues
         group.note(
             step, isInOrder ? kind : .violation, sentence + (isInOrder ? "" : ", before the question"),
-            state: "saw \(seen[index].count) line(s)",
+            state: queues.state(at: index),
             details: [
-                SpaceTimeRun.Detail(
-                    "held back at \(names[index])", group.processes[index].heldBack.map(\.description)),
+                SpaceTimeRun.Detail("hold-back queue of \(names[index])", queues.lines(at: index)),
                 SpaceTimeRun.Detail("what \(names[index]) saw", seen[index]),
             ]
-        ) { _ in (.application, label) }
+        ) { message in
+            if case .data = message {
+                (.application, queues.words(message))
+            } else {
+                (.control, "\(message)")
+            }
+        }
     }
 
     /// False for an answer whose question is not there.

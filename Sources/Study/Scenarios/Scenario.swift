@@ -49,6 +49,9 @@ public struct Scenario: Sendable {
     public let abstract: String
     public let parameters: [ScenarioParameter]
     let body: @Sendable (Setting) -> Outcome
+    private var verdicts: (kept: String, broken: String)?
+    private var concepts: [RunNotes.Concept] = []
+    private var phases: [RunNotes.Phase] = []
 
     init(
         _ name: String, _ abstract: String, _ parameters: [ScenarioParameter],
@@ -62,6 +65,15 @@ public struct Scenario: Sendable {
                     "seed", .number(1, 0...Int(Int32.max)), "from which everything else is drawn")
             ]
         self.body = body
+    }
+
+    /// The same with what its pages say of a run: the verdict either way, where it is explained, and its phases.
+    func saying(
+        _ kept: String, or broken: String, see concepts: [RunNotes.Concept], phases: [RunNotes.Phase] = []
+    ) -> Scenario {
+        var scenario = self
+        (scenario.verdicts, scenario.concepts, scenario.phases) = ((kept, broken), concepts, phases)
+        return scenario
     }
 
     /// Throws `ScenarioError` for a parameter that the scenario does not have, or a value that it cannot take.
@@ -87,6 +99,8 @@ public struct Scenario: Sendable {
         var run = outcome.run
         run.command = command(given)
         run.isKept = outcome.isKept
+        run.notes.verdict = outcome.isKept ? verdicts?.kept : verdicts?.broken
+        (run.notes.concepts, run.notes.phases) = (concepts, phases)
         return Outcome(run: run, isKept: outcome.isKept)
     }
 

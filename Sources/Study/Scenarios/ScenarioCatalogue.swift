@@ -3,9 +3,23 @@ import TextForms
 /// Every scenario.
 public enum ScenarioCatalogue {
     public static let scenarios: [Scenario] = [
-        SnapshotScenario.tokens, SnapshotScenario.bank, SynodScenario.duel, UndecidedScenario.adversary,
-        BenOrScenario.coins, ChatScenario.chat, AuctionScenario.auction, CrashScenario.crash,
-        FailoverScenario.failover, CellScenario.failOver,
+        SnapshotScenario.tokens.saying("every token counted once", or: "tokens miscounted", see: .snapshots),
+        SnapshotScenario.bank.saying("the sum is right", or: "the sum is wrong", see: .snapshots),
+        SynodScenario.duel.saying(
+            "agreement kept", or: "agreement broken", see: [.quorums, .safetyAndLiveness], phases: .paxos),
+        UndecidedScenario.adversary.saying(
+            "as the theorem says", or: "not as the theorem says", see: [.impossibility, .safetyAndLiveness],
+            phases: .paxos),
+        BenOrScenario.coins.saying("all decided alike", or: "no common decision", see: [.impossibility]),
+        ChatScenario.chat.saying("causal order kept", or: "causal order broken", see: [.timestamps]),
+        AuctionScenario.auction.saying("total order kept", or: "total order broken", see: [.totalOrder]),
+        CrashScenario.crash.saying(
+            "agreement kept", or: "agreement broken", see: [.reliableMulticast], phases: .repair),
+        FailoverScenario.failover.saying(
+            "all applied the same", or: "not all applied the same", see: [.quorums], phases: .paxos),
+        CellScenario.failOver.saying(
+            "client and master agree", or: "client and master disagree",
+            see: [.safetyAndLiveness]),
     ]
 
     public static func scenario(_ name: String) throws -> Scenario {

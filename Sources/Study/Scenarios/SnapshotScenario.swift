@@ -14,6 +14,7 @@ enum SnapshotScenario {
         ScenarioParameter(
             "naive", .flag,
             "without markers: each process looks at itself when it likes, and channels count as empty"),
+        ScenarioParameter("collect", .flag, "also shows how the recorded pieces reach whoever asked"),
     ]
 
     static let tokens = Scenario(
@@ -173,7 +174,8 @@ private struct SnapshotWatch<Application: SnapshotApplication> {
         let hadRecorded =
             group.processes[process].core.recordedState(for: id) != nil || recordedAfter[process] != nil
         let step = group.step(receiving: letter)
-        let isComplete = step.snapshot() != nil
+        if let snapshot = step.snapshot() { result = snapshot }
+        let isComplete = step.snapshot() != nil && setting.has("collect")
         let end = isComplete ? "; with that it knows the whole snapshot" : ""
         switch letter.message {
         case .application(let payload):
@@ -187,8 +189,13 @@ private struct SnapshotWatch<Application: SnapshotApplication> {
                 hadRecorded
                 ? "receives \(sender)'s marker: that channel is recorded"
                 : "receives its first marker, from \(sender): it records its state, and that channel as empty"
-            note(step, hadRecorded && !isComplete ? .step : .milestone, "\(name) \(text)\(end)")
+            let core = group.processes[process].core
+            let isDone = !topology.sources(of: name).contains { core.isOpen(from: $0, for: id) }
+            note(
+                step, hadRecorded && !isComplete && !isDone ? .step : .milestone,
+                "\(name) \(text)\(isDone ? "; its part is done" : "")\(end)")
         case .report(let report):
+            guard setting.has("collect") else { return group.skip(step) }
             note(
                 step, isComplete ? .milestone : .step,
                 "\(name) receives what \(Self.author(of: report)) recorded\(end)")
@@ -215,17 +222,17 @@ private struct SnapshotWatch<Application: SnapshotApplication> {
     private mutating func note(
         _ step: WatchedProcesses<Process>.Step, _ kind: SpaceTimeRun.Event.Kind, _ sentence: String
     ) {
-        let words = words
+        let (words, collects) = (words, setting.has("collect"))
         let numbers = group.note(
             step, kind, sentence, state: stateText(step.index), details: details(step.index)
         ) { message in
             switch message {
             case .application(let payload): (.application, "\(words.noun) \(Transfer(payload).content)")
             case .marker: (.marker, "marker")
-            case .report: (.control, "what was recorded")
+            case .report: collects ? (.control, "piece of the snapshot") : nil
             }
         }
-        for (sent, number) in zip(step.sent, numbers) {
+        for case (let sent, let number?) in zip(step.sent, numbers) {
             if case .application(let payload) = sent.message { contents[number] = Transfer(payload).content }
         }
         if let snapshot = step.snapshot() { result = snapshot }
@@ -259,7 +266,7 @@ private struct SnapshotWatch<Application: SnapshotApplication> {
             recorder.say("the snapshot did not become complete")
             return Scenario.Outcome(run: recorder.run, isKept: false)
         }
-        recorder.cut("snapshot", cut, note: "where each process recorded its state")
+        recorder.cut("snapshot", cut, note: "where each process recorded its state", of: [.application])
         recorder.say(
             "recorded: "
                 + result.states.map { "\($0.process) \($0.state.count == 0 ? "nothing" : "\($0.state)")" }

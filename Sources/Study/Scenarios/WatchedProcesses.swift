@@ -12,8 +12,8 @@ struct WatchedProcesses<Process: Participant> {
         let message: Process.Message
         let from: Int
         let to: Int
-        /// In the recorded run.
-        let number: Int
+        /// In the recorded run; nil where it is left out of that.
+        let number: Int?
     }
 
     /// What came of an input.
@@ -76,23 +76,31 @@ struct WatchedProcesses<Process: Participant> {
 
     /// Returns the numbers of what was sent in the recorded run.
     ///
-    /// - Parameter label: what kind of message it is, and what stands at its arrow.
+    /// - Parameter label: what kind of message it is, and what stands at its arrow. Nil leaves it out of the record.
     @discardableResult
     mutating func note(
         _ step: Step, _ kind: SpaceTimeRun.Event.Kind, _ sentence: String, state: String,
         details: [SpaceTimeRun.Detail] = [],
-        label: (Process.Message) -> (SpaceTimeRun.Message.Kind, String)
-    ) -> [Int] {
-        let numbers = recorder.note(
-            step.index, kind, sentence, receiving: step.receiving,
-            sending: step.sent.map { receiver, message in
-                let (kind, text) = label(message)
-                return .init(to: receiver, kind, text)
-            }, state: state, details: details)
+        label: (Process.Message) -> (SpaceTimeRun.Message.Kind, String)?
+    ) -> [Int?] {
+        let sending = step.sent.map { receiver, message in
+            label(message).map { SpaceTimeRecorder.Sending(to: receiver, $0.0, $0.1) }
+        }
+        var noted = recorder.note(
+            step.index, kind, sentence, receiving: step.receiving, sending: sending.compactMap { $0 },
+            state: state, details: details)[...]
+        let numbers = sending.map { $0 == nil ? nil : noted.popFirst() }
+        post(step, numbers)
+        return numbers
+    }
+
+    /// Sends the messages on their way, and leaves the event out of the record.
+    mutating func skip(_ step: Step) { post(step, step.sent.map { _ in nil }) }
+
+    private mutating func post(_ step: Step, _ numbers: [Int?]) {
         for (sent, number) in zip(step.sent, numbers) {
             letters.append(Letter(message: sent.message, from: step.index, to: sent.to, number: number))
         }
-        return numbers
     }
 
     /// Takes one that arrives next: mostly in order, as networks are.

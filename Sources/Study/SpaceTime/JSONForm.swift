@@ -1,17 +1,19 @@
 import TextForms
 
 extension SpaceTimeRun {
-    /// One object: `title`, `command`, `isKept`, `processes`, `events`, `messages`, `cuts`, `summary`. Events, messages
-    /// and cuts refer to each other by their places, from 0.
+    /// One object: `title`, `command`, `isKept`, `processes`, `events`, `messages`, `cuts`, `summary`, `notes`, and `lines`,
+    /// in which messages are drawn. They refer to each other by their places, from 0.
     public var json: String {
-        JSONText.object([
+        let lines = MessageLines(self)
+        return JSONText.object([
             ("title", JSONText.string(title)), ("command", command.map { JSONText.string($0) } ?? "null"),
             ("isKept", isKept.map { $0 ? "true" : "false" } ?? "null"),
             ("processes", JSONText.array(processes.map { JSONText.string($0) })),
             ("events", JSONText.array(events.map(\.json))),
-            ("messages", JSONText.array(messages.map(\.json))),
+            ("messages", JSONText.array(zip(messages, lines.places).map { $0.json(line: $1) })),
             ("cuts", JSONText.array(cuts.map(\.json))),
-            ("summary", JSONText.array(summary.map { JSONText.string($0) })),
+            ("summary", JSONText.array(summary.map { JSONText.string($0) })), ("notes", notes.json),
+            ("lines", JSONText.array(lines.lines.map(\.json))),
         ])
     }
 }
@@ -41,11 +43,20 @@ extension SpaceTimeRun.Event {
 }
 
 extension SpaceTimeRun.Message {
-    fileprivate var json: String {
+    fileprivate func json(line: Int) -> String {
         JSONText.object([
             ("from", "\(from)"), ("to", "\(to)"), ("kind", JSONText.string(kind.rawValue)),
             ("label", JSONText.string(label)), ("sentBy", "\(sentBy)"),
-            ("receivedBy", JSONText.number(receivedBy)),
+            ("receivedBy", JSONText.number(receivedBy)), ("line", "\(line)"),
+        ])
+    }
+}
+
+extension MessageLines.Line {
+    fileprivate var json: String {
+        JSONText.object([
+            ("name", JSONText.string(name)), ("phase", JSONText.string(phase)),
+            ("style", JSONText.string(style)),
         ])
     }
 }

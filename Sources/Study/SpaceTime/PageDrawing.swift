@@ -4,7 +4,9 @@ enum PageDrawing {
         'use strict';
         let run = JSON.parse(document.getElementById('run').textContent);
         const $ = id => document.getElementById(id);
-        const LEFT = 96, TOP = 30;
+        const TOP = 30;
+        // Where the lines begin, behind the names.
+        let LEFT = 96;
         let column = 26, lane = 74, current = 0, timer = null, isFolded = true;
 
         const isBefore = (a, b) => {
@@ -14,15 +16,16 @@ enum PageDrawing {
         const x = index => LEFT + column + index * column;
         const y = process => TOP + 34 + process * lane;
         const name = process => run.processes[process];
-        const outlooks = { open: 'open: either can still be decided', zero: 'settled on 0', one: 'settled on 1' };
+        let outlooks = { open: 'open: either can still be decided', zero: 'settled on 0', one: 'settled on 1' };
 
         // The events of each process; and what comes after all that the run is about, which is folded away when it is long.
-        let own, told, isLong;
+        let own, told, isLong, marks;
         function take(next) {
           run = next;
           own = run.processes.map(() => []);
           run.events.forEach((event, index) => own[event.process].push(index));
           told = run.events.reduce((last, event, index) => event.kind === 'step' ? last : index, 0);
+          marks = new Map(run.notes.marks.map(mark => [mark.event, mark.text]));
           isLong = told > 0 && run.events.length - told > 12;
         }
         take(run);
@@ -50,6 +53,8 @@ enum PageDrawing {
 
         function draw() {
           const box = $('diagram');
+          const longest = run.processes.reduce((most, process) => Math.max(most, process.length), 0);
+          LEFT = Math.max(56, Math.min(36 + 8 * longest, Math.round(box.clientWidth * .3)));
           const room = (box.clientHeight - TOP - 90) / Math.max(1, run.processes.length - 1);
           lane = Math.max(50, Math.min(140, room));
           const width = Math.max(x(length()) + 60, box.clientWidth), height = y(run.processes.length - 1) + 56;
@@ -69,7 +74,7 @@ enum PageDrawing {
           });
           const near = [];
           run.messages.forEach((message, number) => {
-            if (kinds !== 'all' && message.kind !== kinds) return;
+            if (kinds && run.lines[message.line].phase !== kinds) return;
             const end = message.receivedBy === null ? message.sentBy : message.receivedBy;
             if (end < from || message.sentBy > to) return;
             svg.append(messagePicture(message, crossing.get(number) || '', near));
@@ -80,14 +85,22 @@ enum PageDrawing {
             svg.append(cutPicture(cut, height));
           });
           for (let index = Math.max(0, from); index <= to; index++) svg.append(eventPicture(index));
-          placeLabels(near, width, height).forEach(label => svg.append(label));
+          const taken = [];
+          placeMarks(from, to, taken).forEach(mark => svg.append(mark));
+          placeLabels(near, width, height, taken).forEach(label => svg.append(label));
           if (svg.querySelectorAll('.message').length > 120) svg.classList.add('crowded');
           // Names stay where they are while the diagram moves.
           const left = box.scrollLeft;
           svg.append(element('rect', { x: left, y: 0, width: LEFT - 14, height, fill: 'var(--back)' }));
           run.processes.forEach((process, p) => {
-            svg.append(element('text', { x: left + 14, y: y(p) + 5, class: p === run.events[current].process ? 'here' : '' },
-              process));
+            // Long names differ at either end.
+            const half = Math.floor((LEFT - 36) / 16), letters = [...process];
+            const short = letters.length <= 2 * half + 1 ? process
+              : letters.slice(0, half).join('') + '…' + letters.slice(-half).join('');
+            const text = element('text', { x: left + 14, y: y(p) + 5, class: p === run.events[current].process ? 'here' : '' },
+              short);
+            if (short !== process) text.append(element('title', {}, process));
+            svg.append(text);
           });
           box.replaceChildren(svg);
         }
@@ -116,7 +129,8 @@ enum PageDrawing {
         function messagePicture(message, crossing, near) {
           const isNear = message.sentBy === current || message.receivedBy === current;
           const later = message.sentBy > current ? ' later' : isNear ? ' near' : '';
-          const kind = `message ${message.kind}${message.receivedBy === null ? ' lost' : ''}${later}${crossing}`;
+          const lost = message.receivedBy === null ? ' lost' : '';
+          const kind = `message ${message.kind} ${run.lines[message.line].style}${lost}${later}${crossing}`;
           const x1 = x(message.sentBy), y1 = y(message.from);
           let line, head;
           if (message.receivedBy === null) {
@@ -142,9 +156,23 @@ enum PageDrawing {
           return line;
         }
 
+        // Above their events, in two rows where they would touch.
+        function placeMarks(from, to, taken) {
+          const ends = run.processes.map(() => 0), made = [];
+          marks.forEach((text, index) => {
+            if (index < Math.max(0, from) || index > to) return;
+            const p = run.events[index].process, wide = text.length * 7.4, left = x(index) - wide / 2;
+            const isRaised = left < ends[p], top = y(p) - (isRaised ? 30 : 17);
+            if (!isRaised) ends[p] = left + wide;
+            taken.push({ x: left, y: top, wide });
+            made.push(element('text', { class: index > current ? 'mark later' : 'mark', x: x(index), y: top }, text));
+          });
+          return made;
+        }
+
         // Beside the heads of their messages, and moved until none covers another. What finds no room is said at the side.
-        function placeLabels(labels, width, height) {
-          const placed = [], made = [];
+        function placeLabels(labels, width, height, placed) {
+          const made = [];
           labels.sort((a, b) => a.y - b.y).forEach(label => {
             const wide = label.text.length * 7 + 6;
             const left = Math.max(LEFT, Math.min(label.x, width - wide));
@@ -163,13 +191,13 @@ enum PageDrawing {
 
         function eventPicture(index) {
           const event = run.events[index];
-          let kind = `event ${event.kind} ${event.outlook || ''}`;
-          if (index === current) kind += ' current';
-          else if (isBefore(index, current)) kind += ' past';
-          else if (isBefore(current, index)) kind += ' future';
-          if (index > current && !isBefore(current, index)) kind += ' later';
-          const group = element('g', {}), cx = x(index), cy = y(event.process);
-          group.append(element('circle', { class: kind, cx, cy, r: event.kind === 'step' ? 6 : 8 }));
+          const relation = index === current ? 'current' : isBefore(index, current) ? 'past'
+            : isBefore(current, index) ? 'future' : '';
+          const later = index > current && !relation ? ' later' : '';
+          const group = element('g', {}), cx = x(index), cy = y(event.process), r = event.kind === 'step' ? 6 : 8;
+          const kind = `event ${event.kind} ${event.outlook || ''} ${relation}${later}`;
+          group.append(element('circle', { class: kind, cx, cy, r }));
+          if (relation) group.append(element('circle', { class: `ring ${relation}`, cx, cy, r: r + 2.5 }));
           // What a finger hits is larger than what is seen.
           const target = element('circle', { class: 'target', cx, cy, r: 12 });
           target.append(element('title', {}, `${index + 1}. ${event.sentence}`));

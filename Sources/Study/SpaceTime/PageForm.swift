@@ -21,7 +21,8 @@ extension SpaceTimeRun {
     /// The colours and forms that pages share.
     public static var pageStyle: String { PageStyle.text }
 
-    public func page(adding addition: PageAddition?) -> String {
+    /// - Parameter isInLab: the lab serves the page, which then links to the lab's first page and to its concept pages.
+    public func page(adding addition: PageAddition?, isInLab: Bool = false) -> String {
         """
         <!DOCTYPE html>
         <html lang="en">
@@ -38,7 +39,7 @@ extension SpaceTimeRun {
         </head>
         <body>
         <header>
-        <h1>\(XMLText.escaped(title))\(verdict)</h1>
+        <h1>\(XMLText.escaped(title)) \(verdict)</h1>
         \(command.map { "<p id=\"command\"><code>\(XMLText.escaped($0))</code></p>" } ?? "")
         <div class="controls" role="toolbar" aria-label="Moving through the run">
         <button id="first" title="To the beginning (Home)" aria-label="To the beginning">⇤</button>
@@ -49,23 +50,25 @@ extension SpaceTimeRun {
         <input id="scrub" type="range" min="0" value="0" aria-label="The current event">
         <button id="more" hidden></button>
         <output id="place" for="scrub"></output>
+        <button id="tell" title="The sentences of all events (e)" aria-controls="story">events</button>
         <label>zoom <input id="zoom" type="range" min="10" max="60" value="26" aria-label="Zoom"></label>
-        <label>show <select id="kinds" aria-label="Which messages are shown"><option value="all">all messages</option>\
-        <option value="application">of the application</option><option value="marker">markers</option>\
-        <option value="control">of the protocol</option></select></label>
+        <label>show <select id="kinds" aria-label="Which messages are shown"></select></label>
         </div>
         <p id="sentence" role="status" aria-live="polite"></p>
         </header>
         <main>
         <div id="diagram" tabindex="0" aria-label="Space-time diagram: a line for each process, time to the right"></div>
+        <ol id="story" role="listbox" tabindex="0" aria-label="The sentences of all events"></ol>
         <aside>\(addition?.beside ?? "")
         <div id="beside" role="region" aria-label="What is known at the current event"></div>
         </aside>
         </main>
-        <footer><details id="legendbox"><summary>what is what</summary><div id="legend"></div></details></footer>
+        <footer>\(links(isInLab: isInLab))
+        <details id="legendbox"><summary>what is what</summary><div id="legend"></div></details></footer>
         <script type="application/json" id="run">\(json)</script>
         <script>
         \(PageDrawing.text)
+        \(PageStory.text)
         \(PageScript.text)
         </script>
         \(addition.map { "<script>\n\($0.script)\n</script>" } ?? "")
@@ -76,10 +79,19 @@ extension SpaceTimeRun {
     }
 
     private var verdict: String {
-        switch isKept {
-        case true?: " <span class=\"verdict\">promise kept</span>"
-        case false?: " <span class=\"verdict wrong\">promise broken</span>"
-        case nil: ""
+        let words = isKept.map { notes.verdict ?? ($0 ? "promise kept" : "promise broken") } ?? ""
+        return "<span class=\"verdict\(isKept == false ? " wrong" : "")\">\(XMLText.escaped(words))</span>"
+    }
+
+    /// A file has no server to link to, so it names the pages of the manual.
+    private func links(isInLab: Bool) -> String {
+        let concepts = notes.concepts.map { concept in
+            let (page, question) = (XMLText.escaped(concept.page), XMLText.escaped(concept.question))
+            return isInLab
+                ? "<a href=\"/concepts/\(page)\">\(question)</a>"
+                : "<span title=\"\(question)\">explained in docs/concepts/\(page).md</span>"
         }
+        let all = (isInLab ? ["<a href=\"/\">The lab</a>"] : []) + concepts
+        return all.isEmpty ? "" : "<nav aria-label=\"To read on\">\(all.joined())</nav>"
     }
 }

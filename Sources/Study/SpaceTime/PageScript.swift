@@ -44,8 +44,10 @@ enum PageScript {
           beside.push(...section(`on their way: ${under.length}`, under.slice(0, 40).map(message =>
             `${name(message.from)} → ${name(message.to)}  ${message.label}`
             + (message.receivedBy === null ? '  (does not arrive in this run)' : ''))));
-          beside.push(...section('vector timestamp', [event.clock.map((count, p) =>
-            `${name(p)} ${count}`).join('  ')]));
+          if (!run.notes.hasOwnTimestamps) {
+            beside.push(...section('vector clock, which counts every event', [event.clock.map((count, p) =>
+              `${name(p)} ${count}`).join('  ')]));
+          }
           const cuts = run.cuts.filter(isMade), shown = cuts.slice(-SHOWN_CUTS);
           if (cuts.length > shown.length) beside.push(...section('cuts', [`${cuts.length}, of which the last are:`]));
           shown.forEach(cut => {
@@ -83,6 +85,7 @@ enum PageScript {
           follow();
           draw();
           tell();
+          showStory();
           onMove();
         }
 
@@ -98,31 +101,35 @@ enum PageScript {
 
         function legend() {
           const has = kind => run.events.some(event => event.kind === kind);
-          const sends = kind => run.messages.some(message => message.kind === kind);
           const isWrong = run.cuts.some(cut => !cut.isConsistent);
-          const isSettled = run.events.some(event => event.outlook);
-          const dot = kind => `<circle class="event ${kind}" cx="9" cy="8" r="6"/>`;
-          const line = kind => `<line class="message ${kind}" x1="1" x2="17" y1="8" y2="8"/>`;
+          const dot = kind => [element('circle', { class: `event ${kind}`, cx: 12, cy: 10, r: 6 })];
+          const ring = kind => [...dot(''), element('circle', { class: `ring ${kind}`, cx: 12, cy: 10, r: 8.5 })];
+          const line = kind => [element('line', { class: `message ${kind}`, x1: 1, x2: 23, y1: 10, y2: 10 })];
+          const cut = kind => [element('polyline', { class: `cut ${kind}`, points: '12,2 12,18' })];
+          const isPlain = kind => run.events.some(event => event.kind === kind && !event.outlook);
+          const kindOf = place => run.messages.find(message => message.line === place).kind;
           const items = [
-            [!isSettled, dot('step'), 'a step'],
-            [isSettled, dot('open'), outlooks.open], [isSettled, dot('zero'), outlooks.zero],
-            [isSettled, dot('one'), outlooks.one],
-            [has('milestone') && !isSettled, dot('milestone'), 'what the run is about'],
-            [has('violation'), dot('violation'), 'a promise is broken'],
-            [has('crash'), dot('crash'), 'a crash'],
-            [true, dot('past'), 'happened before the current event'], [true, dot('future'), 'happens after it'],
-            [sends('application'), line('application'), 'a message of the application'],
-            [sends('marker'), line('marker'), 'a marker'],
-            [sends('control'), line('control'), 'a message of the protocol'],
-            [run.cuts.length > 0, '<polyline class="cut" points="9,1 9,15"/>', 'a cut'],
-            [isWrong, '<polyline class="cut wrong" points="9,1 9,15"/>', 'a cut that is not consistent'],
-            [run.cuts.length > 0, line('application crossing'), 'on its way across the cut'],
-            [isWrong, line('application uncaused'), 'received before the cut, sent after it'],
+            [isPlain('step'), dot('step'), 'a step'],
+            ...Object.keys(outlooks).map(kind => [run.events.some(event => event.outlook === kind), dot(kind), outlooks[kind]]),
+            [isPlain('milestone'), dot('milestone'), 'what the run is about'],
+            [has('violation'), dot('violation'), run.notes.verdict && run.isKept === false ? run.notes.verdict : 'a violation'],
+            [isPlain('crash'), dot('crash'), 'a crash or another fault'],
+            [true, ring('past'), 'happened before the current event'], [true, ring('future'), 'happens after it'],
+            ...run.lines.map((it, place) => [true, line(`${kindOf(place)} ${it.style}`), it.name]),
+            [run.cuts.length > 0, cut(''), 'a cut'], [isWrong, cut('wrong'), 'a cut that is not consistent'],
+            [run.cuts.some(it => it.underWay.length), line('crossing'), 'on its way across the cut'],
+            [isWrong, line('uncaused'), 'received before the cut, sent after it'],
+            [true, null, '← → one event · Home End · space plays · e lists the events'],
           ];
-          $('legend').innerHTML = items.filter(item => item[0]).map(([_, picture, words]) =>
-            `<span><svg width="18" height="16">${picture}</svg>${words}</span>`).join('')
-            + '<span>← → one event · Home End · space plays · click an event</span>';
-          $('legendbox').open = innerWidth > 760 && innerHeight > 560;
+          $('legend').replaceChildren(...items.filter(item => item[0]).map(([_, forms, words]) => {
+            const item = document.createElement('span'), picture = element('svg', { width: 24, height: 20 });
+            if (forms) picture.append(...forms), item.append(picture);
+            item.append(words);
+            return item;
+          }));
+          const chosen = $('kinds').value, phases = [...new Set(run.lines.map(it => it.phase))];
+          $('kinds').replaceChildren(new Option('all messages', ''),
+            ...phases.map(phase => new Option(phase, phase, false, phase === chosen)));
         }
 
         $('scrub').addEventListener('input', event => go(+event.target.value));
@@ -140,12 +147,16 @@ enum PageScript {
           if (event.target.matches('select, #zoom, input:not([type=range], [type=checkbox])')) return;
           const moves = { ArrowRight: Math.min(current + 1, length() - 1), ArrowLeft: current - 1, Home: 0,
             End: length() - 1, PageDown: Math.min(current + 20, length() - 1), PageUp: current - 20 };
-          if (event.key in moves) { event.preventDefault(); go(moves[event.key]); }
+          if (event.ctrlKey || event.metaKey || event.altKey) return;
+          if (event.target.id === 'story') Object.assign(moves, { ArrowDown: moves.ArrowRight, ArrowUp: moves.ArrowLeft });
+          if (event.key === 'e') $('tell').click();
+          else if (event.key in moves) { event.preventDefault(); go(moves[event.key]); }
           else if (event.key === ' ' && !['BUTTON', 'SUMMARY'].includes(event.target.tagName)) {
             event.preventDefault();
             play(!timer);
           }
         });
+        $('legendbox').open = !isSmall();
         legend();
         const asked = +(new URLSearchParams(location.search).get('event') || location.hash.slice(1));
         go(asked > 0 ? Math.min(asked, run.events.length) - 1 : 0);

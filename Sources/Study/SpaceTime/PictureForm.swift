@@ -1,90 +1,168 @@
 import TextForms
 
 extension SpaceTimeRun {
-    /// The diagram as a picture in SVG. Sentences are titles of the events, which viewers show when one points there.
-    public var svg: String {
-        let layout = DiagramLayout(run: self)
-        var body = "<text class=\"title\" x=\"16\" y=\"22\">\(XMLText.escaped(title))</text>\n"
-        if let command {
-            body += "<text class=\"command\" x=\"16\" y=\"40\">\(XMLText.escaped(command))</text>\n"
-        }
-        for (process, name) in processes.enumerated() {
-            let y = layout.y(process: process)
-            body += "<text x=\"16\" y=\"\(y + 4)\">\(XMLText.escaped(name))</text>\n"
-            body +=
-                "<line class=\"lane\" x1=\"\(DiagramLayout.left)\" y1=\"\(y)\" x2=\"\(layout.width - 12)\" y2=\"\(y)\"/>\n"
-        }
-        for cut in cuts {
-            let points = processes.indices.map {
-                "\(layout.x(cut: cut, process: $0)),\(layout.y(process: $0))"
-            }
-            let first = layout.x(cut: cut, process: 0)
-            body +=
-                "<polyline class=\"cut\(cut.isConsistent ? "" : " wrong")\" points=\"\(first),\(DiagramLayout.top) "
-            body +=
-                points.joined(separator: " ") + "\"><title>\(XMLText.escaped(cut.note))</title></polyline>\n"
-            body +=
-                "<text class=\"cut\" x=\"\(first + 4)\" y=\"\(DiagramLayout.top)\">\(XMLText.escaped(cut.name))</text>\n"
-        }
-        for message in messages { body += picture(of: message, layout) }
-        for (index, event) in events.enumerated() {
-            let (x, y) = (layout.x(event: index), layout.y(process: event.process))
-            body +=
-                "<circle class=\"\(event.classes)\" cx=\"\(x)\" cy=\"\(y)\" r=\"\(event.kind == .step ? 5 : 7)\">"
-            body += "<title>\(index + 1). \(XMLText.escaped(event.sentence))</title></circle>\n"
-        }
+    /// The diagram as a picture in SVG. Events are numbered, and below stand the legend and the sentence of each.
+    public var svg: String { Picture(self).text }
+}
+
+private struct Picture {
+    private let run: SpaceTimeRun
+    private let layout: DiagramLayout
+    private let lines: MessageLines
+    private let width: Int
+
+    private static let lineHeight = 19
+    /// Of a wide letter, so that text fits whichever font shows it.
+    private static let letterWidth = 8
+
+    init(_ run: SpaceTimeRun) {
+        self.run = run
+        layout = DiagramLayout(run: run)
+        lines = MessageLines(run)
+        width = max(layout.width, 760, 32 + Self.letterWidth * max(run.title.count, run.command?.count ?? 0))
+    }
+
+    var text: String {
+        var y = layout.height
+        let body = head + lanes + cuts + messages + events + legend(at: &y) + story(at: &y)
         return """
-            <svg xmlns="http://www.w3.org/2000/svg" width="\(layout.width)" height="\(layout.height)" \
-            viewBox="0 0 \(layout.width) \(layout.height)" role="img" aria-label="\(XMLText.escaped(title))">
+            <svg xmlns="http://www.w3.org/2000/svg" width="\(width)" height="\(y)" \
+            viewBox="0 0 \(width) \(y)" role="img" aria-label="\(XMLText.escaped(run.title))">
             <style>
-            \(DiagramStyle.picture)
+            \(Palette.resolved(Self.style + "\n" + Palette.diagram))
             </style>
+            <rect class="back" width="\(width)" height="\(y)"/>
             \(body)</svg>
 
             """
     }
 
-    private func picture(of message: Message, _ layout: DiagramLayout) -> String {
+    private static let style = """
+        rect.back { fill: var(--back) } text { font: 13px system-ui, sans-serif; fill: var(--text) }
+        text.title { font-weight: 600; font-size: 15px } text.violation { fill: var(--wrong) }
+        text.command { font: 12px ui-monospace, monospace; fill: var(--quiet) }
+        text.number { font-size: 10px; text-anchor: middle; fill: var(--quiet) }
+        """
+
+    private func words(_ text: String, _ kind: String = "", x: Int, y: Int) -> String {
+        "<text class=\"\(kind)\" x=\"\(x)\" y=\"\(y)\">\(XMLText.escaped(text))</text>\n"
+    }
+
+    // MARK: The diagram
+
+    private var head: String {
+        words(run.title, "title", x: 16, y: 22)
+            + (run.command.map { words($0, "command", x: 16, y: 40) } ?? "")
+    }
+
+    private var lanes: String {
+        run.processes.enumerated().map { process, name in
+            let y = layout.y(process: process)
+            return words(name, x: 16, y: y + 4)
+                + "<line class=\"lane\" x1=\"\(layout.left)\" y1=\"\(y)\" x2=\"\(width - 12)\" y2=\"\(y)\"/>\n"
+        }.joined()
+    }
+
+    private var cuts: String {
+        run.cuts.map { cut in
+            let points = run.processes.indices.map { process in
+                let (x, y) = (layout.x(cut: cut, process: process), layout.y(process: process))
+                return "\(x),\(process == 0 ? DiagramLayout.top : y - 14) \(x),\(y + 14)"
+            }
+            let wrong = cut.isConsistent ? "" : " wrong"
+            return "<polyline class=\"cut\(wrong)\" points=\"\(points.joined(separator: " "))\">"
+                + "<title>\(XMLText.escaped(cut.note))</title></polyline>\n"
+                + words(
+                    cut.name, "cutname" + wrong, x: layout.x(cut: cut, process: 0) + 4, y: DiagramLayout.top)
+        }.joined()
+    }
+
+    private var messages: String {
+        let (crossing, uncaused) = (Set(run.cuts.flatMap(\.underWay)), Set(run.cuts.flatMap(\.uncaused)))
+        return run.messages.enumerated().map { number, message in
+            let atCut = uncaused.contains(number) ? " uncaused" : crossing.contains(number) ? " crossing" : ""
+            let style = lines.lines[lines.places[number]].style
+            return picture(of: message, "message \(message.kind.rawValue) \(style)\(atCut)")
+        }.joined()
+    }
+
+    private func picture(of message: SpaceTimeRun.Message, _ kind: String) -> String {
         let (x1, y1) = (layout.x(event: message.sentBy), layout.y(process: message.from))
         let title = "<title>\(XMLText.escaped(message.label))</title>"
+        func line(_ kind: String, _ x2: Int, _ y2: Int) -> String {
+            "<line class=\"\(kind)\" x1=\"\(x1)\" y1=\"\(y1)\" x2=\"\(x2)\" y2=\"\(y2)\">\(title)</line>\n"
+        }
         guard let receivedBy = message.receivedBy else {
-            let x2 = x1 + 18
-            let y2 = y1 + (message.to > message.from ? 18 : -18)
-            return
-                "<line class=\"message \(message.kind.rawValue) lost\" x1=\"\(x1)\" y1=\"\(y1)\" x2=\"\(x2)\" y2=\"\(y2)\">\(title)</line>\n"
+            return line(kind + " lost", x1 + 18, y1 + (message.to > message.from ? 18 : -18))
         }
         let (x2, y2) = (layout.x(event: receivedBy), layout.y(process: message.to))
-        guard message.from != message.to else {
-            let middle = (x1 + x2) / 2
-            return
-                "<path class=\"message \(message.kind.rawValue)\" d=\"M\(x1) \(y1) Q\(middle) \(y1 - 30) \(x2) \(y2)\">\(title)</path>\n"
-        }
-        return
-            "<line class=\"message \(message.kind.rawValue)\" x1=\"\(x1)\" y1=\"\(y1)\" x2=\"\(x2)\" y2=\"\(y2)\">\(title)</line>\n"
+        guard message.from == message.to else { return line(kind, x2, y2) }
+        let way = "M\(x1) \(y1) Q\((x1 + x2) / 2) \(y1 - 30) \(x2) \(y2)"
+        return "<path class=\"\(kind)\" d=\"\(way)\">\(title)</path>\n"
     }
-}
 
-extension SpaceTimeRun.Event {
-    /// What a style sheet may say of it.
-    fileprivate var classes: String { kind.rawValue + (outlook.map { " \($0.rawValue)" } ?? "") }
-}
+    private var events: String {
+        var text = ""
+        for (index, event) in run.events.enumerated() {
+            let (x, y) = (layout.x(event: index), layout.y(process: event.process))
+            let kind = "event \(event.kind.rawValue)" + (event.outlook.map { " \($0.rawValue)" } ?? "")
+            text += "<circle class=\"\(kind)\" cx=\"\(x)\" cy=\"\(y)\" r=\"\(event.kind == .step ? 6 : 8)\">"
+            text += "<title>\(index + 1). \(XMLText.escaped(event.sentence))</title></circle>\n"
+            text += words("\(index + 1)", "number", x: x, y: y + 20)
+        }
+        // Marks that would touch stand in two rows.
+        var ends = run.processes.map { _ in 0 }
+        for mark in run.notes.marks where run.events.indices.contains(mark.event) {
+            let (x, process) = (layout.x(event: mark.event), run.events[mark.event].process)
+            let half = mark.text.count * Self.letterWidth / 2
+            let isRaised = x - half < ends[process]
+            if !isRaised { ends[process] = x + half }
+            text += words(mark.text, "mark", x: x, y: layout.y(process: process) - (isRaised ? 28 : 14))
+        }
+        return text
+    }
 
-enum DiagramStyle {
-    static let picture = """
-        svg { background: #fbfcfd } text { font: 13px system-ui, sans-serif; fill: #24303c }
-        text.title { font-weight: 600; font-size: 15px } text.cut { fill: #0b7a75; font-size: 12px }
-        text.command { font: 12px ui-monospace, monospace; fill: #66727e }
-        line.lane { stroke: #c9d3dc; stroke-width: 1.5 }
-        .message { stroke: #3f76b0; stroke-width: 1.4; fill: none } .message.marker { stroke: #d2691e; stroke-dasharray: 6 4 }
-        .message.control { stroke: #7d8b99 } .message.lost { stroke-dasharray: 2 3 }
-        circle { fill: #4a7fb5; stroke: #fbfcfd; stroke-width: 2 } circle.milestone { fill: #2e8b57 }
-        circle.crash { fill: #24303c } circle.violation { fill: #d11a2a }
-        circle.open { fill: #8e6bbf } circle.zero { fill: #2f6db5 } circle.one { fill: #c98a00 }
-        polyline.cut { fill: none; stroke: #0b7a75; stroke-width: 2.5; opacity: .75 }
-        polyline.cut.wrong { stroke: #d11a2a; stroke-dasharray: 3 3 }
-        @media (prefers-color-scheme: dark) {
-        svg { background: #12181f } text { fill: #dbe4ec } line.lane { stroke: #33404d } circle { stroke: #12181f }
-        circle.crash { fill: #dbe4ec } text.command { fill: #8fa0b0 } polyline.cut { stroke: #35b5ae }
-        text.cut { fill: #35b5ae } .message { stroke: #6fa8dc } .message.control { stroke: #8896a4 } .message.marker { stroke: #e9965a } }
-        """
+    // MARK: Below it
+
+    private func legend(at y: inout Int) -> String {
+        var items = lines.lines.enumerated().map { place, line in
+            let kind = lines.places.firstIndex(of: place).map { run.messages[$0].kind.rawValue } ?? ""
+            return (kind: "message \(kind) \(line.style)", name: line.name)
+        }
+        if run.cuts.contains(where: { !$0.underWay.isEmpty }) {
+            items.append(("message crossing", "on its way across the cut"))
+        }
+        if run.cuts.contains(where: { !$0.isConsistent }) {
+            items.append(("message uncaused", "received before the cut, sent after it"))
+        }
+        var (text, x) = ("", 16)
+        for (kind, name) in items {
+            let room = 44 + name.count * Self.letterWidth
+            if x > 16, x + room > min(width, 1200) { (x, y) = (16, y + Self.lineHeight) }
+            text += "<line class=\"\(kind)\" x1=\"\(x)\" y1=\"\(y - 4)\" x2=\"\(x + 24)\" y2=\"\(y - 4)\"/>\n"
+            text += words(name, x: x + 30, y: y)
+            x += room
+        }
+        if !items.isEmpty { y += Self.lineHeight * 3 / 2 }
+        return text
+    }
+
+    private func story(at y: inout Int) -> String {
+        let sentences = run.events.enumerated().map { index, event in
+            (text: "\(index + 1). \(event.sentence)", kind: event.kind == .violation ? "violation" : "")
+        }
+        let letters = (min(width, 1200) - 56) / Self.letterWidth
+        var text = ""
+        for (sentence, kind) in sentences + run.summary.map({ (text: $0, kind: "") }) {
+            var (rest, x) = (sentence[...], 16)
+            while !rest.isEmpty {
+                let most = rest.prefix(letters)
+                let end = most.endIndex == rest.endIndex ? nil : most.lastIndex(of: " ")
+                let line = end.map { most[...$0] } ?? most
+                text += words(String(line), kind, x: x, y: y)
+                (rest, x, y) = (rest[line.endIndex...], 40, y + Self.lineHeight)
+            }
+        }
+        return text
+    }
 }

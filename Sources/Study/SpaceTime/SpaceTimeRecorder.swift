@@ -70,14 +70,24 @@ public struct SpaceTimeRecorder: Sendable {
         return run.messages.count - 1
     }
 
+    /// Writes a few characters at the event that was noted last.
+    public mutating func mark(_ text: String) {
+        guard let last = run.events.indices.last else { return }
+        run.notes.marks.append(RunNotes.Mark(event: last, text: text))
+    }
+
     /// How many events the process has had.
     public func count(of process: Int) -> Int { clocks[process][process] }
 
     /// A cut by the number of events of each process that lie before it, in the run as it is by now.
     ///
-    /// - Parameter isOrdered: processes receive what another has sent in its order, so that what was left out is lost and not on its
-    ///   way.
-    public mutating func cut(_ name: String, _ events: [Int], note: String, isOrdered: Bool = false) {
+    /// - Parameters:
+    ///   - isOrdered: processes receive what another has sent in its order, so that what was left out is lost and not on its way.
+    ///   - kinds: the messages that are the state of a channel.
+    public mutating func cut(
+        _ name: String, _ events: [Int], note: String, isOrdered: Bool = false,
+        of kinds: [SpaceTimeRun.Message.Kind] = [.application, .control]
+    ) {
         /// By sender and receiver, the event that sent what was received last before the cut.
         var last = run.processes.map { _ in run.processes.map { _ in -1 } }
         if isOrdered {
@@ -95,7 +105,7 @@ public struct SpaceTimeRecorder: Sendable {
             let isReceived =
                 message.receivedBy.map { run.events[$0].clock[message.to] <= events[message.to] } ?? false
             let isLost = message.receivedBy == nil && message.sentBy < last[message.from][message.to]
-            if isSent, !isReceived, !isLost { underWay.append(number) }
+            if isSent, !isReceived, !isLost, kinds.contains(message.kind) { underWay.append(number) }
             if isReceived, !isSent { uncaused.append(number) }
         }
         run.cuts.append(

@@ -39,7 +39,7 @@ public struct SpaceTimeRun: Hashable, Sendable {
             /// Something that the run is about: a state recorded, a value delivered or decided.
             case milestone
             case crash
-            /// A promise is broken here.
+            /// A property is broken here.
             case violation
         }
 
@@ -69,7 +69,8 @@ public struct SpaceTimeRun: Hashable, Sendable {
         public let name: String
         public let events: [Int]
         public let note: String
-        /// Messages, by index, that were sent before the cut and not received before it.
+        /// Messages, by index, that were sent before the cut and not received before it: the state of the channels.
+        /// Markers are no part of it.
         public let underWay: [Int]
         /// Messages, by index, that were received before the cut and not sent before it: effects without their cause.
         public let uncaused: [Int]
@@ -82,6 +83,7 @@ public struct SpaceTimeRun: Hashable, Sendable {
     public var command: String?
     /// Whether what the run is to show was kept; nil where it promises nothing.
     public var isKept: Bool?
+    public var notes = RunNotes()
     public let processes: [String]
     /// Said of the run as a whole, when it is over.
     public internal(set) var summary: [String] = []
@@ -93,6 +95,9 @@ public struct SpaceTimeRun: Hashable, Sendable {
         self.title = title
         self.processes = processes
     }
+
+    /// Adds a line to the summary.
+    public mutating func conclude(_ line: String) { summary.append(line) }
 
     /// Whether one event happened before the other (or is it).
     public func isBefore(_ earlier: Int, _ later: Int) -> Bool {

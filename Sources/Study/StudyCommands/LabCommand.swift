@@ -38,9 +38,7 @@ struct LabCommand {
                 complain("lab steer: \(error); see lab steer --help")
                 return 2
             }
-        case "serve":
-            complain("lab serve: this program has no network stack; synod lab serve has one")
-            return 2
+        case "serve": return LabServeCommand(say: say, complain: complain).run(rest)
         case "cos418": return Cos418Program(say: say).run(rest)
         case "help", "--help", "-h":
             say(Self.usage)

@@ -22,7 +22,7 @@ enum LabIndex {
             address: "/steer/paxos?acceptors=4&quorum-size=2", title: "Break agreement",
             task: "Quorums of two among four can miss each other. Have two values chosen."),
         Situation(
-            address: "/steer/paxos?forgetful=yes&ballots=1&crashes=1", title: "Forget a promise",
+            address: "/steer/paxos?forgetful=yes&ballots=1&crashes=1", title: "An acceptor that forgets",
             task: "Turn the faults on. An acceptor that restarts without its promise is enough."),
         Situation(
             address: "/steer/chandy-lamport?tokens=1,1&flaw=naive", title: "Lose money",
@@ -38,6 +38,27 @@ enum LabIndex {
         Situation(
             address: "/run/snapshot-bank?naive=yes&seed=3", title: "A bank that is counted naively",
             task: "The same flaw in a longer run, drawn from a seed."),
+        Situation(
+            address: "/run/causal-chat?questions=1&seed=5", title: "Read the timestamps of multicasts",
+            task: "An answer arrives before its question. See both vectors, and who holds what back."),
+        Situation(
+            address: "/steer/causal-order?flaw=ignores-causes",
+            title: "Deliver an answer before its question",
+            task:
+                "These receivers look at the sender's own number alone, which is FIFO order. Break causal order."
+        ),
+        Situation(
+            address: "/run/multicast-crash?kind=best-effort", title: "Crash in the midst of a multicast",
+            task: "With best effort some have it and others never will. Then try the kind that is reliable."),
+        Situation(
+            address: "/run/total-auction?crash=yes&seed=4", title: "Lose the sequencer",
+            task:
+                "Bids in total order. The process that gives them their places crashes, and all find one winner."
+        ),
+        Situation(
+            address: "/run/snapshot-bank?processes=2&steps=6&seed=2", title: "Follow the markers",
+            task:
+                "Two branches, two markers, and three transfers that are recorded as the state of a channel."),
     ]
 
     static var page: String {
@@ -51,33 +72,24 @@ enum LabIndex {
         let scenarios = ScenarioCatalogue.scenarios.map { scenario in
             form("/run/\(scenario.name)", scenario.name, scenario.abstract, scenario.parameters.map(field))
         }
-        return """
-            <!DOCTYPE html>
-            <html lang="en">
-            <head>
-            <meta charset="utf-8">
-            <meta name="viewport" content="width=device-width, initial-scale=1">
-            <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; \
-            img-src data:; form-action 'self'">
-            <link rel="icon" href="data:,">
-            <title>Synod's lab</title>
-            <style>
-            \(SpaceTimeRun.pageStyle)
-            body { display: block; max-width: 1100px; margin: 0 auto; padding: 18px; font-size: 16px; height: auto }
-            h1 { font-size: 24px } h2 { font-size: 18px; margin: 28px 0 8px }
+        let concepts = [RunNotes.Concept].all.map {
+            "<li><a href=\"/concepts/\($0.page)\">\(XMLText.escaped($0.question))</a></li>"
+        }
+        let style = """
+            #concepts { columns: 280px; margin: 0; padding: 0; list-style: none }
+            #concepts a { display: inline-block; padding: 3px 0 }
             #situations { display: grid; grid-template-columns: repeat(auto-fill, minmax(280px, 1fr)); gap: 12px;
               padding: 0; list-style: none }
             #situations li { border: 1px solid var(--line); border-radius: 8px; padding: 12px 14px; background: var(--panel) }
-            #situations a { font-weight: 600; color: var(--application) } #situations p { margin: 6px 0 0 }
+            #situations a { font-weight: 600 } #situations p { margin: 6px 0 0 }
             details { border-top: 1px solid var(--line); padding: 8px 0 } summary b { margin-right: 8px }
             form { display: grid; grid-template-columns: repeat(auto-fill, minmax(250px, 1fr)); gap: 10px 18px; padding: 12px 0 }
             form label { display: flex; flex-direction: column; gap: 3px; font-size: 14px; color: var(--quiet) }
             form label.flag { flex-direction: row; align-items: center }
             input, select { font: inherit; min-height: 32px; color: var(--text); background: var(--panel);
               border: 1px solid var(--line); border-radius: 6px; padding: 3px 8px }
-            </style>
-            </head>
-            <body>
+            """
+        let body = """
             <h1>Synod's lab</h1>
             <p>The protocols here are those that the server runs. Take the scheduler's place, and see what the checker says can
             still happen; or watch runs that a seed has drawn.</p>
@@ -85,14 +97,16 @@ enum LabIndex {
             <ul id="situations">
             \(cards.joined(separator: "\n"))
             </ul>
+            <h2>Read why</h2>
+            <ul id="concepts">
+            \(concepts.joined(separator: "\n"))
+            </ul>
             <h2>Choose every step</h2>
             \(models.joined(separator: "\n"))
             <h2>Watch a run</h2>
             \(scenarios.joined(separator: "\n"))
-            </body>
-            </html>
-
             """
+        return ReadingPage.html(title: "Synod's lab", style: style, body: body)
     }
 
     private static func form(_ address: String, _ name: String, _ summary: String, _ fields: [String])

@@ -16,7 +16,7 @@ struct SteerCommand {
     let say: (String) -> Void
     let isInterrupted: @Sendable () -> Bool
 
-    /// Exit codes: 0, 1 where a promise is broken.
+    /// Exit codes: 0, 1 where a property is broken.
     func run(_ arguments: [String]) throws -> Int32 {
         guard let name = arguments.first, !["help", "--help", "-h"].contains(name) else {
             say(Self.usage)
@@ -33,16 +33,7 @@ struct SteerCommand {
         let model = try SteeredModel(name, options.values, steps: steps)
         let diagram = model.diagram
         try output.put(diagram, say: say)
-        if isListing {
-            say("\nwhat may happen next:")
-            for choice in model.run.choices { say("  \(choice.number)  \(choice.sentence)") }
-            say("\nwhat can still happen:")
-            for ofPromises in [false, true] {
-                let prospects = model.prospects(
-                    ofPromises: ofPromises, states: Self.states, isInterrupted: isInterrupted)
-                for prospect in prospects { say("  \(prospect.text)") }
-            }
-        }
+        if isListing { model.outlook(states: Self.states, isInterrupted: isInterrupted).forEach(say) }
         return diagram.isKept == false ? 1 : 0
     }
 }

@@ -71,6 +71,10 @@ class Browser:
     def open(self, url):
         self.events.clear()
         self.call("Page.navigate", url=url)
+        self.loaded()
+
+    def loaded(self):
+        """Waits for the page that was asked for since the events were cleared."""
         while not any(event.get("method") == "Page.loadEventFired" for event in self.events):
             self.events.append(self.receive())
 

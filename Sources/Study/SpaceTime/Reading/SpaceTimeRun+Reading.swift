@@ -12,6 +12,7 @@ extension SpaceTimeRun {
             title: fields["title"]?.text ?? file,
             processes: fields["processes"]?.items?.compactMap(\.text) ?? [])
         command = fields["command"]?.text
+        notes = RunNotes(fields["notes"])
         isKept = fields["isKept"]?.text.map { $0 == "true" }
         summary = fields["summary"]?.items?.compactMap(\.text) ?? []
         self.events = events.compactMap(Event.init)

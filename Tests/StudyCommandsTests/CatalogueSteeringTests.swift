@@ -1,18 +1,18 @@
+import Exploration
 import ModelChecking
 import SpaceTime
 import Testing
 
-@testable import Exploration
+@testable import StudyCommands
 
-@Suite struct SteeredModelTests {
+@Suite struct CatalogueSteeringTests {
     /// Takes the first choice that begins like this.
     private func choose(_ words: [String], in model: inout SteeredModel) throws {
         for beginning in words {
             let choice = try #require(
                 model.run.choices.first { $0.sentence.hasPrefix(beginning) },
                 "nobody may do \(beginning): \(model.run.choices.map(\.sentence))")
-            let steps = model.steps.isEmpty ? "\(choice.number)" : "\(model.steps).\(choice.number)"
-            model = try SteeredModel(model.name, model.parameters, steps: steps)
+            model = try SteeredModel(model.subject, from: model.run, steps: "\(choice.number)")
         }
     }
 
@@ -61,7 +61,7 @@ import Testing
         }
         let broken = try SteeredModel("paxos", parameters, steps: SteeredModel.words(steps))
         #expect(broken.run.steps.last?.broken == ["agreement"])
-        #expect(broken.diagram.isKept == false)
+        #expect(broken.diagram.isKept == false && broken.diagram.notes.verdict == "agreement: broken")
         #expect(broken.diagram.events.last?.kind == .violation)
     }
 
@@ -72,7 +72,7 @@ import Testing
         let run = model.diagram
         let sent = run.messages.map { "\($0.label) \($0.sentBy) \($0.receivedBy ?? -1)" }
         #expect(sent == ["a token 2 4", "the marker 3 -1"])
-        #expect(run.events[4].received == [0])
+        #expect(run.events[4].received == [0] && run.messages[1].kind == .marker)
         #expect(run.command == "synod lab steer chandy-lamport --tokens 1,0 --steps \(model.steps)")
     }
 
