@@ -54,7 +54,7 @@ import Testing
             let lines = MessageLines(run)
             return lines.places.map { lines.lines[$0].style }
         }
-        var run = run(["accepted(1)", "a prepare", "accept(1)", "x", "y", "prepare(2)"])
+        var run = run(["accepted(1)", "a prepare", "accept(1)", "x", "y", "v1 prepare(2)"])
         #expect(styles(run) == ["phase1", "phase2", "phase3", "phase4", "", "phase2"])
         run.notes.phases = [.init("one", ["prepare", "promise"]), .init("two", ["accept", "accepted"])]
         #expect(styles(run) == ["phase2 answer", "phase1", "phase2", "", "", "phase1"])

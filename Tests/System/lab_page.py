@@ -34,6 +34,8 @@ BROKEN = {"broken": "the sum is wrong", "overtaken": "causal order broken"}
 
 def write(name, arguments, folder):
     page = os.path.join(folder, f"{name}.html")
+    if os.path.exists(page):
+        return page
     done = subprocess.run(
         [places.synod(), "lab", "run", *arguments, "--format", "html", "--out", page], stdin=subprocess.DEVNULL,
         capture_output=True, text=True, timeout=60)
@@ -160,11 +162,12 @@ SELECTED = """(() => {
 
 def story(browser, folder):
     """The sentences of all events, on each screen, by mouse and by keys."""
-    page = write("large", RUNS["large"][0], folder)
+    browser.open_file(write("large", RUNS["large"][0], folder))
     for screen, size in SCREENS.items():
         browser.resize(*size)
-        browser.open_file(page)
-        if screen != "desktop":
+        if screen == "phone, upright":
+            # A small screen has the list only when it is asked for.
+            browser.wait("$('story').clientHeight === 0", 20)
             browser.press("e")
         for event in (0, 700, browser.evaluate("run.events.length") - 1, 3):
             browser.evaluate(f"go({event})")

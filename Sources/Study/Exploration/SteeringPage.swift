@@ -34,6 +34,9 @@ extension SteeredModel {
           border: 1px solid var(--line); border-radius: 6px }
         #steering a { color: inherit; padding: 6px 2px }
         main { --side: 380px; --below: 56% }
+        @media (min-width: 1300px) and (min-height: 481px) { main { --side: 620px }
+          aside { display: grid; grid-template: auto 1fr / minmax(0, 3fr) minmax(0, 2fr); column-gap: 20px }
+          #beside { grid-area: 1 / 2 / 3 } }
         </style>
         """
 

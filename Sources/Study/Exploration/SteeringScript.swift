@@ -5,6 +5,7 @@ enum SteeringScript {
         const model = steered.name;
         const known = new Map(), foreseen = new Map();
         let turns = 0;
+        isOver = false;
 
         const button = (text, act) => {
           const made = document.createElement('button');
@@ -116,6 +117,9 @@ enum SteeringScript {
             const [zero, one] = ends(prospects.outcomes).all.map(end => `settled on: ${end.name}`);
             outlooks = { open: 'open: more than one outcome is possible', zero, one };
           });
+          // What is open now has been open all along.
+          const last = run.events.findLastIndex(event => event.outlook === 'open');
+          run.events.slice(0, Math.max(0, last)).forEach(event => { event.outlook ||= 'open'; });
         }
 
         // Of the current event only: what is not wanted any more the checker gives up.

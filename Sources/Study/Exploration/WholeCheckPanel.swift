@@ -30,7 +30,7 @@ enum WholeCheckPanel {
           const fail = error => { $('findings').textContent = error.message; };
           get('/check.json').then(({ findings, extent }) => $('findings').replaceChildren(
             ...findings.map(({ property, holds, sentence, start, steps }) => line(holds === false ? 'wrong' : '',
-              `${property}: ${sentence} `, steps ? link(holds ? 'example' : 'counterexample', start, steps) : '')),
+              `${property}: ${sentence}${steps ? ' · ' : ''}`, steps ? link(holds ? 'example' : 'counterexample', start, steps) : '')),
             line('', extent))).catch(fail);
           get('/starts.json').then(starts => {
             if (starts.length < 2) return;

@@ -12,7 +12,8 @@ public enum ScenarioCatalogue {
             phases: .paxos),
         BenOrScenario.coins.saying("all decided alike", or: "no common decision", see: [.impossibility]),
         ChatScenario.chat.saying("causal order kept", or: "causal order broken", see: [.timestamps]),
-        AuctionScenario.auction.saying("total order kept", or: "total order broken", see: [.totalOrder]),
+        AuctionScenario.auction.saying(
+            "total order kept", or: "total order broken", see: [.totalOrder], phases: .paxos),
         CrashScenario.crash.saying(
             "agreement kept", or: "agreement broken", see: [.reliableMulticast], phases: .repair),
         FailoverScenario.failover.saying(

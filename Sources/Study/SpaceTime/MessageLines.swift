@@ -48,10 +48,11 @@ struct MessageLines {
         return Line(name: name, phase: name, style: "")
     }
 
-    /// `prepare` of `prepare(1.p1)`, `token` of `a token`.
+    /// `prepare` of `prepare(1.p1)`, of `a prepare` and of `v1 prepare(1.p1)`.
     static func word(of label: String) -> String {
-        let article = ["a ", "an ", "the "].first { label.hasPrefix($0) } ?? ""
-        return String(label.dropFirst(article.count).prefix { $0.isLetter })
+        let words = label.prefix { $0 != "(" }.split(separator: " ").drop { ["a", "an", "the"].contains($0) }
+        let word = words.first { $0.allSatisfy(\.isLetter) } ?? words.first ?? ""
+        return String(word.prefix { $0.isLetter })
     }
 
     /// One for each word, in the order of their first messages, so that colours stay while a run grows.

@@ -7,12 +7,14 @@ enum PageDrawing {
         const TOP = 30;
         // Where the lines begin, behind the names.
         let LEFT = 96;
-        let column = 26, lane = 74, current = 0, timer = null, isFolded = true;
+        let column = 26, lane = 74, current = 0, timer = null, isFolded = true, isZoomed = false;
 
         const isBefore = (a, b) => {
           const p = run.events[a].process;
           return run.events[a].clock[p] <= run.events[b].clock[p];
         };
+        // Without messages processes may share their state, and then nothing is known of what happened before what.
+        const isOrdered = () => run.messages.length > 0;
         const x = index => LEFT + column + index * column;
         const y = process => TOP + 34 + process * lane;
         const name = process => run.processes[process];
@@ -55,6 +57,11 @@ enum PageDrawing {
           const box = $('diagram');
           const longest = run.processes.reduce((most, process) => Math.max(most, process.length), 0);
           LEFT = Math.max(56, Math.min(36 + 8 * longest, Math.round(box.clientWidth * .3)));
+          // A short run takes the room that there is, until the reader zooms.
+          if (!isZoomed) {
+            column = Math.max(26, Math.min(90, Math.floor((box.clientWidth - LEFT - 80) / (length() + 1))));
+            $('zoom').value = column;
+          }
           const room = (box.clientHeight - TOP - 90) / Math.max(1, run.processes.length - 1);
           lane = Math.max(50, Math.min(140, room));
           const width = Math.max(x(length()) + 60, box.clientWidth), height = y(run.processes.length - 1) + 56;
@@ -72,12 +79,13 @@ enum PageDrawing {
             cut.underWay.forEach(number => crossing.set(number, ' crossing'));
             cut.uncaused.forEach(number => crossing.set(number, ' uncaused'));
           });
-          const near = [];
+          const near = [], isUnderWay = message => message.sentBy < current && message.receivedBy > current;
+          const areFew = run.messages.filter(isUnderWay).length <= 2;
           run.messages.forEach((message, number) => {
             if (kinds && run.lines[message.line].phase !== kinds) return;
             const end = message.receivedBy === null ? message.sentBy : message.receivedBy;
             if (end < from || message.sentBy > to) return;
-            svg.append(messagePicture(message, crossing.get(number) || '', near));
+            svg.append(messagePicture(message, crossing.get(number) || '', near, areFew && isUnderWay(message)));
           });
           run.cuts.forEach(cut => {
             const places = run.processes.map((_, p) => cutX(cut, p));
@@ -126,7 +134,7 @@ enum PageDrawing {
           return group;
         }
 
-        function messagePicture(message, crossing, near) {
+        function messagePicture(message, crossing, near, isNamed) {
           const isNear = message.sentBy === current || message.receivedBy === current;
           const later = message.sentBy > current ? ' later' : isNear ? ' near' : '';
           const lost = message.receivedBy === null ? ' lost' : '';
@@ -152,9 +160,17 @@ enum PageDrawing {
           line.append(element('title', {}, `${message.label} from ${name(message.from)} to ${name(message.to)}`));
           // Of several alike that have not arrived one label is enough.
           const isSaid = message.receivedBy === null && near.some(other => other.text === message.label);
-          if (isNear && !isSaid) near.push({ text: message.label, x: head[0] + 8, y: (y1 + 3 * head[1]) / 4 });
+          if (message.receivedBy === current) {
+            // Before the event, since behind it stands what leaves it or passes by.
+            const back = Math.min(.4, 60 / (head[0] - x1)), end = head[0] - (head[0] - x1) * back - 6;
+            near.push({ text: message.label, x: end - wideOf(message.label), y: head[1] - (head[1] - y1) * back + 4 });
+          } else if (isNear && !isSaid || isNamed) {
+            near.push({ text: message.label, x: head[0] + 8, y: isNamed ? head[1] : (y1 + 3 * head[1]) / 4 });
+          }
           return line;
         }
+
+        const wideOf = text => text.length * 7 + 6;
 
         // Above their events, in two rows where they would touch.
         function placeMarks(from, to, taken) {
@@ -174,8 +190,8 @@ enum PageDrawing {
         function placeLabels(labels, width, height, placed) {
           const made = [];
           labels.sort((a, b) => a.y - b.y).forEach(label => {
-            const wide = label.text.length * 7 + 6;
-            const left = Math.max(LEFT, Math.min(label.x, width - wide));
+            const wide = wideOf(label.text);
+            const left = Math.max(LEFT + $('diagram').scrollLeft - 12, Math.min(label.x, width - wide));
             for (const shift of [0, 15, -15, 30, -30, 45, -45, 60, -60]) {
               const top = label.y + shift;
               const isFree = top > TOP && top < height - 10 && placed.every(other =>
@@ -191,8 +207,8 @@ enum PageDrawing {
 
         function eventPicture(index) {
           const event = run.events[index];
-          const relation = index === current ? 'current' : isBefore(index, current) ? 'past'
-            : isBefore(current, index) ? 'future' : '';
+          const relation = index === current ? 'current' : !isOrdered() ? ''
+            : isBefore(index, current) ? 'past' : isBefore(current, index) ? 'future' : '';
           const later = index > current && !relation ? ' later' : '';
           const group = element('g', {}), cx = x(index), cy = y(event.process), r = event.kind === 'step' ? 6 : 8;
           const kind = `event ${event.kind} ${event.outlook || ''} ${relation}${later}`;

@@ -51,7 +51,7 @@ extension SpaceTimeRun {
         <button id="more" hidden></button>
         <output id="place" for="scrub"></output>
         <button id="tell" title="The sentences of all events (e)" aria-controls="story">events</button>
-        <label>zoom <input id="zoom" type="range" min="10" max="60" value="26" aria-label="Zoom"></label>
+        <label>zoom <input id="zoom" type="range" min="10" max="90" value="26" aria-label="Zoom"></label>
         <label>show <select id="kinds" aria-label="Which messages are shown"></select></label>
         </div>
         <p id="sentence" role="status" aria-live="polite"></p>

@@ -18,6 +18,8 @@ enum PageScript {
           return [box];
         }
 
+        // False where the run may go on, so that what has not arrived still can.
+        let isOver = true;
         const SHOWN_CUTS = 5;
         const messages = numbers => numbers.map(number => run.messages[number]).map(message =>
           `${name(message.from)} → ${name(message.to)}  ${message.label}`);
@@ -43,8 +45,8 @@ enum PageScript {
             && (message.receivedBy === null || message.receivedBy > current));
           beside.push(...section(`on their way: ${under.length}`, under.slice(0, 40).map(message =>
             `${name(message.from)} → ${name(message.to)}  ${message.label}`
-            + (message.receivedBy === null ? '  (does not arrive in this run)' : ''))));
-          if (!run.notes.hasOwnTimestamps) {
+            + (message.receivedBy === null && isOver ? '  (does not arrive in this run)' : ''))));
+          if (isOrdered() && !run.notes.hasOwnTimestamps) {
             beside.push(...section('vector clock, which counts every event', [event.clock.map((count, p) =>
               `${name(p)} ${count}`).join('  ')]));
           }
@@ -114,7 +116,7 @@ enum PageScript {
             [isPlain('milestone'), dot('milestone'), 'what the run is about'],
             [has('violation'), dot('violation'), run.notes.verdict && run.isKept === false ? run.notes.verdict : 'a violation'],
             [isPlain('crash'), dot('crash'), 'a crash or another fault'],
-            [true, ring('past'), 'happened before the current event'], [true, ring('future'), 'happens after it'],
+            [isOrdered(), ring('past'), 'happened before the current event'], [isOrdered(), ring('future'), 'happens after it'],
             ...run.lines.map((it, place) => [true, line(`${kindOf(place)} ${it.style}`), it.name]),
             [run.cuts.length > 0, cut(''), 'a cut'], [isWrong, cut('wrong'), 'a cut that is not consistent'],
             [run.cuts.some(it => it.underWay.length), line('crossing'), 'on its way across the cut'],
@@ -133,7 +135,7 @@ enum PageScript {
         }
 
         $('scrub').addEventListener('input', event => go(+event.target.value));
-        $('zoom').addEventListener('input', event => { column = +event.target.value; go(current); });
+        $('zoom').addEventListener('input', event => { column = +event.target.value; isZoomed = true; go(current); });
         $('kinds').addEventListener('change', draw);
         $('first').addEventListener('click', () => go(0));
         $('back').addEventListener('click', () => go(current - 1));

@@ -9,7 +9,7 @@ enum PageStyle {
         a { color: inherit } [hidden] { display: none !important }
         header { padding: 12px 18px 8px; border-bottom: 1px solid var(--line) }
         h1 { font-size: 17px; margin: 0 0 4px }
-        .verdict { font-size: 12.5px; font-weight: 600; color: var(--quiet); margin-left: 8px }
+        .verdict { font-size: 12.5px; font-weight: 600; color: var(--quiet); margin-left: 8px; display: inline-block }
         #command { margin: 0 0 8px; color: var(--quiet); overflow-wrap: anywhere }
         code { font: 12.5px ui-monospace, monospace }
         nav { display: flex; flex-wrap: wrap; gap: 0 18px; color: var(--quiet) } nav a { padding: 3px 0 }
@@ -68,6 +68,7 @@ enum PageStyle {
           header { padding: 4px 12px } #sentence { font-size: 13px; margin: 2px 0 0 } footer { padding: 0 12px }
           .controls { margin-top: 2px } }
         @media (max-width: 760px), (max-height: 480px) { .controls label { display: none }
+          nav { flex-wrap: nowrap; white-space: nowrap; overflow-x: auto; scrollbar-width: none }
           #story { grid-area: side; height: auto } .told aside { display: none } }
         """
 }

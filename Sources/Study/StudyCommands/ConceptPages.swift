@@ -43,7 +43,7 @@ struct ConceptPages: Sendable {
         body { max-width: 820px } code { font-size: 14px; overflow-wrap: anywhere }
         pre { overflow-x: auto; padding: 10px 12px; border-radius: 6px; background: var(--panel); line-height: 1.3 }
         pre code { overflow-wrap: normal } pre a { display: inline-block; padding: 4px 0 }
-        .table { overflow-x: auto } table { border-collapse: collapse; font-size: 15px }
+        .table { overflow-x: auto } table { border-collapse: collapse; font-size: 15px; min-width: 540px }
         th, td { border-bottom: 1px solid var(--line); padding: 4px 12px 4px 0; text-align: left; vertical-align: top }
         td code { overflow-wrap: normal }
         """

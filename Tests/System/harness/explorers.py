@@ -16,8 +16,10 @@ def explore(package, scratch, code):
     name = os.path.basename(package)
     # No variable may do the manifest's work.
     environment = {key: value for key, value in os.environ.items() if key not in ("SYNOD_CORE", "SYNOD_LAB")}
+    # The examples share what is built, and SwiftPM would take the plan of one for that of the other.
     done = subprocess.run(
-        ["swift", "build", "--package-path", package, "--scratch-path", scratch, "--product", name], env=environment,
+        ["swift", "build", "--package-path", package, "--scratch-path", scratch, "--product", name,
+         "--disable-build-manifest-caching"], env=environment,
         stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=900)
     expect(done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:])
     fetched = os.listdir(os.path.join(scratch, "checkouts"))
@@ -42,7 +44,7 @@ def steer(program, findings, code):
         address = re.search(r"http://\S+", server.stdout.readline())[0]
         browser.resize(*SCREENS["phone, upright"])
         browser.open(address)
-        browser.wait("document.querySelector('#findings a') && document.querySelector('#choices button')", 20)
+        browser.wait("!!(document.querySelector('#findings a') && document.querySelector('#choices button'))", 20)
         said = browser.evaluate("$('findings').textContent")
         expect(all(line in said for line in findings), said)
         expect(browser.evaluate("document.documentElement.scrollWidth <= innerWidth"), "the page is wider than a phone")
@@ -55,6 +57,8 @@ def steer(program, findings, code):
         browser.open(browser.evaluate("document.querySelector('#findings a').href"))
         kind = browser.evaluate("run.events[current].kind")
         expect(browser.evaluate("steered.steps.length") > 3 and (kind == "violation") == (code == 1), kind)
+        rings = browser.evaluate("[document.querySelectorAll('#diagram .ring.past').length, run.messages.length]")
+        expect(bool(rings[0]) == bool(rings[1]), f"happens-before is shown where messages make it, and only there: {rings}")
     finally:
         browser.close()
         server.terminate()
