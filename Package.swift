@@ -212,7 +212,7 @@ let floors: [Floor] = [
             "TextForms",
         ], part: .lab),
     Floor(
-        level: 6, name: "ReplicaSimulation", in: .study,
+        level: 6, name: "ClusterSimulation", in: .study,
         uses: [
             "Automata", "PeerLinks", "Paxos", "Replica", "Coordination", "Member", "WriteAheadLog",
             "LayeredStore", "Simulation", "Linearizability", "ChubbyProtocol", "ClientSessions",
@@ -261,7 +261,7 @@ let floors: [Floor] = [
             "Impossibility", "MulticastSimulation",
             "LinearizabilityReport",
             "SnapshotScenarios",
-            "ReplicaSimulation",
+            "ClusterSimulation",
             "Models", "LongWork",
         ],
         part: .lab),
@@ -316,7 +316,7 @@ let tests: [Floor] = [
     Floor(
         level: 10, name: "SimulationTests",
         uses: [
-            "ReplicaSimulation", "Simulation", "Replica", "Paxos", "Automata", "LogicalTime", "Coordination",
+            "ClusterSimulation", "Simulation", "Replica", "Paxos", "Automata", "LogicalTime", "Coordination",
             "LayeredStore",
         ], part: .core),
     Floor(level: 10, name: "ConsensusTests", uses: ["Consensus", "Automata", "Simulation"], part: .core),

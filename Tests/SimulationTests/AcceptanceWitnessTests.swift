@@ -3,7 +3,7 @@ import Paxos
 import Replica
 import Testing
 
-@testable import ReplicaSimulation
+@testable import ClusterSimulation
 
 @Suite("What the witness takes for chosen") struct AcceptanceWitnessTests {
     private let p1 = ProcessID(1)

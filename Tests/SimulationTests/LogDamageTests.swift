@@ -4,7 +4,7 @@ import Replica
 import Simulation
 import Testing
 
-@testable import ReplicaSimulation
+@testable import ClusterSimulation
 
 @Suite("Damage in simulated logs") struct LogDamageTests {
     private static let segmentBytes = 8 << 10

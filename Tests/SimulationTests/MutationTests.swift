@@ -1,4 +1,4 @@
-import ReplicaSimulation
+import ClusterSimulation
 import Simulation
 import Testing
 

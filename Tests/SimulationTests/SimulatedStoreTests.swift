@@ -3,7 +3,7 @@ import LayeredStore
 import Simulation
 import Testing
 
-@testable import ReplicaSimulation
+@testable import ClusterSimulation
 
 /// The production store's layers and points over a simulated data file, whose machine does what it likes.
 @Suite("The layered store under simulation") struct SimulatedStoreTests {

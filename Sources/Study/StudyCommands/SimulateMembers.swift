@@ -1,5 +1,5 @@
+import ClusterSimulation
 import LongWork
-import ReplicaSimulation
 import TextForms
 
 /// `simulate members --seeds 2000`, or one seed with its trace: `simulate members --seed 7 --trace`.

@@ -1,6 +1,6 @@
+import ClusterSimulation
 import LongWork
 import MulticastSimulation
-import ReplicaSimulation
 import Simulation
 import TextForms
 

@@ -1,4 +1,4 @@
-import ReplicaSimulation
+import ClusterSimulation
 import TextForms
 
 /// What a sweep took and found, for programs.
