@@ -2,6 +2,8 @@ import ClusterSimulation
 import Simulation
 import Testing
 
+func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
+
 @Suite("Whole members under simulation") struct MemberRunTests {
     @Test("the same seed gives the same trace twice", arguments: [3, 8] as [UInt64])
     func sameTrace(seed: UInt64) {
@@ -25,10 +27,10 @@ import Testing
         let isWell = sweep.run { lines.append($0) }
         #expect(isWell, "\(lines.joined(separator: "\n"))")
         // Runs that see nothing of interest would prove nothing.
-        #expect(sweep.statistics.answered > 500)
-        #expect(sweep.statistics.crashes > 0)
+        #expect(sweep.statistics[.answered] > 500)
+        #expect(sweep.statistics.strikes(of: fault("crashes"))! > 0)
         #expect(sweep.statistics.points[.leaseExpired, default: 0] > 0)
-        #expect(sweep.statistics.watchEvents > 500)
+        #expect(sweep.statistics[.watchEvents] > 500)
         let ofWatches: [MemberPoint] = [
             .watchCrossed, .watchResumed, .watchCompacted, .watchSlowed, .watchMissed, .watchToldUpTo,
         ]

@@ -24,7 +24,7 @@ import Testing
             smaller.hasPrefix(
                 "smaller: synod simulate members --seed 1 --flaw answersBeforeDurable --faults none"))
         var reduction = MemberReduction()
-        for fault in MemberFault.allCases { reduction.leaveOut(fault) }
+        for fault in MemberFault.all { reduction.leaveOut(fault) }
         let words = smaller.split(separator: " ")
         func value(_ flag: Substring) -> Int? {
             words.firstIndex(of: flag).flatMap { Int(words[$0 + 1]) }
@@ -41,15 +41,15 @@ import Testing
     func arguments() {
         var reduction = MemberReduction()
         #expect(reduction.arguments == "")
-        reduction.leaveOut(.pauses)
-        reduction.leaveOut(.crashes)
+        reduction.leaveOut(fault("pauses"))
+        reduction.leaveOut(fault("crashes"))
         reduction.operations = 3
         #expect(reduction.arguments == "--without crashes,pauses --operations 3")
-        for fault in MemberFault.allCases where fault != .stops { reduction.leaveOut(fault) }
+        for other in MemberFault.all where other.name != "stops" { reduction.leaveOut(other) }
         reduction.strikes = 0
         #expect(reduction.arguments == "--faults stops --operations 3 --strikes 0")
         #expect(MemberReduction.faults(in: "none") == [])
-        #expect(MemberReduction.faults(in: "stops,resets") == [.stops, .resets])
+        #expect(MemberReduction.faults(in: "stops,resets") == [fault("stops"), fault("resets")])
         #expect(MemberReduction.faults(in: "stops,storms") == nil)
     }
 
@@ -57,16 +57,16 @@ import Testing
     func leavesOut() {
         var options = MemberSweep.Options()
         options.seeds = 4
-        for fault in MemberFault.allCases where fault != .partitions { options.reduction.leaveOut(fault) }
+        for other in MemberFault.all where other.name != "partitions" { options.reduction.leaveOut(other) }
         var sweep = MemberSweep(options)
         #expect(sweep.run { _ in })
-        #expect(sweep.statistics.partitions > 0)
-        #expect(sweep.statistics.crashes == 0)
-        #expect(sweep.statistics.pauses == 0)
+        #expect(sweep.statistics.strikes(of: fault("partitions"))! > 0)
+        #expect(sweep.statistics.strikes(of: fault("crashes"))! == 0)
+        #expect(sweep.statistics.strikes(of: fault("pauses"))! == 0)
         options.reduction.strikes = 0
         options.reduction.operations = 0
         sweep = MemberSweep(options)
         #expect(sweep.run { _ in })
-        #expect(sweep.statistics.partitions == 0)
+        #expect(sweep.statistics.strikes(of: fault("partitions"))! == 0)
     }
 }

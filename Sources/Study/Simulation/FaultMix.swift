@@ -78,48 +78,10 @@ public struct FaultMix: Hashable, Sendable {
     /// A mix for `count` processes: each kind of fault is present in about two of three runs.
     public static func drawn(processes count: Int, from random: inout SeededRandom) -> FaultMix {
         var mix = FaultMix()
-        func present() -> Bool { random.chance(650_000) }
-        func gap(_ range: ClosedRange<UInt64>) -> TimeSpan {
-            random.span(in: .milliseconds(range.lowerBound) ... .milliseconds(range.upperBound))
-        }
         mix.network.isOrdered = random.coin()
         let usual = TimeSpan(nanoseconds: random.element([100_000, 500_000, 2_000_000, 10_000_000]))
         mix.network.delay = Delay(least: TimeSpan(nanoseconds: 30_000), usual: usual)
-        if present() {
-            mix.network.delay.spikesPPM = random.below(20_000)
-            mix.network.delay.spike = gap(10...2_000)
-        }
-        if present() { mix.network.lossPPM = random.below(random.coin() ? 10_000 : 150_000) }
-        if present() { mix.network.duplicationPPM = random.below(100_000) }
-        mix.sync.usual = TimeSpan(nanoseconds: random.element([50_000, 300_000, 3_000_000]))
-        if present() {
-            mix.sync.spikesPPM = random.below(20_000)
-            mix.sync.spike = gap(50...1_500)
-        }
-        mix.crashRules.keepsUnsynced = random.chance(800_000)
-        mix.crashRules.tears = random.chance(800_000)
-        mix.crashRules.leavesHoles = random.chance(500_000)
-        if present() {
-            mix.crashes = Strikes(every: gap(300...4_000), lasting: .milliseconds(1)...gap(100...6_000))
-            mix.mostDown = random.number(in: 1...count)
-            if random.coin() { mix.blackoutsPPM = random.below(150_000) }
-        }
-        if present() {
-            mix.partitions = Strikes(
-                every: gap(500...5_000), lasting: .milliseconds(50)...gap(200...6_000))
-            mix.partitionKinds = PartitionKind.allCases.filter { _ in random.coin() }
-            if mix.partitionKinds.isEmpty { mix.partitionKinds = [.groups, .isolated] }
-        }
-        if present() {
-            mix.clogs = Strikes(every: gap(300...4_000), lasting: .milliseconds(20)...gap(100...3_000))
-        }
-        if present() {
-            mix.pauses = Strikes(every: gap(500...5_000), lasting: .milliseconds(10)...gap(50...4_000))
-        }
-        if present() { mix.clockSkewPPM = random.element([100, 1_000, 20_000, 100_000]) }
-        mix.crashRules.powerLossPPM = random.element([0, 300_000, 700_000, 1_000_000])
-        if random.chance(300_000) { mix.failedSyncsPPM = random.below(3_000) }
-        if present() { mix.failedStartsPPM = random.below(200_000) }
+        mix.draw(.common, processes: count, from: &random)
         return mix
     }
 }

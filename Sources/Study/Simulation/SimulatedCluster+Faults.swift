@@ -85,11 +85,11 @@ extension SimulatedCluster {
         let waiting = stalled
         stalled.removeAll()
         for event in waiting {
-            guard case .arrival(_, let from, let to, _, let passage?) = event else { continue }
-            let connection = network.connection(from, to, passage.lane)
+            guard case .arrival(_, let from, let to, _, let ticket?) = event else { continue }
+            let connection = network.connection(from, to, ticket.lane)
             if network.isCut(from, to) {
                 stalled.append(event)
-            } else if connection.generation == passage.generation {
+            } else if connection.generation == ticket.generation {
                 queue.schedule(event, at: connection.arrival(notBefore: now))
             } else {
                 count(\.lost)
@@ -135,7 +135,7 @@ extension SimulatedCluster {
     public mutating func startFaults() {
         faultsAreActive = true
         network.rules = mix.network
-        for strike in Strike.allCases { scheduleStrike(strike) }
+        for row in faults.indices { scheduleStrike(row) }
     }
 
     /// No fault strikes any more, and what is broken is mended for the processes in `healthy`: they run,
@@ -143,22 +143,10 @@ extension SimulatedCluster {
     /// healthy ones works in the directions that `cut` says.
     public mutating func stopFaults(healthy: [ProcessID], cuttingOff cut: RemainingLinks = .both) {
         faultsAreActive = false
-        mix.network.lossPPM = 0
-        mix.network.duplicationPPM = 0
-        mix.network.delay.spikesPPM = 0
-        mix.sync.spikesPPM = 0
+        // Clogs end before partitions, so that stalled messages find their links free.
+        for fault in faults.reversed() { fault.heal?(&self) }
         network.rules = mix.network
-        network.unclogAll()
-        partitionGeneration += 1
-        heal()
-        for host in hosts where healthy.contains(host.id) {
-            let index = index(of: host.id)
-            hosts[index].crashesAtNextSync = false
-            hosts[index].slowUntil = .zero
-            hosts[index].disk.cachedFiles.mendSyncs()
-            resume(host.id)
-            if hosts[index].process == nil { start(host.id) }
-        }
+        healMachines(of: healthy)
         for other in hosts where !healthy.contains(other.id) {
             for id in healthy {
                 if cut != .outward { network.cut(index(of: id), index(of: other.id), at: now) }
@@ -177,12 +165,14 @@ extension SimulatedCluster {
             guard case .arrival(_, let from, let to, _, _) = event else { return false }
             return network.isSheltered(from, to)
         }
-        for host in hosts where processes.contains(host.id) {
-            let index = index(of: host.id)
-            hosts[index].crashesAtNextSync = false
-            hosts[index].disk.cachedFiles.mendSyncs()
-            resume(host.id)
-            if hosts[index].process == nil { start(host.id) }
+        healMachines(of: processes)
+    }
+
+    /// Ends every fault on the machines of these processes, and starts the processes that are down.
+    private mutating func healMachines(of healthy: [ProcessID]) {
+        for index in hosts.indices where healthy.contains(hosts[index].id) {
+            for fault in faults { fault.healMachine?(&self, index) }
+            start(hosts[index].id)
         }
     }
 
@@ -199,58 +189,25 @@ extension SimulatedCluster {
         case outward
     }
 
-    private func strikes(_ strike: Strike) -> FaultMix.Strikes? {
-        switch strike {
-        case .crash: mix.crashes
-        case .partition: mix.partitions
-        case .clog: mix.clogs
-        case .pause: mix.pauses
-        case .reset: mix.resets
-        case .halfOpen: mix.halfOpens
-        case .suspension: mix.suspensions
-        case .clockJump: mix.clockJumps
-        case .slowDisk: mix.slowDisks
-        }
+    private mutating func scheduleStrike(_ row: Int) {
+        guard let strike = faults[row].strike, let times = mix[keyPath: strike.times] else { return }
+        let span = faultRandom.below(2 * times.every.nanoseconds + 1)
+        queue.schedule(.strike(row: row), at: now + TimeSpan(nanoseconds: span))
     }
 
-    private mutating func scheduleStrike(_ strike: Strike) {
-        guard let strikes = strikes(strike) else { return }
-        let span = faultRandom.below(2 * strikes.every.nanoseconds + 1)
-        queue.schedule(.strike(strike), at: now + TimeSpan(nanoseconds: span))
-    }
-
-    mutating func onStrike(_ strike: Strike) -> Occurrence {
-        guard faultsAreActive, let strikes = strikes(strike), counts.strikes < mix.mostStrikes ?? .max
+    mutating func onStrike(_ row: Int) -> Occurrence {
+        guard faultsAreActive, counts.strikes < mix.mostStrikes ?? .max, let strike = faults[row].strike,
+            let times = mix[keyPath: strike.times]
         else { return .other }
         count(\.strikes)
-        scheduleStrike(strike)
-        let lasting = faultRandom.span(in: strikes.lasting)
+        scheduleStrike(row)
+        let lasting = faultRandom.span(in: times.lasting)
         let index = faultRandom.index(hosts.count)
-        let victim = hosts[index].id
-        // A partition and a clog spare what is sheltered by themselves.
         if network.sheltered[index], strike.isOfOneMachine { return .other }
-        switch strike {
-        case .crash: return strikeDown(victim, for: lasting)
-        case .partition: strikePartition(for: lasting)
-        case .clog: clog(victim, hosts[faultRandom.index(hosts.count)].id, lasting: lasting)
-        case .pause: pause(victim, lasting: lasting)
-        case .reset: strikeConnection(index) { $0.reset($1, $2, $0.faultRandom.element(Lane.allCases)) }
-        case .halfOpen:
-            let isMutual = faultRandom.coin()
-            // Those of old, or one of them.
-            let lanes = faultRandom.coin() ? Lane.allCases : [faultRandom.element(Lane.allCases)]
-            strikeConnection(index) {
-                $0.halfOpen($1, $2, lanes)
-                if isMutual { $0.halfOpen($2, $1, lanes) }
-            }
-        case .suspension: suspend(victim, lasting: lasting)
-        case .clockJump: advanceClock(of: victim, by: lasting)
-        case .slowDisk: slowDisk(of: victim, lasting: lasting)
-        }
-        return .other
+        return strike.hit(&self, hosts[index].id, lasting)
     }
 
-    private mutating func strikeDown(_ victim: ProcessID, for span: TimeSpan) -> Occurrence {
+    mutating func strikeDown(_ victim: ProcessID, for span: TimeSpan) -> Occurrence {
         if faultRandom.chance(mix.blackoutsPPM) {
             count(\.blackouts)
             for host in hosts where host.process != nil && !network.sheltered[self.index(of: host.id)] {
@@ -269,16 +226,21 @@ extension SimulatedCluster {
         return .crashed(victim)
     }
 
-    /// With another process, unless both are sheltered.
-    private mutating func strikeConnection(
-        _ from: Int, _ strike: (inout Self, ProcessID, ProcessID) -> Void
-    ) {
-        let to = faultRandom.index(hosts.count)
-        guard from != to, !network.isSheltered(from, to) else { return }
-        strike(&self, hosts[from].id, hosts[to].id)
+    /// The other end of a connection to strike; nil when the draw is the victim, or both are sheltered.
+    mutating func drawnPeer(of victim: ProcessID) -> ProcessID? {
+        let (from, to) = (index(of: victim), faultRandom.index(hosts.count))
+        return from == to || network.isSheltered(from, to) ? nil : hosts[to].id
     }
 
-    private mutating func strikePartition(for span: TimeSpan) {
+    mutating func strikeHalfOpen(_ victim: ProcessID) {
+        let isMutual = faultRandom.coin()
+        let lanes = faultRandom.coin() ? Lane.allCases : [faultRandom.element(Lane.allCases)]
+        guard let other = drawnPeer(of: victim) else { return }
+        halfOpen(victim, other, lanes)
+        if isMutual { halfOpen(other, victim, lanes) }
+    }
+
+    mutating func strikePartition(for span: TimeSpan) {
         let kind = faultRandom.element(mix.partitionKinds)
         count(\.partitions)
         partitionGeneration += 1

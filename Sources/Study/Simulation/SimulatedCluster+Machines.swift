@@ -58,12 +58,3 @@ extension SimulatedCluster {
         trace.note(.slowed, at: now, process)
     }
 }
-
-extension Strike {
-    var isOfOneMachine: Bool {
-        switch self {
-        case .crash, .pause, .suspension, .clockJump, .slowDisk: true
-        case .partition, .clog, .reset, .halfOpen: false
-        }
-    }
-}

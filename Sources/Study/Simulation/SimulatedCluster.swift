@@ -59,6 +59,7 @@ public struct SimulatedCluster<Process: SimulatedProcess> {
 
     public let processes: [ProcessID]
     let hosts: [SimulatedHost<Process>]
+    let faults = Fault<Process>.all
     var network: Network
     var queue = EventQueue<SimulatedEvent<Process>>()
     var faultRandom: SeededRandom
@@ -185,9 +186,9 @@ public struct SimulatedCluster<Process: SimulatedProcess> {
 
     private mutating func perform(_ event: SimulatedEvent<Process>) -> Occurrence {
         switch event {
-        case .arrival(let message, let from, let to, let stamp, let passage):
-            if let passage, from != to {
-                guard network.connection(from, to, passage.lane).generation == passage.generation else {
+        case .arrival(let message, let from, let to, let stamp, let ticket):
+            if let ticket, from != to {
+                guard network.connection(from, to, ticket.lane).generation == ticket.generation else {
                     counts.lost += 1
                     return .other
                 }
@@ -221,8 +222,8 @@ public struct SimulatedCluster<Process: SimulatedProcess> {
         case .resume(let index, let incarnation):
             if hosts[index].incarnation == incarnation { resume(hosts[index].id) }
             return .other
-        case .strike(let strike):
-            return onStrike(strike)
+        case .strike(let row):
+            return onStrike(row)
         case .heal(let generation):
             if generation == partitionGeneration { heal() }
             return .other
@@ -381,8 +382,8 @@ public struct SimulatedCluster<Process: SimulatedProcess> {
             return
         }
         let generation = network.connection(from, to, parcel.lane).generation
-        let passage = Passage(lane: parcel.lane, generation: generation)
-        let event = SimulatedEvent<Process>.arrival(message, from: from, to: to, stamp, passage)
+        let ticket = ConnectionTicket(lane: parcel.lane, generation: generation)
+        let event = SimulatedEvent<Process>.arrival(message, from: from, to: to, stamp, ticket)
         if from != to, network.isCut(from, to) {
             stalled.append(event)
         } else {

@@ -98,7 +98,7 @@ struct Stamp {
 
 /// What is to happen. Processes are named by index.
 enum SimulatedEvent<Process: SimulatedProcess> {
-    case arrival(Process.Message, from: Int, to: Int, Stamp, Passage?)
+    case arrival(Process.Message, from: Int, to: Int, Stamp, ConnectionTicket?)
     case timer(Process.Timer, generation: UInt64, at: Int, incarnation: Int)
     case synced(upTo: UInt64, at: Int, incarnation: Int)
     case stored(upTo: UInt64, at: Int, incarnation: Int)
@@ -107,7 +107,8 @@ enum SimulatedEvent<Process: SimulatedProcess> {
     case redial(Int, by: Int, incarnation: Int)
     case restart(Int, incarnation: Int)
     case resume(Int, incarnation: Int)
-    case strike(Strike)
+    /// The fault in this row of the table strikes.
+    case strike(row: Int)
     case heal(generation: UInt64)
     case wake(UInt64)
 
@@ -125,11 +126,7 @@ enum SimulatedEvent<Process: SimulatedProcess> {
 }
 
 /// The connection on which a message travels.
-struct Passage {
+struct ConnectionTicket {
     let lane: Lane
     let generation: Int
-}
-
-enum Strike: UInt64, CaseIterable {
-    case crash, partition, clog, pause, reset, halfOpen, suspension, clockJump, slowDisk
 }

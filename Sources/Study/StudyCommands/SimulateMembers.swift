@@ -18,7 +18,7 @@ enum SimulateMembers {
           --trace          print the whole trace of each run
           --keep-going     go on after a failure
           --without KINDS  without these kinds of faults, of all that the seeds draw: \
-        \(MemberFault.allCases.map(\.rawValue).joined(separator: ", "))
+        \(MemberFault.all.map(\.name).joined(separator: ", "))
           --faults KINDS   with these kinds of faults alone, or none
           --operations N   clients ask for no more than N things while faults strike
           --strikes N      no more than N faults strike
@@ -103,7 +103,7 @@ enum SimulateMembers {
         if flag == "--without" || flag == "--faults" {
             guard let faults = MemberReduction.faults(in: value) else { return false }
             let isKept = flag == "--faults"
-            for fault in MemberFault.allCases where faults.contains(fault) != isKept {
+            for fault in MemberFault.all where faults.contains(fault) != isKept {
                 options.reduction.leaveOut(fault)
             }
             return true

@@ -2,86 +2,81 @@ import Automata
 import Paxos
 import Simulation
 
-/// A kind of fault, or of hardship, that a run of members may be spared, as it is called on a command line.
-public enum MemberFault: String, Hashable, Sendable, CaseIterable {
-    case crashes
-    /// All members at once.
-    case blackouts
-    /// A crash takes the machine along, and what its disk had not synced.
-    case powerLosses = "power-losses"
-    /// A machine goes without a word to those who had connections to it.
-    case silentMachines = "silent-machines"
-    case failedStarts = "failed-starts"
-    case failedSyncs = "failed-syncs"
-    case slowSyncs = "slow-syncs"
-    case partitions
-    case cloggedLinks = "clogged-links"
-    case lostMessages = "lost-messages"
-    case repeatedMessages = "repeated-messages"
-    case lateMessages = "late-messages"
-    case resets
-    case halfOpens = "half-opens"
-    case pauses
-    case clockRates = "clock-rates"
-    case fullStores = "full-stores"
-    case quotas
-    case stops
-    case slowApplying = "slow-applying"
-    /// Batches that another thread applies.
-    case otherThreads = "other-threads"
-    case smallLimits = "small-limits"
-    case learners
-    case memberChanges = "member-changes"
-    case lostDisks = "lost-disks"
-    case damagedLogs = "damaged-logs"
-    case suspensions
-    case clockJumps = "clock-jumps"
-    case slowDisks = "slow-disks"
-    /// Whoever uses the tree beside the keys.
-    case treeClients = "tree-clients"
-    case cellClients = "cell-clients"
+/// One kind of fault or hardship in a run of members: a row of the table `all`. The run, the statistics, the
+/// shrinker and the command line all read that table.
+///
+/// A row never changes, and its key path captures nothing, so threads may share it.
+public struct MemberFault: Hashable, @unchecked Sendable {
+    /// How a fault strikes that the run itself brings about.
+    struct Strike {
+        /// The mean time between two; nil when the run has none.
+        let gap: (MemberPlan) -> TimeSpan?
+        /// Returns the time until its next step, or nil to leave that to chance.
+        let hit: (inout MemberRun) throws(Violation) -> TimeSpan?
+    }
 
-    /// Takes it out of a run, whose other parts stay as they were drawn.
-    func leave(_ plan: inout MemberPlan) {
-        switch self {
-        case .crashes: plan.mix.crashes = nil
-        case .blackouts: plan.mix.blackoutsPPM = 0
-        case .powerLosses: plan.mix.crashRules.powerLossPPM = 0
-        case .silentMachines: plan.mix.powerCutsPPM = 0
-        case .failedStarts: plan.mix.failedStartsPPM = 0
-        case .failedSyncs: plan.mix.failedSyncsPPM = 0
-        case .slowSyncs: plan.mix.sync.spikesPPM = 0
-        case .partitions: plan.mix.partitions = nil
-        case .cloggedLinks: plan.mix.clogs = nil
-        case .lostMessages: plan.mix.network.lossPPM = 0
-        case .repeatedMessages: plan.mix.network.duplicationPPM = 0
-        case .lateMessages: plan.mix.network.delay.spikesPPM = 0
-        case .resets: plan.mix.resets = nil
-        case .halfOpens: plan.mix.halfOpens = nil
-        case .pauses: plan.mix.pauses = nil
-        case .clockRates: plan.mix.clockSkewPPM = 0
-        case .fullStores: plan.fillsStores = false
-        case .quotas:
-            plan.hasQuota = false
-            plan.host.member.limits.quotaBytes = 0
-        case .stops: plan.stopsMembers = false
-        case .slowApplying: plan.host.applyDelay = .zero
-        case .otherThreads: plan.host.awayPerMille = 0
-        case .smallLimits:
-            plan.host.replica.entriesInFlightLimit = 1_000
-            plan.host.replica.unappliedEntriesLimit = 1_000
-            plan.host.member.pendingRequestLimit = 1_000
-        case .learners:
-            plan.learners = []
-            plan.host.first = Configuration(voters: plan.voters, disks: plan.host.first.disks)
-        case .memberChanges: plan.troubles.changes = .none
-        case .lostDisks: plan.troubles.lossGap = nil
-        case .damagedLogs: plan.troubles.damageGap = nil
-        case .suspensions: plan.mix.suspensions = nil
-        case .clockJumps: plan.mix.clockJumps = nil
-        case .slowDisks: plan.mix.slowDisks = nil
-        case .treeClients: plan.tree.clients = 0
-        case .cellClients: plan.cell.clients = 0
-        }
+    /// As on a command line.
+    public let name: String
+    /// Takes the fault out of a run, whose other parts stay as they were drawn.
+    let remove: (inout MemberPlan) -> Void
+    var strike: Strike?
+    var count: (title: String, path: KeyPath<SimulatedCluster<MemberHost>.Counts, Int>)?
+
+    public static func named(_ name: String) -> MemberFault? { all.first { $0.name == name } }
+
+    public static func == (a: MemberFault, b: MemberFault) -> Bool { a.name == b.name }
+    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
+
+    /// The rows of every simulation, then those that only members have.
+    public static let all = Fault<MemberHost>.all.map(MemberFault.init) + ofMembers
+
+    private static let ofMembers: [MemberFault] = [
+        MemberFault(name: "full-stores", remove: { $0.fillsStores = false }),
+        MemberFault(
+            name: "quotas",
+            remove: { plan in
+                plan.hasQuota = false
+                plan.host.member.limits.quotaBytes = 0
+            }),
+        MemberFault(name: "stops", remove: { $0.stopsMembers = false }),
+        MemberFault(name: "slow-applying", remove: { $0.host.applyDelay = .zero }),
+        MemberFault(name: "other-threads", remove: { $0.host.awayPerMille = 0 }),
+        MemberFault(
+            name: "small-limits",
+            remove: { plan in
+                plan.host.replica.entriesInFlightLimit = 1_000
+                plan.host.replica.unappliedEntriesLimit = 1_000
+                plan.host.member.pendingRequestLimit = 1_000
+            }),
+        MemberFault(name: "learners", remove: { $0.removeLearners() }),
+        MemberFault(
+            name: "member-changes", remove: { $0.troubles.changes = .none },
+            strike: Strike(
+                gap: { $0.troubles.changes == .none ? nil : $0.troubles.changeGap },
+                hit: { run throws(Violation) in
+                    try run.changeMembers()
+                    return nil
+                })),
+        MemberFault(
+            name: "lost-disks", remove: { $0.troubles.lossGap = nil },
+            strike: Strike(gap: { $0.troubles.lossGap }, hit: { $0.loseDisk() }),
+            count: ("disks or logs or stores lost", \.wipes)),
+        MemberFault(
+            name: "damaged-logs", remove: { $0.troubles.damageGap = nil },
+            strike: Strike(
+                gap: { $0.troubles.damageGap },
+                hit: { run throws(Violation) in
+                    try run.damageLog()
+                    return nil
+                })),
+        MemberFault(name: "tree-clients", remove: { $0.tree.clients = 0 }),
+        MemberFault(name: "cell-clients", remove: { $0.cell.clients = 0 }),
+    ]
+}
+
+extension MemberFault {
+    /// The cluster strikes and heals this fault by itself.
+    fileprivate init(_ fault: Fault<MemberHost>) {
+        self.init(name: fault.name, remove: { fault.remove(&$0.mix) }, count: fault.count)
     }
 }

@@ -28,7 +28,8 @@ struct MemberPlan {
 
     init(_ options: MemberRun.Options, from random: inout SeededRandom) {
         let count = random.element([1, 2, 3, 3, 3, 5])
-        troubles = MemberTroubles(seed: options.seed, voters: count)
+        mix = FaultMix.drawn(processes: count, from: &random)
+        troubles = MemberTroubles(seed: options.seed, voters: count, &mix)
         tree = TreePlan(seed: options.seed)
         catalog = CatalogPlan(seed: options.seed)
         cell = CellPlan(seed: options.seed)
@@ -36,7 +37,6 @@ struct MemberPlan {
         voters = Array(all[..<count])
         learners = Array(all[count..<count + troubles.learners])
         spares = Array(all[(count + troubles.learners)...])
-        mix = FaultMix.drawn(processes: count, from: &random)
 
         var replica = Replica.Settings(process: voters[0])
         replica.heartbeatInterval = .milliseconds(random.element([10, 30, 100]))
@@ -49,7 +49,7 @@ struct MemberPlan {
             replica.leaseReadsClockDriftPPM = 50_000
             mix.clockSkewPPM = min(mix.clockSkewPPM, 20_000)
             // Such reads rest on clocks that differ by no more than that.
-            troubles.clockJumps = nil
+            mix.clockJumps = nil
         }
         requestGap = .milliseconds(random.element([5, 15, 40, 150]))
 
@@ -70,13 +70,16 @@ struct MemberPlan {
         faultySpan = .milliseconds(UInt64(random.number(in: 4_000...15_000)))
         fillsStores = random.chance(300_000)
         stopsMembers = random.chance(400_000)
-        connections = Self.connections(&mix, replica, &random)
-        (mix.suspensions, mix.clockJumps, mix.slowDisks) =
-            (troubles.suspensions, troubles.clockJumps, troubles.slowDisks)
+        connections = Self.connections(&mix, count, replica, &random)
         options.reduction.apply(to: &self)
     }
 
     var processes: [ProcessID] { host.processes }
+
+    mutating func removeLearners() {
+        learners = []
+        host.first = Configuration(voters: voters, disks: host.first.disks)
+    }
 
     /// Each voter with its disk.
     private static func first(
@@ -89,7 +92,7 @@ struct MemberPlan {
     }
 
     private static func connections(
-        _ mix: inout FaultMix, _ replica: Replica.Settings, _ random: inout SeededRandom
+        _ mix: inout FaultMix, _ count: Int, _ replica: Replica.Settings, _ random: inout SeededRandom
     ) -> ConnectionPolicy? {
         guard random.coin() else { return nil }
         mix.network.isOrdered = true
@@ -97,10 +100,7 @@ struct MemberPlan {
         // What is late holds up all that is behind it.
         mix.network.lossPPM /= 10
         mix.network.delay.spikesPPM /= 10
-        let gap = random.span(in: .milliseconds(200) ... .seconds(3))
-        if random.coin() { mix.resets = .init(every: gap, lasting: .zero ... .zero) }
-        if random.coin() { mix.halfOpens = .init(every: gap, lasting: .zero ... .zero) }
-        if random.coin() { mix.powerCutsPPM = 500_000 }
+        mix.draw(.connections, processes: count, from: &random)
         return ConnectionPolicy(
             LinkTimes(electionTimeout: replica.electionTimeout), carriedWithinTimeout: nil)
     }

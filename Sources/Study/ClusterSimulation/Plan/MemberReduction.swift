@@ -4,7 +4,7 @@ import Simulation
 /// What a run of members is without, of all that its seed draws. The rest stays as it was drawn, so that a seed and its
 /// reduction name one run as a seed does.
 public struct MemberReduction: Hashable, Sendable {
-    /// In the order in which they are declared.
+    /// In the order of the table.
     public private(set) var without: [MemberFault] = []
     /// Clients ask for no more than so many things while faults strike.
     public var operations: Int?
@@ -16,13 +16,13 @@ public struct MemberReduction: Hashable, Sendable {
     public init() {}
 
     public mutating func leaveOut(_ fault: MemberFault) {
-        without = MemberFault.allCases.filter { $0 == fault || without.contains($0) }
+        without = MemberFault.all.filter { $0 == fault || without.contains($0) }
     }
 
     /// As it stands on a command line behind the seed; empty when nothing is left out.
     public var arguments: String {
         var parts: [String] = []
-        let left = MemberFault.allCases.filter { !without.contains($0) }
+        let left = MemberFault.all.filter { !without.contains($0) }
         if left.count < without.count {
             parts.append("--faults \(Self.list(left))")
         } else if !without.isEmpty {
@@ -35,7 +35,7 @@ public struct MemberReduction: Hashable, Sendable {
     }
 
     private static func list(_ faults: [MemberFault]) -> String {
-        faults.isEmpty ? none : faults.map(\.rawValue).joined(separator: ",")
+        faults.isEmpty ? none : faults.map(\.name).joined(separator: ",")
     }
 
     private static var none: String { "none" }
@@ -43,12 +43,12 @@ public struct MemberReduction: Hashable, Sendable {
     /// The kinds that a list names, as a command line has it; nil when one of them is none.
     public static func faults(in list: String) -> [MemberFault]? {
         if list == none { return [] }
-        let faults = list.split(separator: ",").map { MemberFault(rawValue: String($0)) }
+        let faults = list.split(separator: ",").map { MemberFault.named(String($0)) }
         return faults.contains(nil) ? nil : faults.compactMap { $0 }
     }
 
     func apply(to plan: inout MemberPlan) {
-        for fault in without { fault.leave(&plan) }
+        for fault in without { fault.remove(&plan) }
         plan.operations = operations
         plan.mix.mostStrikes = strikes
         if let milliseconds {

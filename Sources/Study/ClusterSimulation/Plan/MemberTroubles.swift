@@ -20,15 +20,13 @@ struct MemberTroubles {
     var lossGap: TimeSpan?
     /// The mean time between two logs in which something is not as it was written; nil when none has that.
     var damageGap: TimeSpan?
-    var suspensions: FaultMix.Strikes?
-    var clockJumps: FaultMix.Strikes?
-    var slowDisks: FaultMix.Strikes?
     /// So often the members compare their stores; nil: never.
     var comparisonInterval: TimeSpan?
 
     static let spares = 3
 
-    init(seed: UInt64, voters: Int) {
+    /// Adds the faults of machines to `mix`.
+    init(seed: UInt64, voters: Int, _ mix: inout FaultMix) {
         var random = SeededRandom(seed: seed ^ 0x7472_6f75_626c_6573)
         func gap(_ range: ClosedRange<UInt64>) -> TimeSpan {
             random.span(in: .milliseconds(range.lowerBound) ... .milliseconds(range.upperBound))
@@ -42,15 +40,7 @@ struct MemberTroubles {
         let losesVotes = lossGap != nil || damageGap != nil
         changes =
             if losesVotes { random.coin() ? .repairs : .none } else { random.chance(600_000) ? .any : .none }
-        if random.chance(300_000) {
-            suspensions = .init(every: gap(500...5_000), lasting: .milliseconds(10)...gap(50...6_000))
-        }
-        if random.chance(200_000) {
-            clockJumps = .init(every: gap(500...4_000), lasting: .milliseconds(1)...gap(100...5_000))
-        }
-        if random.chance(300_000) {
-            slowDisks = .init(every: gap(500...5_000), lasting: .milliseconds(100)...gap(500...4_000))
-        }
+        mix.draw(.machines, processes: voters, from: &random)
         if random.coin() { comparisonInterval = gap(200...4_000) }
     }
 }

@@ -36,13 +36,12 @@ public struct MemberRun {
         static let request: UInt64 = 1
         static let operate: UInt64 = 2
         static let probe: UInt64 = 3
-        static let change: UInt64 = 4
-        static let loss: UInt64 = 5
-        static let damage: UInt64 = 6
         static let watch: UInt64 = 7
         static let tree: UInt64 = 8
         static let catalog: UInt64 = 9
         static let cell: UInt64 = 10
+        /// The fault in row i of `MemberFault.all` strikes at this token plus i.
+        static let firstFault: UInt64 = 100
     }
 
     let plan: MemberPlan
@@ -142,11 +141,10 @@ public struct MemberRun {
         cluster.startFaults()
         cluster.wake(Wake.request, after: plan.requestGap)
         cluster.wake(Wake.operate, after: .seconds(1))
-        if plan.troubles.changes != .none {
-            cluster.wake(Wake.change, after: clients.gap(plan.troubles.changeGap))
+        for (row, fault) in MemberFault.all.enumerated() {
+            guard let gap = fault.strike?.gap(plan) else { continue }
+            cluster.wake(Wake.firstFault + UInt64(row), after: clients.gap(gap))
         }
-        if let gap = plan.troubles.lossGap { cluster.wake(Wake.loss, after: clients.gap(gap)) }
-        if let gap = plan.troubles.damageGap { cluster.wake(Wake.damage, after: clients.gap(gap)) }
         cluster.wake(Wake.watch, after: watches.gap())
         if plan.tree.clients > 0 { cluster.wake(Wake.tree, after: trees.gap()) }
         if plan.catalog.clients > 0 { cluster.wake(Wake.catalog, after: places.gap()) }
@@ -162,16 +160,12 @@ public struct MemberRun {
             case .woke(Wake.operate):
                 try operate()
                 cluster.wake(Wake.operate, after: clients.gap(.milliseconds(1_500)))
-            case .woke(Wake.change):
-                try changeMembers()
-                cluster.wake(Wake.change, after: clients.gap(plan.troubles.changeGap))
-            case .woke(Wake.loss):
-                if let gap = plan.troubles.lossGap {
-                    cluster.wake(Wake.loss, after: loseDisk() ?? clients.gap(gap))
-                }
-            case .woke(Wake.damage):
-                try damageLog()
-                if let gap = plan.troubles.damageGap { cluster.wake(Wake.damage, after: clients.gap(gap)) }
+            case .woke(let token) where token >= Wake.firstFault:
+                guard let strike = MemberFault.all[Int(token - Wake.firstFault)].strike,
+                    let gap = strike.gap(plan)
+                else { break }
+                let next = try strike.hit(&self)
+                cluster.wake(token, after: next ?? clients.gap(gap))
             case .woke(Wake.watch): try watch(isSettling: false)
             case .woke(Wake.tree): try useTree()
             case .woke(Wake.catalog): try useCatalog()
@@ -230,7 +224,7 @@ public struct MemberRun {
             lose(process)
             return
         }
-        statistics.requests += 1
+        statistics[.requests] += 1
         try onNews()
     }
 
@@ -296,7 +290,7 @@ public struct MemberRun {
                 guard let operation = clients.take(client.token) else {
                     throw Violation(.invariant, "\(process) answered \(client.token) twice, or unasked")
                 }
-                if case .failure = result { statistics.failed += 1 } else { statistics.answered += 1 }
+                if case .failure = result { statistics[.failed] += 1 } else { statistics[.answered] += 1 }
                 if case .failure(let error) = result { noteUnserved(operation, error) }
                 if case .success(.ready) = result { noteRead(at: process) }
                 try judge.onAnswer(

@@ -28,7 +28,7 @@ struct MemberShrinker {
         var isSmaller = true
         while isSmaller, mayRun {
             isSmaller = false
-            for fault in MemberFault.allCases where !smallest.without.contains(fault) {
+            for fault in MemberFault.all where !smallest.without.contains(fault) {
                 isSmaller = fails { $0.leaveOut(fault) } || isSmaller
             }
             isSmaller = lower(\.milliseconds, from: outcome.milliseconds) || isSmaller
@@ -60,7 +60,7 @@ struct MemberShrinker {
         change(&candidate)
         runs += 1
         let outcome = attempt(candidate)
-        events += outcome.statistics.events
+        events += outcome.statistics[.events]
         guard outcome.violation?.rule == rule else { return false }
         (smallest, self.outcome) = (candidate, outcome)
         return true

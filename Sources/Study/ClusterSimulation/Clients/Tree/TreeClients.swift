@@ -173,7 +173,7 @@ struct TreeClients {
 
 extension MemberStatistics {
     mutating func note(_ trees: TreeClients, _ judge: TreeJudge) {
-        watchEvents += trees.events
+        self[.watchEvents] += trees.events
         points.merge(trees.points, uniquingKeysWith: +)
         points.merge(judge.points, uniquingKeysWith: +)
     }

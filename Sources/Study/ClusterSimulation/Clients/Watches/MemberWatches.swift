@@ -214,7 +214,7 @@ struct MemberWatches {
 
 extension MemberStatistics {
     mutating func note(_ watches: MemberWatches) {
-        watchEvents = watches.events
+        self[.watchEvents] += watches.events
         points.merge(watches.points, uniquingKeysWith: +)
     }
 }
