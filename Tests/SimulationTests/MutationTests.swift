@@ -1,17 +1,15 @@
 import ClusterSimulation
-import Simulation
 import Testing
 
 /// Each deliberate error breaks one rule on which the safety of the replica rests. A checker that lets one
 /// of them pass would let the same error in the replica pass.
 @Suite("Deliberate errors are caught") struct MutationTests {
     struct Mutation: Sendable, CustomTestStringConvertible {
-        let flaw: HostFlaw
+        let flaw: MemberFlaw
         let processes: Int
         /// One of these must be seen to be broken.
         let rules: [Violation.Rule]
-        /// Instead of the mixes that the seeds draw.
-        var mix: FaultMix?
+        var isRestless = false
 
         var testDescription: String { "\(flaw)" }
     }
@@ -20,7 +18,7 @@ import Testing
 
     static let mutations: [Mutation] = [
         Mutation(flaw: .answersBeforeDurable, processes: 3, rules: [.durability]),
-        Mutation(flaw: .forgetsPromises, processes: 3, rules: unsafe, mix: .restless),
+        Mutation(flaw: .forgetsPromises, processes: 3, rules: unsafe, isRestless: true),
         Mutation(flaw: .losesTail, processes: 3, rules: unsafe + [.recovery]),
         Mutation(flaw: .readsWithoutQuorum, processes: 3, rules: [.linearizability]),
         Mutation(flaw: .retriesProposals, processes: 3, rules: [.atMostOnce]),
@@ -36,10 +34,11 @@ import Testing
     @Test("the checkers see it within a bounded number of seeds, and name the seed", arguments: mutations)
     func isCaught(_ mutation: Mutation) {
         for seed in 1...Self.mostSeeds {
-            var options = RunOptions(seed: seed, processes: mutation.processes)
+            var options = MemberRun.Options(seed: seed)
+            options.processes = mutation.processes
             options.flaw = mutation.flaw
-            options.mix = mutation.mix
-            guard let violation = ReplicaRun.run(options).violation else { continue }
+            options.isRestless = mutation.isRestless
+            guard let violation = MemberRun.run(options).violation else { continue }
             // A flaw may first show as a cluster that does not recover; what counts is the rule it breaks.
             guard mutation.rules.contains(violation.rule) else { continue }
             print(
@@ -51,18 +50,17 @@ import Testing
 
     @Test("every deliberate error has its test")
     func allAreListed() {
-        #expect(Set(Self.mutations.map(\.flaw)) == Set(HostFlaw.allCases))
+        #expect(Set(Self.mutations.map(\.flaw) + MemberRunTests.flaws) == Set(MemberFlaw.allCases))
     }
 
     @Test("a failing sweep says the seed, the rule, the last of the trace and the command that replays it")
     func failureIsReplayable() {
-        var options = SeedSweep.Options()
+        var options = MemberSweep.Options()
         options.seeds = 5
         options.flaw = .appliesOutOfOrder
-        options.mix = .restless
+        (options.processes, options.isRestless, options.shrinks) = (3, true, false)
         options.lastLines = 20
-        options.command = "synod simulate"
-        var sweep = SeedSweep(options)
+        var sweep = MemberSweep(options)
         var lines: [String] = []
         #expect(!sweep.run { lines.append($0) })
         let seed = sweep.failures[0].seed

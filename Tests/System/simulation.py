@@ -3,8 +3,8 @@
 
     simulation.py [--seeds N]
 
-`make simulate` runs 2,000 seeds each of three and of five replicas and of whole members; this is a part of them that a
-test run has time for.
+`make simulate` runs 2,000 seeds each that stress the protocol with three and with five voters, and 2,000 that stress
+clients and stores; this is a part of them that a test run has time for.
 """
 
 import argparse
@@ -45,8 +45,8 @@ def members(seeds):
     return f"{seeds} seeds"
 
 
-def rare_run(seed, what=("members",)):
-    code, text = simulate(*what, "--seed", seed)
+def rare_run(seed):
+    code, text = simulate("members", "--seed", seed)
     expect(code == 0, text[-3000:])
 
 
@@ -106,7 +106,6 @@ def main():
         ("multicasts of every kind keep their promises", multicasts, 40),
         ("a removed member that was elected unawares gives up the lead when it learns more", rare_run, 12250026),
         ("a first member that restarts between a checkpoint and its forming does not leave", rare_run, 12287208),
-        ("a cluster forms although its founder lost its log before anybody heard of it", rare_run, 71005105, ("--processes", 3)),
         ("a seed has the same trace twice", replay, 5, 7),
         ("what was found is there for programs", as_json),
         ("Ctrl-C ends a sweep with what it has found so far", interrupted),

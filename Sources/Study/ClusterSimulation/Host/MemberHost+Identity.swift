@@ -13,6 +13,8 @@ struct MemberIdentity {
     /// Whether it is still to be made durable for the first time.
     let isNew: Bool
     fileprivate(set) var isFormed: Bool
+    /// Durable. Nil as well in a run whose members do not found their cluster.
+    fileprivate(set) var formation: Formation?
     /// Cells are written whole, and counted as the simulator does.
     fileprivate var stores: UInt64 = 0
     /// The write that names the disk, and the one that says that the cluster is formed; nil when they are done.
@@ -24,6 +26,9 @@ struct MemberIdentity {
         isNew = bytes == nil
         disk = bytes.map { DiskID($0[..<8].reversed().reduce(0) { $0 << 8 | UInt64($1) }) } ?? drawn
         isFormed = bytes.map { $0.count > 8 } ?? false
+        guard let bytes, bytes.count > 9 else { return }
+        formation = try? bytes[9...].withUnsafeBytes { try Formation(decoding: $0) }
+        precondition(formation != nil, "the formation on disk \(disk) cannot be read")
     }
 
     /// Nothing is said or written before the name of the disk is durable.
@@ -42,9 +47,10 @@ struct MemberIdentity {
     }
 }
 
-// A disk gets its name, then its log, then the formation of its cluster, each durable before the next. (How members find
-// out how their cluster is formed is what `ReplicaHost` shows; here they know as soon as they may.)
+// A disk gets its name, then its log, then the formation of its cluster, each durable before the next.
 extension MemberHost {
+    var firstConfiguration: Configuration { identity.formation?.configuration ?? settings.first }
+
     mutating func nameDisk(_ outputs: inout [Output]) {
         identity.stores += 1
         identity.naming = identity.stores
@@ -58,6 +64,8 @@ extension MemberHost {
             endTurn(&outputs)
         case .requested(.client(_, let client)), .requested(.change(_, let client)):
             answer(client, .failure(.noLeader), &outputs)
+        case .requested(.together(let requests)):
+            for request in requests { whileNamed(.requested(request), &outputs) }
         case .requested(.capacity(let bytes)): store.leave(bytes)
         case .requested(.stop): outputs.append(.end)
         case .start, .received, .timerFired, .durable, .filesTurn, .absent, .requested(.watchers): break
@@ -77,15 +85,24 @@ extension MemberHost {
         if let formed = identity.forming, formed <= number {
             identity.forming = nil
             identity.isFormed = true
-            tell(.formed(settings.first), &outputs)
+            identity.formation = founding?.automaton.formation
+            if founding == nil { tell(.formed(settings.first), &outputs) }
+            stepFounding(.recorded, &outputs)
         }
     }
 
     /// A formation says that there is a log, so there must be one before.
     mutating func recordFormation(_ outputs: inout [Output]) {
-        guard !identity.isFormed, identity.forming == nil else { return }
+        guard !identity.isFormed, identity.forming == nil, log?.isDurable(RecordNumber(1)) == true else {
+            return
+        }
+        var bytes = identity.bytes + [1]
+        if let founding {
+            guard let formation = founding.automaton.formation else { return }
+            formation.encode(into: &bytes)
+        }
         identity.stores += 1
         identity.forming = identity.stores
-        outputs.append(.store(identity.bytes + [1], cell: MemberIdentity.cell))
+        outputs.append(.store(bytes, cell: MemberIdentity.cell))
     }
 }

@@ -17,10 +17,14 @@ extension MemberHost {
         var time = now
         // As if the clock of whoever counts leases ran at twice its rate.
         if settings.flaw == .hurries { time = .zero + now.since(.zero) * 2 }
+        let spotter = spotter(for: input)
         member!.step(input, at: time, into: &self.outputs)
+        spot(with: spotter)
     }
 
     mutating func carryOutAll(_ outputs: inout [Output]) {
+        for point in spotted { outputs.append(.report(.spotted(point))) }
+        spotted.removeAll(keepingCapacity: true)
         let wanted = self.outputs
         self.outputs.removeAll(keepingCapacity: true)
         for want in wanted where !hasFailed { carryOut(want, &outputs) }
@@ -41,13 +45,14 @@ extension MemberHost {
                 outputs.append(.report(.letGo("a message to \(to) before \(complaint) was durable")))
             }
             if log?.isDurable(after) == true {
-                outputs.append(.send(sent, to: to, after: .none))
+                send(sent, to: to, &outputs)
             } else {
                 log?.send(sent, to: to)
             }
         case .setTimer(let timer, let range): outputs.append(.setTimer(.replica(timer), after: range))
         case .cancelTimer(let timer): outputs.append(.cancelTimer(.replica(timer)))
-        case .answer(let client, let result): answer(client, result, &outputs)
+        case .answer(let client, let result):
+            if !retries(client, after: result, &outputs) { answer(client, result, &outputs) }
         case .takeDigest(let slot):
             guard !keeper.isSuspended else { break }
             pass(.storesCompared, &outputs)
@@ -57,7 +62,11 @@ extension MemberHost {
         case .installCheckpoint(let id): installCheckpoint(id, &outputs)
         case .refuseCheckpoint(let id, _): refuseCheckpoint(id, &outputs)
         case .sendCheckpoint(let process): sendCheckpoint(to: process, &outputs)
-        case .trim(let slot): log?.trim(before: slot)
+        case .trim(let slot):
+            log?.trim(before: slot)
+            outputs.append(.report(.counted(.trims)))
+        case .report(.raisesCorrupt(let process, let slot)):
+            outputs.append(.report(.contradicted(by: process, at: slot)))
         case .report(.storeHasRoom): pass(.storeHasRoom, &outputs)
         case .report(.raisesNoSpace): pass(.noSpaceRaised, &outputs)
         case .report(.leaseRenewed): pass(.leaseRenewed, &outputs)
@@ -78,6 +87,11 @@ extension MemberHost {
             hasFailed = true
             outputs += [.end, .useFiles]
         }
+    }
+
+    func send(_ message: MemberMessage, to process: ProcessID, _ outputs: inout [Output]) {
+        let sent = settings.founds ? .ofFormation(identity.formation?.nonce ?? 0, message) : message
+        outputs.append(.send(sent, to: process, after: .none))
     }
 
     mutating func answer(

@@ -2,6 +2,7 @@ import Automata
 import Coordination
 import Member
 import Paxos
+import PeerLinks
 import Replica
 import Simulation
 
@@ -31,6 +32,11 @@ struct MemberHost: SimulatedProcess {
         var flaw: MemberFlaw?
         var watches = WatchPlan()
         var keeper = KeeperPlan()
+        /// Members agree on their formation by `Founding`; otherwise each knows `first` as soon as it may.
+        var founds = false
+        /// Nil when a checkpoint travels in one message.
+        var transfers: TransferSettings?
+        var spotsProtocolPoints = false
     }
 
     private static let beat = TimeSpan.milliseconds(100)
@@ -45,6 +51,8 @@ struct MemberHost: SimulatedProcess {
     var log: SimulatedLog<MemberMessage>?
     let files: SimulatedFiles
     var identity: MemberIdentity
+    /// Nil unless `settings.founds`.
+    var founding: MemberFounding?
     var isRetired = false
     /// It does nothing more, and ends.
     var hasFailed = false
@@ -54,6 +62,11 @@ struct MemberHost: SimulatedProcess {
     var durability = DurabilityWatch()
 
     var outputs: [MemberOutput] = []
+    var spotted: [ProtocolPoint] = []
+    /// A client has asked for a linearizable read in this turn.
+    private(set) var hasNewRead = false
+    /// Commands that wait for an answer, kept only for the flaw that retries them.
+    var retriable: [(client: ClientToken, request: ServiceRequest)] = []
     var now = Instant.zero
     var isWriteAsked = false
     /// The applier as it was when its batch left.
@@ -62,6 +75,7 @@ struct MemberHost: SimulatedProcess {
     // Points and checkpoints.
     var keeper: SimulatedKeeper
     var sending: [(to: ProcessID, number: UInt64)] = []
+    var transfers: Transfers
     var lastNumber: UInt64
 
     // MARK: recovery
@@ -74,20 +88,24 @@ struct MemberHost: SimulatedProcess {
         random = SeededRandom(seed: seed)
         lastNumber = seed
         keeper = SimulatedKeeper(settings.keeper, seed: seed)
+        let times = LinkTimes(electionTimeout: settings.replica.electionTimeout)
+        transfers = Transfers(settings: settings.transfers ?? TransferSettings(times: times))
+        if settings.founds { founding = MemberFounding(identity, settings, nonce: seed | 1) }
         do {
             let hasLog = SimulatedLog<MemberMessage>.isPresent(on: disk)
-            try identity.judge(disk, hasLog: hasLog)
+            if settings.flaw != .startsWithoutLog { try identity.judge(disk, hasLog: hasLog) }
             if let found = try SimulatedStore.found(on: files, settings.keeper) { store = found }
             let applied = try store.layers.read { try AppliedState(from: $0) }
             let configuration =
                 try applied.configuration.isEmpty
-                ? identity.isFormed ? settings.first : .unknown
+                ? identity.isFormed ? firstConfiguration : .unknown
                 : ConfigurationCodec.decode(applied.configuration)
             var durable = ReplicaDurableState(storedUpTo: Slot(applied.slot), configuration)
             var records: [ReplicaRecord] = []
             if hasLog || !identity.isNew {
                 log = try SimulatedLog(files, segmentBytes: settings.segmentBytes) { records.append($0) }
             }
+            Self.spoil(&records, by: settings.flaw)
             for record in records { try durable.absorb(record) }
             durability = DurabilityWatch(recovered: records)
             found = records
@@ -135,6 +153,7 @@ struct MemberHost: SimulatedProcess {
 
     mutating func endTurn(_ outputs: inout [Output]) {
         tell(.gathered, &outputs)
+        hasNewRead = false
         writeWhenDue(&outputs)
         if log?.begin() == true { outputs.append(.useFiles) }
     }
@@ -145,6 +164,7 @@ struct MemberHost: SimulatedProcess {
         outputs.append(.report(.found(found)))
         found = []
         outputs.append(.report(.recovered(upTo: member!.applier.applied, digest)))
+        if let formation = identity.formation { outputs.append(.report(.began(formation))) }
         if identity.isNew { nameDisk(&outputs) } else { begin(&outputs) }
     }
 
@@ -154,6 +174,7 @@ struct MemberHost: SimulatedProcess {
         let others = settings.processes.filter { $0 != settings.replica.process }
         tell(.understood(others.map { MemberVersions($0, CommandVersions()) }), &outputs)
         tell(.reached(others), &outputs)
+        stepFounding(.start, &outputs)
     }
 
     private mutating func onTimer(_ timer: MemberTimer, _ outputs: inout [Output]) {
@@ -172,6 +193,9 @@ struct MemberHost: SimulatedProcess {
             write(&outputs)
         case .batchBack: onBatchBack(&outputs)
         case .keeper: onKeeper(&outputs)
+        case .sending(let process): onSendingTick(process, into: &outputs)
+        case .receiving: onReceivingTick(into: &outputs)
+        case .founding: stepFounding(.timerFired, &outputs)
         case .checkpointWritten: onCheckpointWritten(&outputs)
         case .checkpoint(let process):
             sending.removeAll { $0.to == process }
@@ -182,14 +206,19 @@ struct MemberHost: SimulatedProcess {
     private mutating func onRequest(_ request: MemberRequest, _ outputs: inout [Output]) {
         switch request {
         case .client(let request, let client):
-            if settings.flaw == .readsWithoutRound, case .linearizableRead = request {
-                return answer(client, .success(.ready), &outputs)
+            if case .linearizableRead = request {
+                if answersReadsUnasked { return answer(client, .success(.ready), &outputs) }
+                hasNewRead = true
+            }
+            if settings.flaw == .retriesProposals, case .command = request {
+                retriable.append((client, request))
             }
             if member!.glance.leader == nil { pass(.heldForLeader, &outputs) }
             tell(.requested(request, by: client), &outputs)
         case .change(let change, let client):
             if member!.glance.leader == nil { pass(.heldForLeader, &outputs) }
             tell(.changeRequested(change, by: client), &outputs)
+        case .together(let requests): for request in requests { onRequest(request, &outputs) }
         case .watchers: break
         case .capacity(let bytes): store.leave(bytes)
         case .stop: tell(.stop, &outputs)
@@ -203,7 +232,11 @@ struct MemberHost: SimulatedProcess {
             return outputs.append(.end)
         }
         if turn.foundNoRoom { pass(.logFoundNoRoom, &outputs) }
-        for (message, process) in turn.sends { outputs.append(.send(message, to: process, after: .none)) }
+        if settings.spotsProtocolPoints {
+            for _ in 0..<turn.cuts { outputs.append(.report(.spotted(.segmentBegun))) }
+            for _ in 0..<turn.filesKept { outputs.append(.report(.spotted(.segmentKept))) }
+        }
+        for (message, process) in turn.sends { send(message, to: process, &outputs) }
         if let record = turn.durable {
             durability.onDurable(upTo: record)
             outputs.append(.report(.madeDurable(upTo: record)))
@@ -219,7 +252,11 @@ struct MemberHost: SimulatedProcess {
             guard let message = try? bytes.withUnsafeBytes({ try ReplicaMessage(decoding: $0) }) else {
                 preconditionFailure("\(settings.replica.process) cannot read \(bytes) from \(from)")
             }
-            tell(.received(.replica(message), from: from), &outputs)
+            receive(message, from: from, &outputs)
+        case .ofFormation(let nonce, let message):
+            if nonce == identity.formation?.nonce { onMessage(message, from, &outputs) }
+        case .formation(let bytes): onFormationMessage(bytes, from: from, &outputs)
+        case .transfer(let message): onTransferMessage(message, from, into: &outputs)
         case .other(let message):
             if case .question = message { pass(.leaseAsked, &outputs) }
             tell(.received(message, from: from), &outputs)

@@ -12,6 +12,10 @@ enum MemberMessage: TraceValue {
     /// A whole store, and the configuration in force at it.
     case checkpoint(number: UInt64, image: [UInt8])
     case checkpointEnded(number: UInt64, isInstalled: Bool)
+    case transfer(TransferMessage)
+    case formation([UInt8])
+    /// Only members of the formation with this nonce read the message, as the server's handshake ensures.
+    indirect case ofFormation(UInt64, MemberMessage)
 
     init(_ message: PeerMessage) {
         guard case .replica(let message) = message else {
@@ -25,7 +29,9 @@ enum MemberMessage: TraceValue {
 
     func trace(into hash: inout StableHash) {
         switch self {
-        case .replica(let bytes, _): hash.combine(bytes)
+        case .replica(let bytes, _), .formation(let bytes): hash.combine(bytes)
+        case .transfer(let message): message.trace(into: &hash)
+        case .ofFormation(_, let message): message.trace(into: &hash)
         case .checkpoint(let number, let image):
             hash.combine(number)
             hash.combine(image)
@@ -40,6 +46,11 @@ enum MemberMessage: TraceValue {
         case .replica(let bytes, _):
             (try? bytes.withUnsafeBytes { try ReplicaMessage(decoding: $0) }).map { "\($0)" } ?? "unreadable"
         case .other(let message): "\(message)"
+        case .transfer(let message): message.traceText
+        case .formation(let bytes):
+            (try? bytes.withUnsafeBytes { try FormationMessage(decoding: $0) }).map { "\($0)" }
+                ?? "unreadable"
+        case .ofFormation(_, let message): message.traceText
         case .checkpoint(let number, let image): "checkpoint \(number) of \(image.count) bytes"
         case .checkpointEnded(let number, let isInstalled):
             "checkpoint \(number) \(isInstalled ? "installed" : "not installed")"
@@ -51,6 +62,9 @@ enum MemberMessage: TraceValue {
         case .replica(let bytes, let isBulk): Parcel(bytes: bytes.count, lane: isBulk ? .bulk : .urgent)
         case .other, .checkpointEnded: Parcel(bytes: 32, lane: .urgent)
         case .checkpoint(_, let image): Parcel(bytes: image.count, lane: .transfer)
+        case .transfer(let message): Parcel(bytes: message.size, lane: .transfer)
+        case .formation(let bytes): Parcel(bytes: bytes.count, lane: .urgent)
+        case .ofFormation(_, let message): message.parcel
         }
     }
 }
@@ -66,8 +80,13 @@ enum MemberTimer: Hashable, TraceValue {
     case keeper
     /// A checkpoint that came in is to be durable.
     case checkpointWritten
-    /// The checkpoint that is being sent to this process has taken too long.
+    /// The member is told that its checkpoint for this process has failed.
     case checkpoint(ProcessID)
+    /// A tick of the transfer to this process, and of the transfer that comes in.
+    case sending(ProcessID)
+    case receiving
+    /// The next round of questions about the cluster's formation.
+    case founding
 
     func trace(into hash: inout StableHash) {
         switch self {
@@ -78,16 +97,33 @@ enum MemberTimer: Hashable, TraceValue {
         case .keeper: hash.combine(7)
         case .checkpointWritten: hash.combine(8)
         case .checkpoint(let process): hash.combine(1 << 32 + process.rawValue)
+        case .sending(let process): hash.combine(2 << 32 + process.rawValue)
+        case .receiving: hash.combine(10)
+        case .founding: hash.combine(11)
         }
     }
 
     var traceText: String { "\(self)" }
 }
 
+extension ReplicaTimer {
+    /// By numbers that the hosts' own timers leave free.
+    func trace(into hash: inout StableHash) {
+        switch self {
+        case .election: hash.combine(1)
+        case .heartbeat: hash.combine(2)
+        case .resend: hash.combine(3)
+        case .secondQuestion: hash.combine(9)
+        }
+    }
+}
+
 /// What the harness asks of a member, as its clients would, and an operator.
 enum MemberRequest: TraceValue {
     case client(ServiceRequest, ClientToken)
     case change(ConfigurationChange, ClientToken)
+    /// Requests that reach the member in one turn, so that it proposes them as one batch.
+    case together([MemberRequest])
     case watchers(WatchersRequest)
     /// The store takes no more than so many bytes; nil: any number.
     case capacity(Int?)
@@ -100,6 +136,7 @@ enum MemberRequest: TraceValue {
             // The seed gives each number one request, whose text would take longer than the request.
             hash.combine(token.token)
             if case .command(let payload) = request { hash.combine(payload.bytes) }
+        case .together(let requests): for request in requests { request.trace(into: &hash) }
         case .change(_, let token): hash.combine(token.token)
         case .watchers(.turn(let holdsSlice)): hash.combine(holdsSlice ? 1 : 2)
         default: hash.combine(Array(traceText.utf8))
@@ -108,6 +145,9 @@ enum MemberRequest: TraceValue {
 
     var traceText: String {
         switch self {
+        case .together(let requests): requests.map(\.traceText).joined(separator: "; ")
+        case .client(.command(let payload), let token) where payload.count > 1_000:
+            "\(token.token): command of \(payload.count) bytes"
         case .client(.command(let payload), let token):
             "\(token.token): command \(payload.bytes.map { String($0, radix: 16) }.joined(separator: " "))"
         case .client(let request, let token): "\(token.token): \(request)"
@@ -129,6 +169,12 @@ enum MemberNews: TraceValue {
     case madeDurable(upTo: RecordNumber)
     case refusedToStart(String)
     case passed(MemberPoint)
+    case spotted(ProtocolPoint)
+    case counted(RunCount)
+    /// The member has made the formation of its cluster durable.
+    case began(Formation)
+    /// The member leads, and this process knows a slot to be chosen that no quorum can have chosen.
+    case contradicted(by: ProcessID, at: Slot)
     /// The digest now and then, at the same slots on all members.
     case applied(first: Slot, [Entry], [AppliedBatch.Result], MemberDigest?)
     case installed(upTo: Slot, MemberDigest)
@@ -164,79 +210,4 @@ enum MemberNews: TraceValue {
         }
         return "\(id.rawValue) up to \(batch.revision): \(events.joined(separator: " "))"
     }
-}
-
-/// A place that a run can come by and that is worth coming by.
-public enum MemberPoint: String, Hashable, Sendable, CaseIterable {
-    case tornTail = "torn tail repaired"
-    case logFailed = "process ended because its log could not be written"
-    case logFoundNoRoom = "sync of a log repeated as the disk had no room"
-    case storeFailed = "process ended because its store could not be relied on"
-    case restartedFromPoint = "started from a durable point of the store"
-    case storeFull = "batch put off for want of room"
-    case storeHasRoom = "store had room again"
-    case noSpaceRaised = "alarm NOSPACE raised"
-    case waitedForDisk = "write waited until the disk had what was in memory"
-    case relievedWhileCopied = "store with too much in memory brought to the disk while it was copied"
-    case batchAway = "batch applied by another thread"
-    case checkpointSent = "checkpoint sent"
-    case checkpointInstalled = "checkpoint installed"
-    case checkpointRefused = "checkpoint refused"
-    case checkpointMetCopy = "checkpoint arrived while a copy or a batch was under way"
-    case storeMadeAnew = "store made anew"
-    case copyCaughtUp = "copy of the store caught up from the log"
-    case copiedWhileAway = "copy of the store met a batch that is away"
-    case switchPutOff = "switch to a copy put off for too much work"
-    case copyFailed = "copy of the store failed"
-    case copyDiscarded = "copy of the store overthrown"
-    case copyNotPlaced = "copy in use found no room to be put in place"
-    case syncFailed = "sync of the store failed"
-    case pointWithoutRoom = "durable point put off for want of room"
-    case leaseExpired = "lease ended by its time"
-    case leaseRenewed = "lease renewed"
-    case leaseAsked = "lease asked of the leader by another member"
-    case heldForLeader = "request waited for a leader"
-    case leaderAbsent = "leader found absent"
-    case handedOver = "lead handed over before a stop"
-    case compacted = "history compacted and removed"
-    case storesCompared = "stores of the members compared"
-    case voterAdded = "voter added"
-    case learnerAdded = "learner added"
-    case learnerPromoted = "learner promoted"
-    case memberRemoved = "member removed"
-    case memberReplaced = "member replaced by another"
-    case leaderRemoved = "leader removed"
-    case retired = "removed member left"
-    case newMemberCaughtUp = "new member caught up from an empty disk"
-    case readAtLearner = "linearizable read answered at a learner"
-    case votelessReplaced = "member without a vote replaced"
-    case diskLost = "member came back with an empty disk, without a vote"
-    case lostStoreMadeAnew = "lost store made anew from the log"
-    case storeMissed = "start refused for want of a store that the log cannot replace"
-    case logMissed = "start refused for want of a log"
-    case damageRefused = "start refused for damage in the log"
-    case damagePassed = "damage in the log beside what is read"
-    case watchCrossed = "watch crossed from history to live"
-    case watchResumed = "watch resumed at another member"
-    case watchCompacted = "watch told of compaction"
-    case watchSlowed = "slow watcher fell back to history"
-    case watchReadOn = "slow watcher read on once it had consumed"
-    case watchMissed = "watchers read what was too much to be told"
-    case watchProgress = "progress of watches told"
-    case watchToldUpTo = "reader heard that its watches were told up to a revision"
-    case sessionExpired = "session of the tree ended by its time"
-    case sessionResumed = "session of the tree went on at another member"
-    case ephemeralsGone = "nodes of the tree went with their session"
-    case changeOutOfOrder = "change of the tree refused as out of order"
-    case multiRefused = "changes of the tree refused together"
-    case catalogSessionExpired = "session of the catalog ended by its time"
-    case delayPassed = "lock of the catalog had after its delay"
-    case waitEnded = "read of the catalog waited for its key"
-    case readFromCache = "file of the cell read from a client's cache"
-    case cellFailedOver = "client of the cell told of a fail-over"
-    case jeopardyPassed = "session of the cell safe again after jeopardy"
-    case cellSessionExpired = "session of the cell ended by its time"
-    case cellDelayPassed = "lock of the cell had after its delay"
-    case writeFenced = "write to the cell refused for its sequencer"
-    case staleBeyondBound = "client of the cell misled by a clock beyond the bound"
 }

@@ -26,6 +26,7 @@ struct MemberJudge {
     /// By how much clocks have leapt ahead, all together.
     var jumped = TimeSpan.zero
     private(set) var membership: MembershipJudge
+    var once: OnceJudge
     var tree = TreeJudge()
     var catalog: CatalogJudge
     var cell: CellJudge
@@ -41,6 +42,7 @@ struct MemberJudge {
         catalog = CatalogJudge(clockSkewPPM: clockSkewPPM)
         cell = CellJudge(clockSkewPPM: clockSkewPPM)
         membership = MembershipJudge(first)
+        once = OnceJudge(first)
         digests = [try stores[0].read { try MemberDigest(of: $0) }]
         applier = try stores[0].read { try Applier(from: $0) }
     }
@@ -97,6 +99,7 @@ struct MemberJudge {
     }
 
     private mutating func append(_ entry: Entry, at slot: Slot, _ now: Instant) throws(Violation) {
+        try once.append(entry, at: slot)
         let store = stores[stores.count - 1].copy()
         let batch: AppliedBatch
         do {
@@ -157,7 +160,9 @@ struct MemberJudge {
         case .success(.done):
             // Whoever made the change has applied it.
             if case .change = operation.kind { known = max(known, slot) }
-        case .failure: leaveOpen(operation)
+        case .failure(let error):
+            try once.onFailed(operation, error)
+            leaveOpen(operation)
         }
     }
 

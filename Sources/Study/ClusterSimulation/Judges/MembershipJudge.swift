@@ -49,7 +49,7 @@ struct MembershipJudge {
         throw Violation(.invariant, "\(process) leads and knows that it is no member")
     }
 
-    /// Points of the latest change.
+    /// The point of the latest change; nil when it has left the members as they were.
     var latestChange: MemberPoint? {
         guard configurations.count > 1 else { return nil }
         let (old, new) = (configurations[configurations.count - 2].configuration, configuration)
@@ -60,6 +60,6 @@ struct MembershipJudge {
         }
         if !joined.isEmpty, !left.isEmpty { return .memberReplaced }
         if let first = joined.first { return new.isLearner(first) ? .learnerAdded : .voterAdded }
-        return .memberRemoved
+        return left.isEmpty ? nil : .memberRemoved
     }
 }

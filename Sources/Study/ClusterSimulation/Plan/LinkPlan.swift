@@ -3,8 +3,8 @@ import PeerLinks
 import Replica
 import Simulation
 
-/// How the processes of one run are connected. It is drawn apart from everything else, so that the other runs of a
-/// sweep do not move when something is added here.
+/// How the processes are connected in a run that stresses the protocol. It has a generator of its own, so that
+/// a further draw here does not move the others.
 struct LinkPlan {
     /// Each message is on its own when it is `nil`; otherwise they go over connections as the server's do.
     let policy: ConnectionPolicy?
@@ -15,7 +15,8 @@ struct LinkPlan {
     private(set) var largePerMille: UInt64 = 0
 
     init(
-        seed: UInt64, _ mix: inout FaultMix, _ replica: inout Replica.Settings, requestGap: TimeSpan,
+        seed: UInt64, processes count: Int, _ mix: inout FaultMix, _ replica: inout Replica.Settings,
+        requestGap: TimeSpan,
         isPlain: Bool
     ) {
         var random = SeededRandom(seed: seed ^ 0x6c69_6e6b)
@@ -28,17 +29,7 @@ struct LinkPlan {
             policy = nil
             return
         }
-        mix.network.isOrdered = true
-        mix.network.duplicationPPM = 0
-        // What is late holds up all that is behind it.
-        mix.network.lossPPM /= 10
-        mix.network.delay.spikesPPM /= 10
-        func gap(_ range: ClosedRange<UInt64>) -> TimeSpan {
-            random.span(in: .milliseconds(range.lowerBound) ... .milliseconds(range.upperBound))
-        }
-        if random.chance(650_000) { mix.resets = .init(every: gap(100...3_000), lasting: .zero ... .zero) }
-        if random.chance(650_000) { mix.halfOpens = .init(every: gap(300...4_000), lasting: .zero ... .zero) }
-        if random.coin() { mix.powerCutsPPM = 500_000 }
+        mix.useConnections(processes: count, from: &random)
         transfers.pieces = random.number(in: 2...40)
         guard random.chance(400_000) else {
             policy = ConnectionPolicy(times, carriedWithinTimeout: nil)
@@ -60,6 +51,18 @@ struct LinkPlan {
         // one overtakes what its receiver proposes meanwhile.
         transfers.pieces = random.element([1, 2, 4, 8, 16, 48])
         transfers.pieceBytes = carried / 8
+    }
+}
+
+extension FaultMix {
+    /// Makes the network one of connections, and draws their faults.
+    mutating func useConnections(processes count: Int, from random: inout SeededRandom) {
+        network.isOrdered = true
+        network.duplicationPPM = 0
+        // A late message holds up all that are behind it.
+        network.lossPPM /= 10
+        network.delay.spikesPPM /= 10
+        draw(.connections, processes: count, from: &random)
     }
 }
 

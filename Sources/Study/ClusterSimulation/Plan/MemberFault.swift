@@ -69,6 +69,13 @@ public struct MemberFault: Hashable, @unchecked Sendable {
                     try run.damageLog()
                     return nil
                 })),
+        MemberFault(
+            name: "spared-quorums", remove: { $0.protocolStress?.shelterGap = nil },
+            strike: Strike(
+                gap: { $0.protocolStress?.shelterGap },
+                hit: { run throws(Violation) in try run.onShelterTime() })),
+        MemberFault(name: "handovers", remove: { $0.protocolStress?.handoversPerMille = 0 }),
+        MemberFault(name: "hung-transfers", remove: { $0.host.transfers?.hangsPerMille = 0 }),
         MemberFault(name: "tree-clients", remove: { $0.tree.clients = 0 }),
         MemberFault(name: "cell-clients", remove: { $0.cell.clients = 0 }),
     ]

@@ -13,9 +13,9 @@ struct MemberPlan {
     let spares: [ProcessID]
     var mix: FaultMix
     var host: MemberHost.Settings
-    let connections: ConnectionPolicy?
+    var connections: ConnectionPolicy?
     var faultySpan: TimeSpan
-    let requestGap: TimeSpan
+    var requestGap: TimeSpan
     /// How much clients ask for while faults strike; any number when it is nil.
     var operations: Int?
     var fillsStores: Bool
@@ -25,14 +25,18 @@ struct MemberPlan {
     var tree: TreePlan
     var catalog: CatalogPlan
     var cell: CellPlan
+    var keeper: KeeperPlan
+    /// Nil in a run that stresses clients and stores instead.
+    var protocolStress: ProtocolPlan?
 
     init(_ options: MemberRun.Options, from random: inout SeededRandom) {
-        let count = random.element([1, 2, 3, 3, 3, 5])
+        let count = options.processes ?? random.element([1, 2, 3, 3, 3, 5])
         mix = FaultMix.drawn(processes: count, from: &random)
         troubles = MemberTroubles(seed: options.seed, voters: count, &mix)
         tree = TreePlan(seed: options.seed)
         catalog = CatalogPlan(seed: options.seed)
         cell = CellPlan(seed: options.seed)
+        keeper = KeeperPlan(seed: options.seed)
         let all = (1...UInt64(count + troubles.learners + MemberTroubles.spares)).map { ProcessID($0) }
         voters = Array(all[..<count])
         learners = Array(all[count..<count + troubles.learners])
@@ -54,7 +58,7 @@ struct MemberPlan {
         requestGap = .milliseconds(random.element([5, 15, 40, 150]))
 
         var member = MemberCore.Settings(electionTimeout: replica.electionTimeout, firstNumber: 1)
-        member.limits.requestTimeout = .seconds(3)
+        member.limits.requestTimeout = MemberRun.requestTimeout
         member.checkpointEntries = random.element([1, 5, 20, 100])
         hasQuota = random.chance(150_000)
         member.limits.quotaBytes = hasQuota ? random.number(in: 1_500...8_000) : 0
@@ -70,7 +74,14 @@ struct MemberPlan {
         faultySpan = .milliseconds(UInt64(random.number(in: 4_000...15_000)))
         fillsStores = random.chance(300_000)
         stopsMembers = random.chance(400_000)
-        connections = Self.connections(&mix, count, replica, &random)
+        if options.processes != nil {
+            let stress = ProtocolPlan(changing: &self, options)
+            protocolStress = stress
+        } else if random.coin() {
+            mix.useConnections(processes: count, from: &random)
+            let times = LinkTimes(electionTimeout: replica.electionTimeout)
+            connections = ConnectionPolicy(times, carriedWithinTimeout: nil)
+        }
         options.reduction.apply(to: &self)
     }
 
@@ -78,7 +89,14 @@ struct MemberPlan {
 
     mutating func removeLearners() {
         learners = []
-        host.first = Configuration(voters: voters, disks: host.first.disks)
+        setQuorums(host.first.quorums)
+    }
+
+    mutating func setQuorums(_ quorums: QuorumSystem) {
+        do {
+            host.first = try Configuration(
+                voters: voters, learners: learners, quorums: quorums, disks: host.first.disks)
+        } catch { preconditionFailure("\(quorums) does not fit \(voters): \(error)") }
     }
 
     /// Each voter with its disk.
@@ -90,18 +108,11 @@ struct MemberPlan {
         return Configuration(
             voters: voters, learners: learners, disks: options.flaw == .emptyMembersVote ? [] : disks)
     }
+}
 
-    private static func connections(
-        _ mix: inout FaultMix, _ count: Int, _ replica: Replica.Settings, _ random: inout SeededRandom
-    ) -> ConnectionPolicy? {
-        guard random.coin() else { return nil }
-        mix.network.isOrdered = true
-        mix.network.duplicationPPM = 0
-        // What is late holds up all that is behind it.
-        mix.network.lossPPM /= 10
-        mix.network.delay.spikesPPM /= 10
-        mix.draw(.connections, processes: count, from: &random)
-        return ConnectionPolicy(
-            LinkTimes(electionTimeout: replica.electionTimeout), carriedWithinTimeout: nil)
+extension Replica.Settings {
+    /// Leaders ask everybody at once in one run of four, and else wait for a prompt quorum for no moment or some.
+    mutating func chooseSecondQuestionDelay(by seed: UInt64) {
+        secondQuestionDelay = [nil, .zero, .milliseconds(1), .milliseconds(10)][Int(seed % 4)]
     }
 }

@@ -9,6 +9,8 @@ struct MemberRoster {
     /// Ascending.
     private(set) var started: [ProcessID]
     private(set) var retired: [ProcessID] = []
+    /// These stay cut off from the others when faults stop.
+    var leftOut: [ProcessID] = []
     /// Whose votes are gone with their disks, or with what their logs held.
     private(set) var voteless: [ProcessID] = []
     /// Whose next start must be refused, as what a log held that was durable is gone.
@@ -32,7 +34,7 @@ struct MemberRoster {
     mutating func retire(_ process: ProcessID) { retired.append(process) }
 
     /// Those that run or are to run again.
-    var present: [ProcessID] { started.filter { !retired.contains($0) } }
+    var present: [ProcessID] { started.filter { !retired.contains($0) && !leftOut.contains($0) } }
 
     // MARK: disks
 

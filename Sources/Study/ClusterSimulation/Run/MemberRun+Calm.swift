@@ -24,6 +24,7 @@ extension MemberRun {
 
     /// Of a request that has ended for want of a leader or of an answer.
     mutating func noteUnserved(_ operation: MemberClients.Operation, _ error: ServiceError) {
+        guard !roster.leftOut.contains(operation.process) else { return }
         switch error {
         case .noLeader, .leaderChanged, .timedOut, .timedOutLeaderFailure, .timedOutConnectionLost:
             unserved?.append("\(operation.kind) at \(operation.process) ends as \(error)")

@@ -1,5 +1,6 @@
 import Automata
 import Paxos
+import Replica
 import Simulation
 
 // Disks that are lost, as a whole or in part, and logs in which something is not as it was written: never more than a
@@ -16,6 +17,10 @@ extension MemberRun {
     ///
     /// - Returns: when to call it again, where that is not left to chance.
     mutating func loseDisk() -> TimeSpan? {
+        guard shelter == nil else {
+            comingLoss = nil
+            return nil
+        }
         if let (process, part, away) = comingLoss {
             comingLoss = nil
             for other in plan.voters where other != process && !away.contains(other) {
@@ -51,7 +56,7 @@ extension MemberRun {
         lose(process)
     }
 
-    private mutating func lose(_ part: LostPart, of process: ProcessID, for span: TimeSpan) {
+    mutating func lose(_ part: LostPart, of process: ProcessID, for span: TimeSpan) {
         guard isRunning(process), roster.canSpare(process, of: judge.membership.configuration) else { return }
         takeDown(process, for: span)
         let disk = cluster.disk(of: process)
@@ -59,7 +64,7 @@ extension MemberRun {
         case .everything: replaceDisk(of: process, after: span)
         case .log:
             // One whose cluster was not formed yet has promised nothing, and begins its log.
-            let isFormed = disk.cell(MemberIdentity.cell).map { $0.count > 8 } ?? false
+            let isFormed = knowsFormation(process)
             cluster.wipe(process, .directory(SimulatedLogDirectory.path), restartingAfter: span)
             roster.loseVote(process, start: isFormed ? .refused : .doubtful)
         case .store:
@@ -82,6 +87,7 @@ extension MemberRun {
     /// Something in the log of a member is not as it was written. What a crash cannot have done is to be seen at its next
     /// start, at the latest.
     mutating func damageLog() throws(Violation) {
+        guard shelter == nil else { return }
         let process = random.element(plan.voters)
         guard isRunning(process), roster.canSpare(process, of: judge.membership.configuration) else { return }
         takeDown(process, for: .milliseconds(UInt64(random.number(in: 100...2_000))))
@@ -104,10 +110,21 @@ extension MemberRun {
 
     // MARK: starts
 
+    func knowsFormation(_ process: ProcessID) -> Bool {
+        cluster.disk(of: process).cell(MemberIdentity.cell).map { $0.count > 8 } ?? false
+    }
+
+    /// A first voter whose disk the formation does not name has no vote.
+    mutating func onBegan(_ process: ProcessID, _ formation: Formation) {
+        let isFounder = formation.isFounder(process, disks.disk(of: process))
+        if formation.configuration.isVoter(process), !isFounder { witness.ignore(process) }
+    }
+
     mutating func onRefusedStart(_ process: ProcessID, _ reason: String) throws(Violation) {
         guard roster.mayRefuse(process) else {
             throw Violation(.recovery, "\(process) refused to start: \(reason)")
         }
+        statistics[.refusedStarts] += 1
         let isLogGone = !cluster.disk(of: process).cachedFiles.paths.contains {
             $0.hasPrefix(SimulatedLogDirectory.path)
         }

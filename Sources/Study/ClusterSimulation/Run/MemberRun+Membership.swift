@@ -6,7 +6,7 @@ import Simulation
 // Members that come and go: what operators ask for while faults strike.
 extension MemberRun {
     mutating func changeMembers() throws(Violation) {
-        guard !up.isEmpty, let (change, joining) = drawnChange() else { return }
+        guard shelter == nil, !up.isEmpty, let (change, joining) = drawnChange() else { return }
         if let joining {
             roster.begin(joining)
             cluster.start(joining)
@@ -51,7 +51,11 @@ extension MemberRun {
         of configuration: Configuration
     ) -> (ConfigurationChange, joining: ProcessID?)? {
         let (voters, learners) = (configuration.voters, configuration.learners)
-        switch random.index(7) {
+        switch random.index(plan.protocolStress == nil ? 7 : 9) {
+        case 7, 8:
+            let phase2 = random.number(in: 1...voters.count)
+            let flexible = QuorumSystem.flexible(phase1: voters.count + 1 - phase2, phase2: phase2)
+            return (.setQuorums(random.coin() ? .majority : flexible), nil)
         case 0: return drawnSpare().map { (.add($0, asLearner: true), $0) }
         case 1: return drawnSpare().map { (.add($0, asLearner: false, disk: disks.disk(of: $0)), $0) }
         case 2: return voters.count > 1 ? (.remove(drawnVoter(voters)), nil) : nil
@@ -92,10 +96,9 @@ extension MemberRun {
 
     /// Once for each change, when somebody has applied it first.
     mutating func noteChanges(by process: ProcessID) {
-        guard judge.membership.changes > notedChanges, let point = judge.membership.latestChange else {
-            return
-        }
+        guard judge.membership.changes > notedChanges else { return }
         notedChanges = judge.membership.changes
+        guard let point = judge.membership.latestChange else { return statistics.note(.quorumsChanged) }
         statistics.note(point)
         let now = judge.membership.configuration
         if point == .memberReplaced, roster.voteless.contains(where: { judge.membership.wasRemoved($0) }) {
@@ -110,23 +113,35 @@ extension MemberRun {
             throw Violation(.invariant, "\(process) was removed by nobody")
         }
         statistics.note(.retired)
+        statistics[.retirements] += 1
         roster.retire(process)
         cluster.stop(process)
         lose(process)
     }
 
-    /// What a member shows of itself after each step.
+    /// The state that a member shows after a step must fit together, and never go back within one life.
     mutating func look(at process: ProcessID) throws(Violation) {
         let seen = cluster.inspect(process) { host in
             (
-                host.member?.replica.chosenUpTo, host.member?.replica.isLeader,
+                host.member?.replica.ballot, host.member?.replica.chosenUpTo, host.member?.replica.isLeader,
                 host.member?.replica.brokenInvariants.first
             )
         }
-        guard case (let chosen?, let isLeader?, let broken)? = seen else { return }
+        guard case (let ballot?, let chosen?, let isLeader?, let broken)? = seen else { return }
         if let broken { throw Violation(.invariant, "\(process): \(broken)") }
         try witness.check(claim: chosen, of: process)
+        clients.shown = max(clients.shown, chosen)
+        if let old = shown.updateValue((ballot, chosen), forKey: process),
+            ballot < old.ballot || chosen < old.chosen
+        {
+            throw Violation(
+                .invariant, "\(process) went back from \(old.ballot), \(old.chosen) to \(ballot), \(chosen)")
+        }
         guard isLeader else { return }
+        if ballot > lastLeading {
+            lastLeading = ballot
+            statistics[.elections] += 1
+        }
         lastLeader = process
         try judge.membership.judgeLead(of: process)
     }

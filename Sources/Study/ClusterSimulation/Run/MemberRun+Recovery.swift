@@ -6,7 +6,7 @@ import Simulation
 // Once faults have stopped, everybody is answered in time and all members come to the same.
 extension MemberRun {
     /// No client waits longer, by the clock of the member that it asked, and then hears within the next beats.
-    private static let requestTimeout = TimeSpan.seconds(3)
+    static let requestTimeout = TimeSpan.seconds(3)
     /// A watcher that reads a long history event by event may take more than a minute.
     static let patience = TimeSpan.seconds(120)
 
@@ -18,14 +18,23 @@ extension MemberRun {
 
     /// Whoever is no member does not come to hold what a client waits for that is not bounded in time.
     var awaited: [MemberClients.Operation] {
-        clients.pending.values.filter { $0.kind != .other || members.contains($0.process) }
+        clients.pending.values.filter {
+            ($0.kind != .other && $0.kind != .handover || members.contains($0.process))
+                && !roster.leftOut.contains($0.process)
+        }
     }
 
     var servants: [ProcessID] { members.filter { !roster.voteless.contains($0) } }
 
     mutating func recover() throws(Violation) {
         let running = up
-        cluster.stopFaults(healthy: roster.present)
+        if plan.protocolStress?.leavesSomeOut == true, let quorum = drawnQuorum() {
+            roster.leftOut = roster.present.filter { !quorum.contains($0) }
+            let cut = random.element(SimulatedCluster<MemberHost>.RemainingLinks.allCases)
+            cluster.stopFaults(healthy: quorum, cuttingOff: cut)
+        } else {
+            cluster.stopFaults(healthy: roster.present)
+        }
         try onNews()
         for process in roster.present where running.contains(process) {
             try submit(.capacity(nil), to: process)
@@ -45,7 +54,8 @@ extension MemberRun {
             {
                 throw Violation(.liveness, "\(late.process) does not answer \(late.kind)")
             }
-            if members.allSatisfy({ probed.contains($0) }), awaited.isEmpty, isConverged,
+            let isServed = try plan.protocolStress == nil ? true : probe(servants)
+            if isServed, members.allSatisfy({ probed.contains($0) }), awaited.isEmpty, isConverged,
                 watches.areTold(judge), trees.areDone(judge), places.areDone(judge), cells.areDone(judge)
             {
                 return
@@ -88,10 +98,7 @@ extension MemberRun {
     }
 
     private func complaint(_ probed: [ProcessID]) -> String {
-        let states = members.map { process in
-            "\(process) has applied \(judge.applied(at: process)), follows "
-                + "\(cluster[process]?.member?.glance.leader.map { "\($0)" } ?? "nobody")"
-        }
+        let states = members.map(standing)
         return
             "\(Self.patience) after faults stopped, of \(judge.last): \(states.joined(separator: "; ")); "
             + "\(judge.membership.configuration), \(probed) probed, \(clients.pending.count) unanswered, \(judge.leaseCount) leases, \(judge.alarms); "

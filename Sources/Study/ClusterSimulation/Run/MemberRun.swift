@@ -6,11 +6,41 @@ import PeerLinks
 import Replica
 import Simulation
 
-/// One run of a cluster of whole members in two phases: while faults strike, nothing wrong may happen; once they have
-/// stopped, everything right must happen in bounded time. Everything in it is drawn from the seed.
+/// One run of a cluster of production members, in the two phases of TigerBeetle's simulator: while faults
+/// strike, nothing wrong may happen; once they have stopped, everything right must happen in bounded time.
+///
+/// Each member writes the production log, in small segments that are reused, to files behind a page cache,
+/// and has the production store's layers over a simulated data file. The seed draws everything. The faults
+/// are the rows of `MemberFault.all`; lost disks and damaged logs never take more than a quorum can spare.
+///
+/// A run stresses one of two things:
+/// - Clients and stores (`simulate members`): one to five voters; leases, watches, compaction and quota; the
+///   tree, the catalog and the cell; stores that get full, fail to sync and are copied; members that stop in
+///   order; machines that sleep, clocks that leap, slow disks.
+/// - The protocol (`simulate --processes N`, `ProtocolPlan`): founding, flexible, weighted and grid quorums,
+///   tight limits, checkpoints in pieces that may hang, slow links, quorums that are spared amid faults.
+///
+/// Every run judges:
+/// - each durable record by the definition of Paxos (`AcceptanceWitness`), and each message by the records
+///   that it rests on (`DurabilityWatch`);
+/// - each store, outcome and read by one log, each key by a search for an order that knows no slot, and each
+///   lease by its time (`MemberJudge`); each proposal is chosen at most once (`OnceJudge`);
+/// - removed members, which neither lead nor answer linearizable reads (`MembershipJudge`);
+/// - the promises to the clients that it has (`WatchJudge`, `TreeJudge`, `CatalogJudge`, `CellJudge`);
+/// - starts: a member refuses a log that has lost something durable (`LogDamage`);
+/// - the end: every request is answered once and in time, all members hold the same and serve a write and a
+///   read, and no store keeps what compaction has given up.
+///
+/// A run that stresses the protocol also demands progress of a spared quorum within 30 election timeouts,
+/// 20 delays of applying and 3 s, and that a leader keeps its lead while its links are full.
 public struct MemberRun {
     public struct Options: Sendable {
         public var seed: UInt64
+        /// With a number of voters the run stresses the protocol. Without one the seed draws the number, and the
+        /// run stresses clients and stores.
+        public var processes: Int?
+        /// A run that stresses the protocol has `FaultMix.restless` instead of the mix that its seed draws.
+        public var isRestless = false
         public var flaw: MemberFlaw?
         /// What of its faults and operations the run is without.
         public var reduction = MemberReduction()
@@ -36,6 +66,7 @@ public struct MemberRun {
         static let request: UInt64 = 1
         static let operate: UInt64 = 2
         static let probe: UInt64 = 3
+        static let press: UInt64 = 4
         static let watch: UInt64 = 7
         static let tree: UInt64 = 8
         static let catalog: UInt64 = 9
@@ -66,6 +97,13 @@ public struct MemberRun {
     var reign: Reign?
     /// Requests that have failed while nothing was wrong; nil while something may be.
     var unserved: [String]?
+    /// The quorum that is spared while faults go on.
+    var shelter: Shelter?
+    /// The write and the read that each of some members must serve.
+    var probes: [Probe] = []
+    /// Ballot and chosen slot of each member after its last step in its present life.
+    var shown: [ProcessID: (ballot: Ballot, chosen: Slot)] = [:]
+    var lastLeading = Ballot.none
     private var struck = TimeSpan.zero
 
     public static func run(_ options: Options) -> Outcome {
@@ -76,6 +114,7 @@ public struct MemberRun {
             try run.strike()
             try run.recover()
             try run.serveCalmly()
+            try run.press()
             try run.judge.searchLinearizations()
         } catch {
             violation = error
@@ -84,6 +123,8 @@ public struct MemberRun {
         for process in run.cluster.processes {
             run.statistics.note(run.cluster.disk(of: process).cachedFiles.counts)
         }
+        run.statistics[.chosen] = Int(run.judge.last.rawValue)
+        run.statistics[.reconfigurations] = run.judge.membership.changes
         run.statistics.note(run.watches)
         run.statistics.note(run.trees, run.judge.tree)
         run.statistics.note(run.places, run.judge.catalog)
@@ -95,7 +136,7 @@ public struct MemberRun {
             trace: run.cluster.trace.lines)
     }
 
-    private init(_ options: Options) throws {
+    init(_ options: Options) throws {
         var random = SeededRandom(seed: options.seed)
         let watches = MemberWatches(seed: options.seed)
         self.watches = watches
@@ -104,8 +145,7 @@ public struct MemberRun {
         trees = TreeClients(plan.tree, seed: options.seed)
         places = CatalogClients(plan.catalog, seed: options.seed)
         cells = CellClients(plan.cell, seed: options.seed)
-        let keeper = KeeperPlan(seed: options.seed)
-        clients = MemberClients(random: random.fork(), defragmentations: keeper.defragmentations)
+        clients = MemberClients(random: random.fork(), defragmentations: plan.keeper.defragmentations)
         judge = try MemberJudge(plan.host.first, clockSkewPPM: 3 * plan.mix.clockSkewPPM)
         witness = AcceptanceWitness(bootstrap: plan.host.first)
         roster = MemberRoster(plan)
@@ -121,7 +161,7 @@ public struct MemberRun {
             settings.replica.process = process
             settings.drawnDisk = names.disk(of: process)
             settings.watches = watches.plan
-            settings.keeper = keeper
+            settings.keeper = plan.keeper
             settings.member.name = "\(process)"
             settings.member.firstNumber = draws.next() >> 1 + 1
             settings.member.clientURLs = ["http://\(process)"]
@@ -134,10 +174,13 @@ public struct MemberRun {
     // MARK: safety
 
     private mutating func strike() throws(Violation) {
+        let formsInPeace = plan.protocolStress?.formsInPeace == true
+        if formsInPeace { cluster.keepPeace() }
         for process in roster.started {
             cluster.start(process)
             try onNews()
         }
+        if formsInPeace { try form() }
         cluster.startFaults()
         cluster.wake(Wake.request, after: plan.requestGap)
         cluster.wake(Wake.operate, after: .seconds(1))
@@ -145,12 +188,12 @@ public struct MemberRun {
             guard let gap = fault.strike?.gap(plan) else { continue }
             cluster.wake(Wake.firstFault + UInt64(row), after: clients.gap(gap))
         }
-        cluster.wake(Wake.watch, after: watches.gap())
+        if plan.protocolStress == nil { cluster.wake(Wake.watch, after: watches.gap()) }
         if plan.tree.clients > 0 { cluster.wake(Wake.tree, after: trees.gap()) }
         if plan.catalog.clients > 0 { cluster.wake(Wake.catalog, after: places.gap()) }
         if plan.cell.clients > 0 { cluster.wake(Wake.cell, after: cells.gap()) }
         let end = cluster.now + plan.faultySpan
-        while cluster.now < end, let occurrence = cluster.advance() {
+        while cluster.now < end || shelter != nil, let occurrence = cluster.advance() {
             struck = cluster.now.since(.zero)
             try onOccurrence(occurrence)
             switch occurrence {
@@ -172,6 +215,17 @@ public struct MemberRun {
             case .woke(Wake.cell): try useCell(isCalm: false)
             default: break
             }
+        }
+    }
+
+    /// All first members run, so a few rounds of questions form the cluster.
+    private mutating func form() throws(Violation) {
+        let end = cluster.now + Self.patience
+        while !plan.voters.allSatisfy(knowsFormation) {
+            guard cluster.now < end, let occurrence = cluster.advance() else {
+                throw Violation(.liveness, "the cluster is not formed after \(Self.patience)")
+            }
+            try onOccurrence(occurrence)
         }
     }
 
@@ -202,6 +256,15 @@ public struct MemberRun {
         guard !up.isEmpty, operations < plan.operations ?? .max else { return }
         operations += 1
         let process = clients.pick(up)
+        if let stress = plan.protocolStress {
+            // A spared quorum has its time for a bounded queue of requests.
+            guard stress.shelterGap == nil || clients.pending.count < 200 else { return }
+            let voters = shelter == nil ? judge.membership.configuration.voters : []
+            let request = clients.request(
+                to: process, under: stress, handingOverTo: voters, revision: judge.revision,
+                knowing: judge.known, at: cluster.now)
+            return try submit(request, to: process)
+        }
         let request = clients.request(
             to: process, of: roster.present, revision: judge.revision,
             compacted: judge.compactRevision, knowing: judge.known, at: cluster.now)
@@ -220,6 +283,7 @@ public struct MemberRun {
     }
 
     mutating func submit(_ request: MemberRequest, to process: ProcessID) throws(Violation) {
+        noteAsked(request)
         guard cluster.submit(request, to: process) else {
             lose(process)
             return
@@ -250,63 +314,5 @@ public struct MemberRun {
         trees.lose(process)
         places.lose(process)
         cells.lose(process)
-    }
-
-    mutating func onNews() throws(Violation) {
-        // What a member has said when it left is heard before it is gone.
-        var leaving: [ProcessID] = []
-        for (process, news) in cluster.takeReports() {
-            switch news {
-            case .passed(let point):
-                statistics.note(point)
-                noteUnrest(point)
-            case .found(let records):
-                witness.onStarted(process, from: records)
-                try onStarted(process)
-            case .wrote(let record): try witness.onWrote(process, record)
-            case .madeDurable(let record): witness.onDurable(process, upTo: record)
-            case .refusedToStart(let reason):
-                try onRefusedStart(process, reason)
-            case .recovered(let slot, let digest):
-                try judge.onRecovered(
-                    process, upTo: slot, digest, by: "as it was found at a start", at: cluster.now)
-            case .installed(let slot, let digest):
-                try witness.check(claim: slot, of: process)
-                try judge.onRecovered(
-                    process, upTo: slot, digest, by: "as a checkpoint brought it", at: cluster.now)
-                noteCaughtUp(process)
-            case .applied(let first, let entries, let results, let digest):
-                try witness.check(entries, from: first, appliedBy: process)
-                try judge.onApplied(process, first, entries, results, digest, at: cluster.now)
-                noteCaughtUp(process)
-                noteChanges(by: process)
-            case .answered(let client, let result, _, let seen) where client.port == TreeClients.port:
-                try trees.onAnswer(client.token, result, revision: seen?.revision, &judge)
-            case .answered(let client, let result, _, _) where client.port == CatalogClients.port:
-                try places.onAnswer(client.token, result, &judge)
-            case .answered(let client, let result, _, _) where client.port == CellClients.port:
-                cells.onAnswer(client.token, result)
-            case .answered(let client, let result, let slot, let seen):
-                guard let operation = clients.take(client.token) else {
-                    throw Violation(.invariant, "\(process) answered \(client.token) twice, or unasked")
-                }
-                if case .failure = result { statistics[.failed] += 1 } else { statistics[.answered] += 1 }
-                if case .failure(let error) = result { noteUnserved(operation, error) }
-                if case .success(.ready) = result { noteRead(at: process) }
-                try judge.onAnswer(
-                    operation, result, at: slot, seen: seen, place: clients.place())
-            case .watching(let port, let ids, let head): watches.onWatching(process, port, ids, head: head)
-            case .delivered(let port, let deliveries):
-                try watches.onDelivered(process, port, deliveries, judge)
-                try trees.onDelivered(process, port, deliveries, judge)
-                try places.onDelivered(process, port, deliveries, judge)
-            case .letGo(let complaint): throw Violation(.durability, "\(process) sent \(complaint)")
-            case .retired: leaving.append(process)
-            case .differs:
-                throw Violation(
-                    .state, "\(process) was put out of service, and its store is as the log gives it")
-            }
-        }
-        for process in leaving { try onRetired(process) }
     }
 }

@@ -5,33 +5,34 @@ import Paxos
 import Replica
 import Simulation
 
-// Checkpoints travel whole, lie durable beside the store before the member is told of them, and are given up after a
-// while. (How they travel in pieces is what `ReplicaHost` shows.)
+// A checkpoint lies durable beside the store before the member is told of it. It travels in one message, which
+// the sender gives up after 2 s, or in pieces (`MemberHost+Transfers.swift`).
 extension MemberHost {
+    var storeImage: [UInt8] {
+        do { return try store.layers.read { try StoreImage.bytes(of: $0) } } catch {
+            preconditionFailure("\(error)")
+        }
+    }
+
     mutating func sendCheckpoint(to process: ProcessID, _ outputs: inout [Output]) {
         guard !keeper.isSuspended else {
             return tell(.checkpointSent(to: process, success: false), &outputs)
         }
         lastNumber &+= 1
+        pass(.checkpointSent, &outputs)
+        guard settings.transfers == nil else { return beginTransfer(lastNumber, to: process, into: &outputs) }
         sending.removeAll { $0.to == process }
         sending.append((process, lastNumber))
-        pass(.checkpointSent, &outputs)
         outputs.append(.setTimer(.checkpoint(process), after: .seconds(2) ... .seconds(2)))
-        do {
-            let image = try store.layers.read { try StoreImage.bytes(of: $0) }
-            outputs.append(
-                .send(.checkpoint(number: lastNumber, image: image), to: process, after: .none))
-        } catch { preconditionFailure("\(error)") }
+        send(.checkpoint(number: lastNumber, image: storeImage), to: process, &outputs)
     }
 
     /// One is taken in at a time, and is a store of its own until it takes the place of that in use.
     mutating func onCheckpoint(
         _ number: UInt64, _ image: [UInt8], from: ProcessID, _ outputs: inout [Output]
     ) {
-        let refusal = Output.send(
-            .checkpointEnded(number: number, isInstalled: false), to: from, after: .none)
         guard keeper.incoming == nil, let received = try? keeper.newStore(on: files) else {
-            return outputs.append(refusal)
+            return answerSender(from, of: number, isInstalled: false, &outputs)
         }
         do {
             try StoreImage.write(image, to: received.layers)
@@ -69,10 +70,16 @@ extension MemberHost {
 
     private func end(_ arrival: SimulatedKeeper.Arrival, _ isInstalled: Bool, _ outputs: inout [Output]) {
         if !isInstalled { arrival.store.discard() }
-        outputs.append(
-            .send(
-                .checkpointEnded(number: arrival.number, isInstalled: isInstalled), to: arrival.from,
-                after: .none))
+        answerSender(arrival.from, of: arrival.number, isInstalled: isInstalled, &outputs)
+    }
+
+    private func answerSender(
+        _ sender: ProcessID, of number: UInt64, isInstalled: Bool, _ outputs: inout [Output]
+    ) {
+        guard settings.transfers == nil else {
+            return say(isInstalled ? .installed : .ended, of: number, to: sender, into: &outputs)
+        }
+        send(.checkpointEnded(number: number, isInstalled: isInstalled), to: sender, &outputs)
     }
 
     mutating func refuseCheckpoint(_ id: CheckpointID, _ outputs: inout [Output]) {
@@ -90,13 +97,16 @@ extension MemberHost {
             let applied = try arrival.store.layers.read { try AppliedState(from: $0) }
             let configuration =
                 try applied.configuration.isEmpty
-                ? settings.first : ConfigurationCodec.decode(applied.configuration)
+                ? firstConfiguration : ConfigurationCodec.decode(applied.configuration)
             use(arrival.store)
             outputs.append(.report(.installed(upTo: arrival.slot, digest)))
             pass(.checkpointInstalled, &outputs)
+            outputs.append(.report(.counted(.checkpoints)))
+            let spotter = spotter(for: .checkpointInstalled(upTo: arrival.slot, configuration))
             try store.layers.read {
                 try member!.install(configuration, from: $0, at: now, into: &self.outputs)
             }
+            spot(with: spotter)
             carryOutAll(&outputs)
             watchers!.storeReplaced(revision: member!.applier.ledger.revision)
         } catch { preconditionFailure("\(error)") }

@@ -40,6 +40,9 @@ extension MemberHost {
                     pass(.batchAway, &outputs)
                     return outputs.append(.setTimer(.batchBack, after: .zero ... .milliseconds(300)))
                 }
+                if let applier = disorderedApplier() {
+                    return apply(try store.layers.write { try applier.batch(in: $0) }, &outputs)
+                }
                 apply(try store.layers.write { try member!.nextBatch(in: $0) }, &outputs)
             } else if member!.glance.isCompactionDue {
                 // Small pieces end in the middle of a key.

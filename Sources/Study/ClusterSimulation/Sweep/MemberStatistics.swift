@@ -1,4 +1,5 @@
 import Automata
+import Coordination
 import Simulation
 
 /// Something that runs count beside the faults of the table and the points, under the title that is printed.
@@ -7,6 +8,24 @@ public enum RunCount: String, Hashable, Sendable, CaseIterable {
     case requests
     case answered
     case failed = "failed or refused"
+    case chosen = "chosen entries"
+    case proposals
+    case acknowledged
+    case refused
+    case unknown = "outcome unknown"
+    case readsAnswered = "reads answered"
+    case readsRefused = "reads refused"
+    case elections
+    case handovers = "leader transfers"
+    case reconfigurations
+    case retirements = "removed processes that retired"
+    case checkpoints = "checkpoints installed"
+    case trims = "log trims"
+    case refusedStarts = "starts refused for what is lost"
+    case shelters = "quorums spared amid faults"
+    case pressed = "leaders kept while links were full"
+    case unsent = "messages without room or connection"
+    case tornLogs = "torn or damaged logs"
     case watchEvents = "events told to watches"
     case failedSyncs = "failed syncs of a log"
     case tornSectors = "torn sectors"
@@ -22,6 +41,9 @@ public struct MemberStatistics: Hashable, Sendable {
     public var runs = 0
     public var virtualMilliseconds: UInt64 = 0
     public var points: [MemberPoint: Int] = [:]
+    public var protocolPoints: [ProtocolPoint: Int] = [:]
+    /// The longest time that a spared quorum took to get on, in tenths of an election timeout.
+    public var longestShelterTenths = 0
     private var counts: [RunCount: Int] = [:]
     private var faults: [MemberFault: Int] = [:]
 
@@ -47,7 +69,7 @@ public struct MemberStatistics: Hashable, Sendable {
     mutating func note(_ counts: SimulatedCluster<MemberHost>.Counts, _ now: Instant) {
         runs = 1
         virtualMilliseconds = now.nanoseconds / 1_000_000
-        self[.events] = counts.events
+        (self[.events], self[.unsent], self[.tornLogs]) = (counts.events, counts.unsent, counts.damagedLogs)
         for fault in MemberFault.all { faults[fault] = fault.count.map { counts[keyPath: $0.path] } }
     }
 
@@ -59,6 +81,22 @@ public struct MemberStatistics: Hashable, Sendable {
     }
 
     mutating func note(_ point: MemberPoint) { points[point, default: 0] += 1 }
+
+    mutating func note(_ point: ProtocolPoint) { protocolPoints[point, default: 0] += 1 }
+
+    mutating func note(_ kind: MemberClients.Kind, _ result: Result<ServiceAnswer, ServiceError>) {
+        if case .failure = result { self[.failed] += 1 } else { self[.answered] += 1 }
+        switch (kind, result) {
+        case (.read, .success): self[.readsAnswered] += 1
+        case (.read, .failure): self[.readsRefused] += 1
+        case (.handover, .success): self[.handovers] += 1
+        case (_, .success(.outcome)): self[.acknowledged] += 1
+        case (.write, .failure(let error)), (.filler, .failure(let error)),
+            (.otherCommand, .failure(let error)):
+            self[error.leavesOutcomeUnknown ? .unknown : .refused] += 1
+        default: break
+        }
+    }
 
     mutating func note(_ damage: LogDamage.Kind) {
         switch damage {
@@ -74,22 +112,44 @@ public struct MemberStatistics: Hashable, Sendable {
         a.counts.merge(b.counts, uniquingKeysWith: +)
         a.faults.merge(b.faults, uniquingKeysWith: +)
         a.points.merge(b.points, uniquingKeysWith: +)
+        a.protocolPoints.merge(b.protocolPoints, uniquingKeysWith: +)
+        a.longestShelterTenths = max(a.longestShelterTenths, b.longestShelterTenths)
     }
 
-    /// The kinds of faults, and the points, by which no run has come.
+    /// The points that runs of one kind look for. Runs that stress the protocol come by few of the members'.
+    public func pointTotals(ofProtocolRuns: Bool) -> [(title: String, total: Int)] {
+        let shared: [MemberPoint] = [.tornTail, .logFailed, .logFoundNoRoom]
+        let ofMembers = MemberPoint.allCases.filter {
+            !ofProtocolRuns || shared.contains($0) || points[$0] != nil
+        }
+        return ofMembers.map { ($0.rawValue, points[$0, default: 0]) }
+            + (ofProtocolRuns ? ProtocolPoint.allCases : []).map {
+                ($0.rawValue, protocolPoints[$0, default: 0])
+            }
+    }
+
+    /// The counters and points that runs which stress clients and stores should have come by, and have not.
     public var missed: [String] {
-        counters.filter { $0.total == 0 }.map(\.title)
-            + MemberPoint.allCases.filter { points[$0] == nil }.map(\.rawValue)
+        let ofProtocolRuns = [RunCount.shelters, .pressed].map(\.rawValue)
+        return (counters + pointTotals(ofProtocolRuns: false))
+            .filter { $0.total == 0 && !ofProtocolRuns.contains($0.title) }.map(\.title)
     }
 
-    public var table: String {
-        let tenthsOfHours = virtualMilliseconds / 360_000
-        var lines = ["runs \(runs), virtual time \(tenthsOfHours / 10).\(tenthsOfHours % 10) h"]
-        for (title, total) in counters { lines.append("  \(title): \(total)") }
+    /// One counter a line, with its total and its mean for a run; then the points.
+    public func table(ofProtocolRuns: Bool) -> String {
+        func decimal(_ tenths: Int) -> String { "\(tenths / 10).\(tenths % 10)" }
+        let hours = decimal(Int(virtualMilliseconds / 360_000))
+        var lines = ["runs \(runs), virtual time \(virtualMilliseconds / 1_000) s (\(hours) h)"]
+        for (title, total) in counters {
+            lines.append("  \(title): \(total) (\(decimal(total * 10 / max(runs, 1))) a run)")
+        }
+        if ofProtocolRuns {
+            lines.append(
+                "  the slowest spared quorum took \(decimal(longestShelterTenths)) election timeouts")
+        }
         lines.append("points hit:")
-        for point in MemberPoint.allCases {
-            let total = points[point, default: 0]
-            lines.append("  \(point.rawValue): \(total == 0 ? "never" : "\(total)")")
+        for (title, total) in pointTotals(ofProtocolRuns: ofProtocolRuns) {
+            lines.append("  \(title): \(total == 0 ? "never" : "\(total)")")
         }
         return lines.joined(separator: "\n")
     }

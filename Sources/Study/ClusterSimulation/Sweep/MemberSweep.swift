@@ -5,6 +5,9 @@ public struct MemberSweep {
     public struct Options: Sendable {
         public var seeds = 1
         public var firstSeed: UInt64 = 1
+        /// As in `MemberRun.Options`.
+        public var processes: Int?
+        public var isRestless = false
         public var flaw: MemberFlaw?
         public var reduction = MemberReduction()
         public var stopsAtFailure = true
@@ -12,8 +15,8 @@ public struct MemberSweep {
         public var shrinks = true
         /// Lines of the trace of a failing run.
         public var lastLines = 60
-        /// What a reader types to replay a seed, up to the options.
-        public var command = "synod simulate members"
+        /// The whole trace of every run is printed.
+        public var printsTrace = false
         public var willRun: (@Sendable (_ seed: UInt64, _ reduction: MemberReduction) -> Void)?
         public var isInterrupted: @Sendable () -> Bool = { false }
 
@@ -21,9 +24,12 @@ public struct MemberSweep {
 
         /// What to type to see one run with its trace.
         public func replay(_ seed: UInt64, _ reduction: MemberReduction) -> String {
-            let flaw = self.flaw.map { " --flaw \($0.rawValue)" } ?? ""
-            let rest = reduction.arguments
-            return "\(command) --seed \(seed)\(flaw)\(rest.isEmpty ? "" : " ")\(rest) --trace"
+            let words = [
+                processes == nil ? "synod simulate members" : "synod simulate", "--seed \(seed)",
+                processes.map { "--processes \($0)" }, flaw.map { "--flaw \($0.rawValue)" },
+                isRestless ? "--restless" : nil, reduction.arguments, "--trace",
+            ]
+            return words.compactMap { $0 }.filter { !$0.isEmpty }.joined(separator: " ")
         }
     }
 
@@ -48,21 +54,28 @@ public struct MemberSweep {
                 say("interrupted after \(offset) of \(options.seeds) seeds")
                 break
             }
-            let seed = options.firstSeed + offset
-            let outcome = run(seed, options.reduction)
+            if offset > 0, offset % 250 == 0 {
+                say("\(offset) of \(options.seeds) seeds, \(failures.count) failures")
+            }
+            let seed = options.firstSeed &+ offset
+            let outcome = run(seed, options.reduction, keeping: options.printsTrace ? .everything : .hashOnly)
             statistics += outcome.statistics
+            outcome.trace.forEach(say)
             if options.seeds == 1 { say("seed \(seed): trace \(outcome.hash)") }
             guard let violation = outcome.violation else { continue }
             failures.append((seed, violation))
-            run(seed, options.reduction, keeping: .last(options.lastLines)).trace
-                .suffix(options.lastLines).forEach(say)
+            if !options.printsTrace, options.lastLines > 0 {
+                run(seed, options.reduction, keeping: .last(options.lastLines)).trace
+                    .suffix(options.lastLines).forEach(say)
+            }
             say("seed \(seed) fails: \(violation)")
             say("replay: \(options.replay(seed, options.reduction))")
             if options.shrinks { shrink(seed, outcome, violation, say) }
             if options.stopsAtFailure { break }
         }
-        say("members, seeds from \(options.firstSeed): \(failures.count) failures")
-        say(statistics.table)
+        let kind = options.processes.map { "\($0) processes" } ?? "members"
+        say("\(kind), seeds from \(options.firstSeed): \(failures.count) failures")
+        say(statistics.table(ofProtocolRuns: options.processes != nil))
         let missed = mustSeeAll ? statistics.missed : []
         if !missed.isEmpty { say("no run came by: \(missed.joined(separator: ", "))") }
         return failures.isEmpty && missed.isEmpty
@@ -71,7 +84,7 @@ public struct MemberSweep {
     /// Enough runs come by every kind of fault and every point, or they are not what they are meant to be.
     private var mustSeeAll: Bool {
         options.seeds >= Self.seedsThatSeeAll && !wasInterrupted && failures.isEmpty && options.flaw == nil
-            && options.reduction == MemberReduction()
+            && options.reduction == MemberReduction() && options.processes == nil
     }
 
     private func shrink(
@@ -91,7 +104,7 @@ public struct MemberSweep {
     ) -> MemberRun.Outcome {
         options.willRun?(seed, reduction)
         var one = MemberRun.Options(seed: seed)
-        one.flaw = options.flaw
+        (one.processes, one.isRestless, one.flaw) = (options.processes, options.isRestless, options.flaw)
         one.reduction = reduction
         one.keeping = keeping
         return MemberRun.run(one)

@@ -10,11 +10,14 @@ struct MemberClients {
     enum Kind: Hashable {
         case write(key: [UInt8], value: [UInt8]?)
         case otherCommand
+        /// A command that changes nothing, and only takes its place in the log.
+        case filler
         case read
         case grant(LeaseID)
         case renew(LeaseID)
         case timeToLive(LeaseID)
         case change(ConfigurationChange)
+        case handover
         case other
     }
 
@@ -28,12 +31,14 @@ struct MemberClients {
         let floor: Slot
         /// By how much clocks had leapt ahead when it began, all together.
         let jumped: TimeSpan
+        /// Names a command that no client asks for twice; nil for all other requests.
+        var mark: CommandMark?
     }
 
     private static let keys: UInt64 = 6
 
-    private var random: SeededRandom
-    private var lastToken: UInt64 = 0
+    var random: SeededRandom
+    private(set) var lastToken: UInt64 = 0
     private(set) var pending: [UInt64: Operation] = [:]
     /// Granted as far as somebody knows, or asked for.
     private var leases: [LeaseID] = []
@@ -41,6 +46,9 @@ struct MemberClients {
     private var endedLeases: [LeaseID] = []
     private var places = 0
     var jumped = TimeSpan.zero
+    /// The highest slot that some member has shown to be chosen. A later read must see it even when no client
+    /// was told yet, as its member has to hear from the leader that chose it or from a later one.
+    var shown = Slot.zero
 
     /// How many of a thousand requests ask for defragmentation, and the chance for it, which takes none of the other.
     private let defragmentations: UInt64
@@ -143,7 +151,7 @@ struct MemberClients {
             }
         default:
             let target = random.element(members)
-            return ask(process, .other, floor, now) { _ in .moveLeader(to: target) }
+            return ask(process, .handover, floor, now) { _ in .moveLeader(to: target) }
         }
     }
 
@@ -193,16 +201,22 @@ struct MemberClients {
         }
     }
 
-    private mutating func ask(
+    mutating func ask(
         _ process: ProcessID, _ floor: Slot, _ now: Instant,
         _ make: (ClientToken) -> (Kind, KeyValueCommand)
     ) -> MemberRequest {
         let client = ClientToken(port: process.rawValue, token: lastToken + 1)
         let (kind, command) = make(client)
-        return ask(process, kind, floor, now) { _ in .command(EntryPayload.encode(command.command)) }
+        let payload = EntryPayload.encode(command.command)
+        let request = ask(process, kind, floor, now) { _ in .command(payload) }
+        switch kind {
+        case .write(_, .some), .filler: pending[lastToken]?.mark = CommandMark(payload)
+        default: break
+        }
+        return request
     }
 
-    private mutating func ask(
+    mutating func ask(
         _ process: ProcessID, _ kind: Kind, _ floor: Slot, _ now: Instant,
         _ make: (ClientToken) -> ServiceRequest
     ) -> MemberRequest {
@@ -215,7 +229,8 @@ struct MemberClients {
     ) -> ClientToken {
         lastToken += 1
         pending[lastToken] = Operation(
-            process: process, kind: kind, invoked: now, place: place(), floor: floor,
+            process: process, kind: kind, invoked: now, place: place(),
+            floor: kind == .read ? max(floor, shown) : floor,
             jumped: jumped)
         return ClientToken(port: process.rawValue, token: lastToken)
     }

@@ -1,17 +1,19 @@
 import Automata
+import Member
+import Paxos
+import Replica
 import Simulation
 
-/// Links that are whole, and more to carry than they can: whoever leads keeps its lead, and some of what clients
-/// propose is chosen.
-extension ReplicaRun {
-    mutating func press(_ members: [ProcessID]) throws(Violation) {
-        guard let value = plan.links.largeValue, let rate = plan.mix.network.bytesPerSecond,
-            !plan.leavesSomeOut,
-            members.count > 1
+// Links are whole and have more to carry than they can: the leader keeps its lead, and chooses some commands.
+extension MemberRun {
+    mutating func press() throws(Violation) {
+        let members = members
+        guard let value = plan.protocolStress?.links.largeValue, let rate = plan.mix.network.bytesPerSecond,
+            roster.leftOut.isEmpty, members.count > 1
         else { return }
         let timeout = plan.host.replica.electionTimeout
         let gap = TimeSpan(nanoseconds: UInt64(value) * 500_000_000 / rate)
-        // What leads nowhere when faults stop has been noticed by then.
+        // The links have filled up by then.
         let begin = cluster.now + timeout * 4
         let end = begin + timeout * 8
         var before: (leader: ProcessID, chosen: UInt64)?
@@ -22,25 +24,25 @@ extension ReplicaRun {
             if let before {
                 try expectLeader(before.leader, of: members)
             } else if cluster.now >= begin {
-                guard let leader = members.first(where: { cluster[$0]?.replica?.isLeader == true }) else {
+                guard let leader = members.first(where: { isLeading($0) }) else {
                     throw Violation(.liveness, "nobody leads of \(members), whose links are whole and full")
                 }
-                before = (leader, checker.lastChosen.rawValue)
+                before = (leader, judge.last.rawValue)
             }
-            let process = clients.pick(members)
-            try submit(clients.largeProposal(at: process), to: process)
+            let process = clients.pick(servants)
+            try submit(clients.filler(of: value, at: process, judge.known, cluster.now), to: process)
             cluster.wake(Wake.press, after: gap)
         }
         guard let before else { return }
-        guard checker.lastChosen.rawValue > before.chosen else {
+        guard judge.last.rawValue > before.chosen else {
             throw Violation(.liveness, "nothing is chosen in \(timeout * 8) while links are whole and full")
         }
-        statistics.pressed += 1
+        statistics[.pressed] += 1
     }
 
     private func expectLeader(_ leader: ProcessID, of members: [ProcessID]) throws(Violation) {
-        for process in members where cluster[process]?.replica?.leader != leader {
-            let now = cluster[process]?.replica?.leader.map { "\($0)" } ?? "nobody"
+        for process in members where cluster[process]?.member?.replica.leader != leader {
+            let now = cluster[process]?.member?.replica.leader.map { "\($0)" } ?? "nobody"
             throw Violation(
                 .liveness, "\(process) follows \(now) and not \(leader), whose links are whole and full")
         }

@@ -1,91 +1,48 @@
 import Automata
+import Member
 import Paxos
 import PeerLinks
 import Simulation
 
-/// How checkpoints travel.
-struct TransferSettings {
-    /// How long either side waits for the other: the server's limits.
-    var times: LinkTimes
-    var pieces = 1
-    var pieceBytes = 0
-    /// Of a thousand transfers, in how many one side does not get on although it is alive.
-    var hangsPerMille: UInt64 = 0
-}
+// Checkpoints that travel in pieces, under the server's limits for silence and for stalls.
+extension MemberHost {
+    private var times: LinkTimes { transfers.settings.times }
 
-/// The checkpoints that a process sends and the one that it receives, as the server's exporter and importer do it:
-/// in pieces, of which few are on their way at once, with a word at every tick that this side is there.
-struct Transfers {
-    static let piecesInFlight = 4
-
-    struct Sending {
-        let to: ProcessID
-        let number: UInt64
-        /// What the state machine was when the receiver had said that it takes it.
-        var image: [UInt8]?
-        var sent = 0
-        var taken = 0
-        var watch: TransferWatch
-    }
-
-    struct Receiving {
-        let from: ProcessID
-        let number: UInt64
-        var pieces = 0
-        /// It takes no more, and says at every tick that it is there.
-        var hangs = false
-        var watch: TransferWatch
-    }
-
-    var sending: [Sending] = []
-    var receiving: Receiving?
-    private var lastNumber: UInt64
-
-    /// Each life begins with a number of its own, so that nothing is taken for what an earlier one has sent.
-    init(firstNumber: UInt64) { lastNumber = firstNumber }
-
-    mutating func nextNumber() -> UInt64 {
-        lastNumber &+= 1
-        return lastNumber
-    }
-}
-
-extension ReplicaHost {
-    private var times: LinkTimes { settings.transfers.times }
+    /// The checkpoint that has all its pieces, and is neither installed nor refused yet.
+    private var installing: SimulatedKeeper.Arrival? { keeper.incoming ?? keeper.arrivals.first }
 
     func say(
         _ content: TransferMessage.Content, of number: UInt64, to: ProcessID, into outputs: inout [Output]
     ) {
-        let message = TransferMessage(number: number, content: content)
-        outputs.append(
-            .send(.transfer(message, formation: identity.formation?.nonce ?? 0), to: to, after: .none))
+        send(.transfer(TransferMessage(number: number, content: content)), to: to, &outputs)
     }
 
     /// Which piece is never sent, or never taken, of a transfer that does not get on.
     private func hangsAt(_ number: UInt64) -> Int? {
         let draw = number &* 0x9E37_79B9_7F4A_7C15 >> 32
-        guard draw % 1_000 < settings.transfers.hangsPerMille else { return nil }
-        return Int(draw / 1_000 % UInt64(settings.transfers.pieces))
+        guard draw % 1_000 < transfers.settings.hangsPerMille else { return nil }
+        return Int(draw / 1_000 % UInt64(transfers.settings.pieces))
     }
 
     // MARK: Sending
 
-    mutating func sendCheckpoint(_ to: ProcessID, into outputs: inout [Output]) {
-        let number = transfers.nextNumber()
+    mutating func beginTransfer(_ number: UInt64, to: ProcessID, into outputs: inout [Output]) {
         transfers.sending.removeAll { $0.to == to }
         transfers.sending.append(
             .init(to: to, number: number, watch: TransferWatch(times)))
-        outputs.append(.report(.sentCheckpoint(to: to)))
         outputs.append(.dial(to, .transfer))
         outputs.append(.setTimer(.sending(to), after: times.tick...times.tick))
         say(.greeting, of: number, to: to, into: &outputs)
     }
 
     private mutating func sendPieces(_ index: Int, into outputs: inout [Output]) {
-        if transfers.sending[index].image == nil { transfers.sending[index].image = machine.image }
+        if transfers.sending[index].image == nil {
+            guard !keeper.isSuspended else { return failSending(index, into: &outputs) }
+            transfers.sending[index].image = storeImage
+        }
         let sending = transfers.sending[index]
-        let count = settings.transfers.pieces
-        // Whoever has an even number hangs at the sender's, another at the receiver's.
+        let count = transfers.settings.pieces
+        // A transfer with an even number hangs at the sender, one with an odd number at the receiver.
         let hangsAt = sending.number % 2 == 0 ? hangsAt(sending.number) : nil
         while transfers.sending[index].sent < min(count, sending.taken + Transfers.piecesInFlight),
             transfers.sending[index].sent != hangsAt
@@ -94,7 +51,7 @@ extension ReplicaHost {
             transfers.sending[index].sent += 1
             say(
                 .piece(
-                    piece, of: count, bytes: settings.transfers.pieceBytes,
+                    piece, of: count, bytes: transfers.settings.pieceBytes,
                     image: piece == count - 1 ? sending.image ?? [] : []),
                 of: sending.number, to: sending.to, into: &outputs)
         }
@@ -108,7 +65,7 @@ extension ReplicaHost {
 
     private mutating func failSending(_ index: Int, into outputs: inout [Output]) {
         let ended = endSending(index, into: &outputs)
-        outputs.append(.setTimer(.sendAgain(ended.to), after: times.nextTransfer...times.nextTransfer))
+        outputs.append(.setTimer(.checkpoint(ended.to), after: times.nextTransfer...times.nextTransfer))
     }
 
     mutating func onSendingTick(_ to: ProcessID, into outputs: inout [Output]) {
@@ -119,7 +76,7 @@ extension ReplicaHost {
             say(.alive, of: number, to: to, into: &outputs)
             outputs.append(.setTimer(.sending(to), after: times.tick...times.tick))
         case .silent, .stalled:
-            pass(.sendingGivenUp, into: &outputs)
+            outputs.append(.report(.spotted(.sendingGivenUp)))
             say(.ended, of: number, to: to, into: &outputs)
             failSending(index, into: &outputs)
         }
@@ -131,7 +88,7 @@ extension ReplicaHost {
         guard transfers.receiving == nil, installing == nil else {
             // It may be a copy.
             if transfers.receiving?.number == number || installing?.number == number { return }
-            pass(.transferRefused, into: &outputs)
+            outputs.append(.report(.spotted(.transferRefused)))
             return say(.ended, of: number, to: from, into: &outputs)
         }
         transfers.receiving = .init(from: from, number: number, watch: TransferWatch(times))
@@ -173,25 +130,25 @@ extension ReplicaHost {
             return say(.taken(receiving.pieces), of: receiving.number, to: receiving.from, into: &outputs)
         }
         transfers.receiving = nil
-        install(image, receiving.number, from: receiving.from, into: &outputs)
+        onCheckpoint(receiving.number, image, from: receiving.from, &outputs)
     }
 
-    /// Whoever is asked next is free to send another.
+    /// The replica may ask for another checkpoint then.
     private mutating func failReceiving(into outputs: inout [Output]) {
         guard let ended = transfers.receiving else { return }
         transfers.receiving = nil
-        inputs.append(.checkpointFailed(ended.from))
+        tell(.checkpointFailed(ended.from), &outputs)
     }
 
     mutating func onReceivingTick(into outputs: inout [Output]) {
         guard transfers.receiving != nil || installing != nil else { return }
         outputs.append(.setTimer(.receiving, after: times.tick...times.tick))
-        if let (_, _, from, number) = installing { say(.alive, of: number, to: from, into: &outputs) }
+        if let installing { say(.alive, of: installing.number, to: installing.from, into: &outputs) }
         guard let (from, number) = transfers.receiving.map({ ($0.from, $0.number) }) else { return }
         switch transfers.receiving?.watch.tick() ?? .goOn {
         case .goOn: say(.alive, of: number, to: from, into: &outputs)
         case .silent, .stalled:
-            pass(.receivingGivenUp, into: &outputs)
+            outputs.append(.report(.spotted(.receivingGivenUp)))
             say(.ended, of: number, to: from, into: &outputs)
             failReceiving(into: &outputs)
         }
@@ -223,7 +180,7 @@ extension ReplicaHost {
             sendPieces(index, into: &outputs)
         case .installed:
             _ = endSending(index, into: &outputs)
-            inputs.append(.checkpointSent(to: from))
+            tell(.checkpointSent(to: from, success: true), &outputs)
         case .ended: failSending(index, into: &outputs)
         case .greeting, .piece, .taken, .alive: break
         }

@@ -1,53 +1,13 @@
 import Automata
+import Coordination
+import Member
 import Paxos
 import Replica
 
-/// A place in the protocol that a run can come by and that is worth coming by: where there once was an error, or
-/// where one would be dear. A sweep says how often each was hit, and which never were.
-public enum RunPoint: String, Hashable, Sendable, CaseIterable {
-    case tornTail = "torn tail repaired"
-    case segmentBegun = "segment of a log begun"
-    case segmentKept = "file of a segment kept to be used anew"
-    case logFailed = "process ended because its log could not be written"
-    case logFoundNoRoom = "sync of a log repeated as the disk had no room"
-    case startedBehindStore = "started with the state machine ahead of what the log says is chosen"
-    case startedAlone = "stood at once, as a quorum by itself"
-    case checkpointAtLeader = "checkpoint installed at a leader"
-    case checkpointAtCandidate = "checkpoint installed at a candidate"
-    case checkpointBelowLog = "checkpoint overtaken by the log"
-    case sendingGivenUp = "checkpoint given up by its sender"
-    case receivingGivenUp = "checkpoint given up by its receiver"
-    case transferRefused = "checkpoint refused beside another"
-    case candidateWantedCheckpoint = "candidate asked for a checkpoint"
-    case longPhase1 = "phase 1 took several pieces"
-    case adoptedChosen = "candidate adopted what an acceptor knew to be chosen"
-    case canvassRefusedForCandidate = "canvass refused for the sake of a candidate"
-    case recoveredEntries = "new leader proposed again what it found"
-    case recoveredConfiguration = "new leader found a change of configuration"
-    case repeatedPromise = "promise repeated"
-    case repeatedEarly = "promise repeated before it was durable"
-    case nackDeposed = "leader deposed by a nack"
-    case lostQuorum = "leader stepped down without a quorum"
-    case leaseRefusedPrepare = "lease refused a prepare"
-    case leaseReleased = "lease let the successor of its leader pass"
-    case leaseRead = "read answered by a lease"
-    case followerRead = "read answered at a follower"
-    case askedEverybody = "everybody asked as the prompt quorum was late"
-    case missingEntries = "acceptor asked for what it lacked"
-    case laterConfiguration = "acceptor confirmed what belongs to an earlier configuration"
-    case copyAccepted = "copy confirmed again"
-    case doubtful = "proposal in doubt"
-    case busy = "proposal refused at a bound"
-    case trimmedToTheEnd = "log trimmed to its end"
-    case tookOver = "successor stood without asking"
-    case dismissed = "removed process was told so"
-    case stoodForCutOff = "stood for a process that the leader does not reach"
-    case leaderAbsent = "leader found absent before its silence was noticed"
-}
-
-/// What is to be seen of a replica before a step, so that one can say afterwards which points it came by.
+/// Remembers a replica before a step of its member, and says afterwards which points the step came by.
 struct PointSpotter {
-    private let input: ReplicaInput
+    /// Nil when the member was told something that it does not hand on as it is.
+    private let input: ReplicaInput?
     private let wasLeader: Bool
     private let hadLeader: Bool
     private let ballot: Ballot
@@ -55,18 +15,19 @@ struct PointSpotter {
     private let epoch: UInt64
     private let hasLeases: Bool
 
-    init(_ replica: Replica, _ input: ReplicaInput) {
+    init(_ replica: borrowing Replica, _ input: ReplicaInput?) {
         self.input = input
         wasLeader = replica.isLeader
         hadLeader = replica.leader != nil
         ballot = replica.ballot
         chosen = replica.chosenUpTo
         epoch = replica.configuration.epoch
-        hasLeases = replica.settings.leaseReadsClockDriftPPM != nil && replica.configuration.voters.count > 1
+        let voters = replica.configuration.voters.count
+        hasLeases = replica.settings.leaseReadsClockDriftPPM != nil && voters > 1
     }
 
-    func points(after replica: Replica, _ outputs: [ReplicaOutput]) -> [RunPoint] {
-        var points: [RunPoint] = []
+    func points(after replica: borrowing Replica, _ outputs: [MemberOutput]) -> [ProtocolPoint] {
+        var points: [ProtocolPoint] = []
         for output in outputs {
             if let point = point(of: output, replica), points.last != point { points.append(point) }
         }
@@ -87,22 +48,22 @@ struct PointSpotter {
         return points
     }
 
-    private func point(of output: ReplicaOutput, _ replica: Replica) -> RunPoint? {
+    private func point(of output: MemberOutput, _ replica: borrowing Replica) -> ProtocolPoint? {
         switch output {
-        case .send(let message, _, let after): return point(of: message, after)
+        case .send(.replica(let message), _, let after): return point(of: message, after)
         case .persist(let record): return point(of: record, replica)
-        case .answerRead:
+        case .answer(_, .success(.ready)):
             if !replica.isLeader { return .followerRead }
             if case .readRequested = input, hasLeases { return .leaseRead }
-        case .refuseProposal(_, .outcomeUnknown): return .doubtful
-        case .refuseProposal(_, .busy): return .busy
+        case .answer(_, .failure(.timedOutLeaderFailure)): return .doubtful
+        case .answer(_, .failure(.tooManyRequests)): return .busy
         case .trim(let slot) where slot == replica.chosenUpTo.next: return .trimmedToTheEnd
         default: break
         }
         return nil
     }
 
-    private func point(of record: ReplicaRecord, _ replica: Replica) -> RunPoint? {
+    private func point(of record: ReplicaRecord, _ replica: borrowing Replica) -> ProtocolPoint? {
         switch (record, input) {
         case (.floor, .start): return .startedBehindStore
         case (.promised, .start): return .startedAlone
@@ -116,7 +77,7 @@ struct PointSpotter {
         }
     }
 
-    private func point(of message: ReplicaMessage, _ after: RecordNumber) -> RunPoint? {
+    private func point(of message: ReplicaMessage, _ after: RecordNumber) -> ProtocolPoint? {
         switch (message, input) {
         case (.prepare, .checkpointInstalled): return .checkpointAtCandidate
         case (.prepare, .received(.promise, _)): return .longPhase1
@@ -135,6 +96,39 @@ struct PointSpotter {
             return accept.first.advanced(by: accept.entries.count - 1) < accepted.upTo ? .copyAccepted : nil
         case (.dismissed, _): return .dismissed
         default: return nil
+        }
+    }
+}
+
+extension MemberHost {
+    /// Nil in a run that does not look for points of the protocol.
+    func spotter(for input: ReplicaInput?) -> PointSpotter? {
+        settings.spotsProtocolPoints ? PointSpotter(member!.replica, input) : nil
+    }
+
+    /// Most turns end without a read to ask for, and a look at the replica costs as much as its step.
+    func spotter(for input: MemberInput) -> PointSpotter? {
+        if case .gathered = input, !hasNewRead { return nil }
+        return spotter(for: input.forReplica)
+    }
+
+    /// Call it right after the step, while `outputs` holds all that the member wants.
+    mutating func spot(with spotter: PointSpotter?) {
+        if let spotter { spotted += spotter.points(after: member!.replica, outputs) }
+    }
+}
+
+extension MemberInput {
+    /// The input that the member gives its replica for this one, as far as points depend on it.
+    fileprivate var forReplica: ReplicaInput? {
+        switch self {
+        case .start: .start
+        case .received(.replica(let message), let sender): .received(message, from: sender)
+        case .timerFired(let timer): .timerFired(timer)
+        case .absent(let process): .absent(process)
+        // The member asks for the reads of a turn at its end.
+        case .gathered: .readRequested(ReadID(0))
+        default: nil
         }
     }
 }

@@ -1,0 +1,37 @@
+/// A rule that was broken, and how.
+public struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
+    public enum Rule: String, Hashable, Sendable {
+        /// Two processes applied different entries in one slot, or one applied a slot out of turn.
+        case agreement
+        /// A process accepts, proposes or takes for chosen what it must not by the definition of Paxos.
+        case acceptance
+        /// A message left before what it says was durable.
+        case durability
+        /// A state machine is not in the state that the chosen entries give.
+        case state
+        /// A proposal was chosen twice, or although it was refused.
+        case atMostOnce
+        /// A read missed something that was known before it began, or a write came before it.
+        case linearizability
+        /// A watch was told out of order, twice, in part or not at all, or of progress that it has not made.
+        case watch
+        /// A session ended too early, took a change out of its order, or lost sight of what its client had seen.
+        case session
+        /// What a process shows of itself contradicts itself.
+        case invariant
+        /// A process could not start from its own disk.
+        case recovery
+        /// After faults stopped something did not become well in time.
+        case liveness
+    }
+
+    public let rule: Rule
+    public let detail: String
+
+    init(_ rule: Rule, _ detail: String) {
+        self.rule = rule
+        self.detail = detail
+    }
+
+    public var description: String { "\(rule.rawValue): \(detail)" }
+}

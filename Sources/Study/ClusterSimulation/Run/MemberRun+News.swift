@@ -1,0 +1,86 @@
+import Automata
+import Coordination
+import Member
+import Paxos
+import Replica
+import Simulation
+
+// The run hands each request, and each report of a member, to the judge or the client that it concerns.
+extension MemberRun {
+    mutating func noteAsked(_ request: MemberRequest) {
+        switch request {
+        case .together(let requests): for request in requests { noteAsked(request) }
+        case .client(.command, let client):
+            statistics[.proposals] += 1
+            guard plan.processes.contains(ProcessID(client.port)) else { return }
+            if let mark = clients.pending[client.token]?.mark { judge.once.onAsked(mark) }
+        default: break
+        }
+    }
+
+    mutating func onNews() throws(Violation) {
+        // What a member has said when it left is heard before it is gone.
+        var leaving: [ProcessID] = []
+        for (process, news) in cluster.takeReports() {
+            switch news {
+            case .passed(let point):
+                statistics.note(point)
+                noteUnrest(point)
+            case .spotted(let point): statistics.note(point)
+            case .counted(let count): statistics[count] += 1
+            case .began(let formation): onBegan(process, formation)
+            case .contradicted(let other, let slot):
+                throw Violation(
+                    .agreement, "\(process) leads, and \(other) knows \(slot) to be chosen, which cannot be")
+            case .found(let records):
+                shown[process] = nil
+                witness.onStarted(process, from: records)
+                try onStarted(process)
+            case .wrote(let record): try witness.onWrote(process, record)
+            case .madeDurable(let record): witness.onDurable(process, upTo: record)
+            case .refusedToStart(let reason):
+                try onRefusedStart(process, reason)
+            case .recovered(let slot, let digest):
+                try judge.onRecovered(
+                    process, upTo: slot, digest, by: "as it was found at a start", at: cluster.now)
+            case .installed(let slot, let digest):
+                try witness.check(claim: slot, of: process)
+                try judge.onRecovered(
+                    process, upTo: slot, digest, by: "as a checkpoint brought it", at: cluster.now)
+                noteCaughtUp(process)
+            case .applied(let first, let entries, let results, let digest):
+                try witness.check(entries, from: first, appliedBy: process)
+                try judge.onApplied(process, first, entries, results, digest, at: cluster.now)
+                noteCaughtUp(process)
+                noteChanges(by: process)
+            case .answered(let client, let result, _, let seen) where client.port == TreeClients.port:
+                try trees.onAnswer(client.token, result, revision: seen?.revision, &judge)
+            case .answered(let client, let result, _, _) where client.port == CatalogClients.port:
+                try places.onAnswer(client.token, result, &judge)
+            case .answered(let client, let result, _, _) where client.port == CellClients.port:
+                cells.onAnswer(client.token, result)
+            case .answered(let client, let result, let slot, let seen):
+                guard let operation = clients.take(client.token) else {
+                    throw Violation(.invariant, "\(process) answered \(client.token) twice, or unasked")
+                }
+                statistics.note(operation.kind, result)
+                noteProbe(client.token, result)
+                if case .failure(let error) = result { noteUnserved(operation, error) }
+                if case .success(.ready) = result { noteRead(at: process) }
+                try judge.onAnswer(
+                    operation, result, at: slot, seen: seen, place: clients.place())
+            case .watching(let port, let ids, let head): watches.onWatching(process, port, ids, head: head)
+            case .delivered(let port, let deliveries):
+                try watches.onDelivered(process, port, deliveries, judge)
+                try trees.onDelivered(process, port, deliveries, judge)
+                try places.onDelivered(process, port, deliveries, judge)
+            case .letGo(let complaint): throw Violation(.durability, "\(process) sent \(complaint)")
+            case .retired: leaving.append(process)
+            case .differs:
+                throw Violation(
+                    .state, "\(process) was put out of service, and its store is as the log gives it")
+            }
+        }
+        for process in leaving { try onRetired(process) }
+    }
+}
