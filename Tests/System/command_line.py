@@ -236,7 +236,7 @@ WRONG = [
     ("check paxos --ballot 3", "did you mean --ballots?"),
     ("check nothing-like-it", "there are"),
     ("simulate --sede 3", "did you mean --seed?"),
-    ("simulate --seed x", "cannot be"),
+    ("simulate --seed x", "--seed is a number"),
     ("simulate snapshots --run 3", "did you mean --runs?"),
     ("simulate multicast --knid causal", "did you mean --kind?"),
     ("simulate multicast --kind casual", "did you mean causal?"),

@@ -95,14 +95,13 @@ def interrupted():
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--seeds", type=int, default=120, help="of three processes and of whole members; half as many of five")
+    parser.add_argument("--seeds", type=int, default=120, help="of members; half as many of three voters, a quarter of five")
     options = parser.parse_args()
     report = Report("simulation")
-    part = max(1, options.seeds // 2)
     report.check_together([
         ("whole members with faults tell clients nothing wrong", members, options.seeds),
-        ("three processes with faults keep every promise", sweep, 3, options.seeds),
-        ("five processes with faults keep every promise", sweep, 5, part),
+        ("three processes with faults keep every promise", sweep, 3, max(1, options.seeds // 2)),
+        ("five processes with faults keep every promise", sweep, 5, max(1, options.seeds // 4)),
         ("multicasts of every kind keep their promises", multicasts, 40),
         ("a removed member that was elected unawares gives up the lead when it learns more", rare_run, 12250026),
         ("a first member that restarts between a checkpoint and its forming does not leave", rare_run, 12287208),

@@ -22,7 +22,7 @@ struct OnceJudge {
 
     init(_ first: Configuration) { configuration = first }
 
-    func isChosen(_ mark: CommandMark) -> Bool { chosen[mark] != nil }
+    func slot(of mark: CommandMark) -> Slot? { chosen[mark] }
 
     mutating func onAsked(_ mark: CommandMark) { asked.insert(mark) }
 

@@ -80,7 +80,7 @@ extension ConnectionPolicy {
                 return redial.failed()
             },
             queue: { lane in
-                // Whoever sends a checkpoint bounds by itself what is on its way.
+                // The sender of a checkpoint limits its own pieces in flight.
                 let limit = lane == .transfer ? 1 << 40 : ceiling
                 return LinkQueue(
                     budget: SendBudget(patience: times.electionTimeout, floor: floor, ceiling: limit))

@@ -25,8 +25,10 @@ extension MemberRun {
     /// Whether somebody follows whom the leader is to give a vote.
     func isVoteOwed(by leader: ProcessID) -> Bool {
         let known = cluster[leader]?.member?.applier.members ?? []
-        return judge.membership.configuration.learners.contains { learner in
-            !roster.voteless.contains(learner)
+        let configuration = judge.membership.configuration
+        return configuration.learners.contains { learner in
+            // Flexible quorums fit one number of voters only.
+            !roster.voteless.contains(learner) && (try? configuration.applying(.promote(learner))) != nil
                 && known.contains { $0.id == learner.rawValue && $0.awaitsVote }
         }
     }

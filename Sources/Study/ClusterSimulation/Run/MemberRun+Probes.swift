@@ -11,6 +11,7 @@ extension MemberRun {
         var write: UInt64 = 0
         var read: UInt64 = 0
         var writes: [CommandMark] = []
+        var lastWritten = Instant.zero
         var isWritten = false
         var isRead = false
     }
@@ -22,13 +23,19 @@ extension MemberRun {
         }
         for index in probes.indices where processes.contains(probes[index].process) {
             let process = probes[index].process
-            // Amid faults clients may give up before the quorum chooses a write; then it counts when chosen.
-            if shelter != nil, probes[index].writes.contains(where: judge.once.isChosen),
-                clients.pending[probes[index].write] == nil
+            let isWaiting = clients.pending[probes[index].write] != nil
+            // Amid faults a client may give up before the quorum chooses its write, which counts all the same.
+            if shelter != nil, let slot = probes[index].writes.compactMap(judge.once.slot).first,
+                !isWaiting || judge.applied(at: process) >= slot
             {
                 probes[index].isWritten = true
             }
-            if !probes[index].isWritten, clients.pending[probes[index].write] == nil {
+            // A write may be lost on its way to a leader that is not spared. The member says so only after its
+            // request timeout, so the probe does not wait for that.
+            let patience = plan.host.replica.electionTimeout * 4
+            let isOverdue = shelter != nil && probes[index].lastWritten + patience < cluster.now
+            if !probes[index].isWritten, !isWaiting || isOverdue {
+                probes[index].lastWritten = cluster.now
                 let request = clients.put(to: process, knowing: judge.known, at: cluster.now)
                 probes[index].write = clients.lastToken
                 if let mark = clients.pending[clients.lastToken]?.mark { probes[index].writes.append(mark) }

@@ -115,6 +115,8 @@ public struct MemberRun {
             try run.recover()
             try run.serveCalmly()
             try run.press()
+            // An unanswered write at a member that was left out may have taken effect.
+            for process in run.roster.leftOut { run.lose(process) }
             try run.judge.searchLinearizations()
         } catch {
             violation = error
