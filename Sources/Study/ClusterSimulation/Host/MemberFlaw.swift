@@ -1,5 +1,4 @@
-/// A deliberate error at the boundary between a member and its host, for the tests that show that the judge sees what it
-/// is there to see.
+/// A deliberate error at the boundary between a member and its host. Tests show that the judges catch each.
 public enum MemberFlaw: String, Hashable, Sendable, CaseIterable {
     /// Promises and acceptances are answered before they are durable.
     case answersBeforeDurable

@@ -15,9 +15,9 @@ public struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case linearizability
         /// A watch was told out of order, twice, in part or not at all, or of progress that it has not made.
         case watch
-        /// A session ended too early, took a change out of its order, or lost sight of what its client had seen.
+        /// A session ended too early, took a change out of order, or showed its client an older state.
         case session
-        /// What a process shows of itself contradicts itself.
+        /// The state that a process shows contradicts itself.
         case invariant
         /// A process could not start from its own disk.
         case recovery

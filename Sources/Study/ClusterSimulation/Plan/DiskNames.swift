@@ -2,8 +2,7 @@ import Automata
 import Paxos
 import Simulation
 
-/// The name of each process's present disk, and nonces, drawn once for all from the seed. A reference, as the
-/// harness and whoever starts processes share it.
+/// The name of each process's present disk, drawn from the seed. The run and its boot function share it.
 final class DiskNames {
     private var random: SeededRandom
     private var names: [(process: ProcessID, disk: DiskID)] = []
@@ -17,6 +16,4 @@ final class DiskNames {
     }
 
     func replace(_ process: ProcessID) { names.removeAll { $0.process == process } }
-
-    func drawNonce() -> UInt64 { random.next() | 1 }
 }

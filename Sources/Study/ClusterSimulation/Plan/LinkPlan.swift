@@ -3,8 +3,8 @@ import PeerLinks
 import Replica
 import Simulation
 
-/// How the processes are connected in a run that stresses the protocol. It has a generator of its own, so that
-/// a further draw here does not move the others.
+/// How the processes are connected in a run that stresses the protocol. It has a generator of its own, so
+/// that a further draw here does not move the others.
 struct LinkPlan {
     /// Each message is on its own when it is `nil`; otherwise they go over connections as the server's do.
     let policy: ConnectionPolicy?

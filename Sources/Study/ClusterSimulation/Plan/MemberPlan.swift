@@ -111,7 +111,7 @@ struct MemberPlan {
 }
 
 extension Replica.Settings {
-    /// Leaders ask everybody at once in one run of four, and else wait for a prompt quorum for no moment or some.
+    /// Leaders ask all members at once in one run of four, and else wait 0 to 10 ms for a prompt quorum.
     mutating func chooseSecondQuestionDelay(by seed: UInt64) {
         secondQuestionDelay = [nil, .zero, .milliseconds(1), .milliseconds(10)][Int(seed % 4)]
     }

@@ -12,7 +12,7 @@ struct ProtocolPlan {
     var shelterGap: TimeSpan?
     /// A spared quorum must get on within this time.
     let shelterPatience: TimeSpan
-    /// Of a thousand requests, how many ask the leader to hand over.
+    /// So many of a thousand requests ask the leader to hand over.
     var handoversPerMille: UInt64
     /// When faults stop, only a quorum becomes healthy.
     let leavesSomeOut: Bool

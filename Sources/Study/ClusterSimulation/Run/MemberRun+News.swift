@@ -19,7 +19,7 @@ extension MemberRun {
     }
 
     mutating func onNews() throws(Violation) {
-        // What a member has said when it left is heard before it is gone.
+        // The last reports of a member that leaves are read before it is stopped.
         var leaving: [ProcessID] = []
         for (process, news) in cluster.takeReports() {
             switch news {

@@ -24,14 +24,14 @@ extension MemberRun {
         for index in probes.indices where processes.contains(probes[index].process) {
             let process = probes[index].process
             let isWaiting = clients.pending[probes[index].write] != nil
-            // Amid faults a client may give up before the quorum chooses its write, which counts all the same.
+            // Amid faults a client may give up before the quorum chooses its write, which still counts.
             if shelter != nil, let slot = probes[index].writes.compactMap(judge.once.slot).first,
                 !isWaiting || judge.applied(at: process) >= slot
             {
                 probes[index].isWritten = true
             }
-            // A write may be lost on its way to a leader that is not spared. The member says so only after its
-            // request timeout, so the probe does not wait for that.
+            // A write may be lost on its way to a leader that is not spared. The member says so only after
+            // its request timeout, so the probe does not wait for that.
             let patience = plan.host.replica.electionTimeout * 4
             let isOverdue = shelter != nil && probes[index].lastWritten + patience < cluster.now
             if !probes[index].isWritten, !isWaiting || isOverdue {

@@ -36,8 +36,8 @@ import Simulation
 public struct MemberRun {
     public struct Options: Sendable {
         public var seed: UInt64
-        /// With a number of voters the run stresses the protocol. Without one the seed draws the number, and the
-        /// run stresses clients and stores.
+        /// With a number of voters the run stresses the protocol. Without one the seed draws the number,
+        /// and the run stresses clients and stores.
         public var processes: Int?
         /// A run that stresses the protocol has `FaultMix.restless` instead of the mix that its seed draws.
         public var isRestless = false

@@ -5,8 +5,8 @@ import Paxos
 import Replica
 import Simulation
 
-// A checkpoint lies durable beside the store before the member is told of it. It travels in one message, which
-// the sender gives up after 2 s, or in pieces (`MemberHost+Transfers.swift`).
+// A checkpoint lies durable beside the store before the member is told of it. It travels in one message,
+// which the sender gives up after 2 s, or in pieces (`MemberHost+Transfers.swift`).
 extension MemberHost {
     var storeImage: [UInt8] {
         do { return try store.layers.read { try StoreImage.bytes(of: $0) } } catch {

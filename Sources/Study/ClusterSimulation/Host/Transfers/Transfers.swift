@@ -7,7 +7,7 @@ struct TransferSettings {
     var times: LinkTimes
     var pieces = 1
     var pieceBytes = 0
-    /// Of a thousand transfers, in how many one side does not get on although it is alive.
+    /// In so many of a thousand transfers one side hangs although it is alive.
     var hangsPerMille: UInt64 = 0
 }
 
