@@ -24,9 +24,10 @@ private struct Large: QueuedEvent { let bytes: Int }
 
     @Test("who stops reading leaves the rest to the next, also of deliveries that came together")
     func rest() async {
-        let queue = EventQueue<GroupNews>()
+        let queue = EventQueue<QueuedNews>()
         let sender = ProcessID(5)
-        queue.add(.event(.waits(true)))
+        queue.add(.news(.lacksState))
+        queue.add(.news(.event(.waits(true))))
         for first in [1, 4] as [UInt64] {
             let payloads = PackedPayloads((first..<first + 3).map { Payload("\($0)") })
             queue.add(
@@ -36,7 +37,7 @@ private struct Large: QueuedEvent { let bytes: Int }
         var events: [GroupEvent] = []
         for count in [1, 1, 2, 3, 9] {
             var left = count
-            for await event in GroupEvents(queue: queue) {
+            for await event in GroupEvents(queue: queue, tenancy: Tenancy {}) {
                 events.append(event)
                 left -= 1
                 if left == 0 { break }

@@ -33,6 +33,7 @@ class Run:
         # What ends a fault, by when.
         self.mends = []
         self.is_parted = False
+        self.started = {}
         self.counts = {"kills": 0, "kills of a majority": 0, "stops": 0, "cuts": 0, "flaps": 0}
 
     def later(self, least, most, mend):
@@ -41,6 +42,16 @@ class Run:
     def signal(self, terminals, number):
         for terminal in terminals:
             terminal.process.send_signal(number)
+
+    def start(self, member):
+        self.started[member] = time.monotonic()
+        self.cast.start(member)
+
+    def mortal(self, up):
+        """All but one that has run for long enough to have the state: a state that all have lost shows nothing."""
+        old = [member for member in up if self.started[member] < time.monotonic() - 30]
+        spared = self.random.choice(old) if old else min(up, key=self.started.get)
+        return [member for member in up if member != spared]
 
     def heal(self):
         self.network.heal()
@@ -53,9 +64,10 @@ class Run:
             return
         self.counts[kind] += 1
         if kind.startswith("kills"):
-            for member in self.random.sample(up, 1 if kind == "kills" else self.random.randint(majority, len(up) - 1)):
+            count = 1 if kind == "kills" else self.random.randint(majority, len(up) - 1)
+            for member in self.random.sample(self.mortal(up), count):
                 self.cast.kill(member)
-                self.later(0, 3, lambda member=member: self.cast.start(member))
+                self.later(0, 3, lambda member=member: self.start(member))
         elif kind == "stops":
             terminals = self.cast.running[self.random.choice(up)]
             self.signal(terminals, signal.SIGSTOP)
@@ -86,19 +98,19 @@ class Run:
                     said = "\n".join(terminal.lines)
                     assert "nobody answers at" in said or "has not taken this process in" in said, f"it has ended:\n{said}"
                     self.cast.kill(member)
-                    self.cast.start(member)
+                    self.start(member)
 
     def run(self, seconds):
         for member in self.members:
-            self.cast.start(member)
+            self.start(member)
         end = time.monotonic() + seconds
         self.go_on(3)
         while time.monotonic() < end:
             self.strike()
             self.go_on(self.random.uniform(0, min(6, seconds / 8)))
         self.mends = [(0, mend) for _, mend in self.mends]
-        self.go_on(5)
-        return f"{self.cast.finish()} ({', '.join(f'{count} {name}' for name, count in self.counts.items())})"
+        self.go_on(1)
+        return f"{self.cast.finish(self.supervise)} ({', '.join(f'{count} {name}' for name, count in self.counts.items())})"
 
 
 def check(options, number, kind, count):

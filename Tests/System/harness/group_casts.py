@@ -4,6 +4,8 @@ import os
 import shutil
 import subprocess
 import time
+from collections.abc import Callable
+from contextlib import suppress
 
 from . import peers, places
 from .group_network import Network
@@ -70,7 +72,10 @@ class Recorders(Cast):
         program = self.programs[len(self.records) % len(self.programs)]
         self.run(member, program, "--name", name, "--listen", self.addresses[member], "--record", name, *self.flags)
 
-    def finish(self) -> str:
+    def finish(self, supervise: Callable[[], None]) -> str:
+        while time.time() < self.until - 5:
+            supervise()
+            time.sleep(0.2)
         for (terminal,) in self.running:
             code = terminal.process.wait(timeout=self.until - time.time() + 60)
             expect(code == 0, "a member has ended with an error:\n" + "\n".join(terminal.lines[:20]))
@@ -135,22 +140,23 @@ class Maps(Cast):
             if terminals:
                 self.keys += 1
                 self.typed[member].append(f"k{self.keys}")
-                try:
-                    terminals[-1].type(f"k{self.keys} typed at {member}\nshared {self.keys}")
-                except BrokenPipeError:
-                    pass  # It has found no group in time, and is started again.
+                self.type(terminals[-1], f"k{self.keys} typed at {member}\nshared {self.keys}")
 
-    def finish(self) -> str:
-        self.work()
-        wanted, end = {key for keys in self.typed for key in keys}, time.monotonic() + 90
+    def type(self, terminal: Terminal, text: str) -> None:
+        # A program that has found no group in time has ended, and is started again.
+        with suppress(BrokenPipeError):
+            terminal.type(text)
+
+    def finish(self, supervise: Callable[[], None]) -> str:
+        end = time.monotonic() + 90
         while True:
-            maps = []
+            supervise()
             for *_, terminal in self.running:
-                since = len(terminal.lines)
-                terminal.type("")
-                maps.append(terminal.wait("^map:", since, seconds=60))
+                self.type(terminal, "")
+            time.sleep(1)
+            wanted = {key for keys in self.typed for key in keys}
+            maps = [([""] + [line for line in each[-1].lines if line.startswith("map:")])[-1] for each in self.running]
             missing = wanted - {entry.split()[0] for entry in maps[0].removeprefix("map:").split(",") if entry.strip()}
-            if maps == maps[:1] * len(maps) and not missing:
+            if maps[0] and maps == maps[:1] * len(maps) and not missing:
                 return f"one map of {maps[0].count(',') + 1} keys, of {self.keys} typed at {self.lives} lives"
             expect(time.monotonic() < end, f"maps of {[one.count(',') + 1 for one in maps]}, without {sorted(missing)[:5]}")
-            time.sleep(0.5)
