@@ -10,7 +10,7 @@ from group_pb2_grpc import GroupStub
 group = GroupStub(grpc.insecure_channel(sys.argv[1]))
 events = group.Join(JoinRequest(group="map", address=sys.argv[2], seeds=sys.argv[3:], has_state=True), wait_for_ready=True)
 me = next(events).joined.membership
-table: dict[str, str] = {}  # An entry is `KEY TIME VALUE`. Of two with one key the later stays, so that it may come twice.
+table: dict[str, str] = {}  # An entry is `KEY TIME VALUE`. The later entry for a key stays, so an entry may come twice.
 
 def send(*entries: str) -> None:
     for entry in entries:

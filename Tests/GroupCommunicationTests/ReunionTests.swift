@@ -83,8 +83,8 @@ import Testing
         #expect(step(&reunion, [.silent, .nobody], at: 9) == .stay)
     }
 
-    @Test("a survivor founds anew once a majority answers and nobody is silent, or when it is told to")
-    func foundingAnew() {
+    @Test("a survivor founds again once a majority answers and nobody is silent, or when it is told to")
+    func refounding() {
         var reunion = survivor()
         #expect(step(&reunion, [.nobody, .nobody], at: 60) == .stay)
         #expect(step(&reunion, [seeker(12), .silent], at: 60) == .stay && reunion.awaited == [3])

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Hosting
 
-/// Founding, founding anew and merging over loopback; `group_faults.py` does it over networks that are cut.
+/// Founding, founding again and merging over loopback; `group_faults.py` does it over networks that are cut.
 @Suite("Groups on sockets that come together") struct GroupReunionTests {
     /// Of their own for each test, as those that are apart ask at addresses that another test may have by then.
     private let cluster = "reunion \(UInt64.random(in: .min ... .max))"
@@ -48,7 +48,7 @@ import Testing
         await end(bob, carol)
     }
 
-    @Test("the older of two crashes and comes back: the other founds the group anew, and sends what waited")
+    @Test("the older of two crashes and comes back: the other founds the group again, and sends what waited")
     func foundsAnew() async throws {
         let places = places(2)
         let anna = try await join("anna", at: places[0], seeds: places)

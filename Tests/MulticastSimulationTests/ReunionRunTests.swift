@@ -6,7 +6,7 @@ import Testing
     @Test(
         "a host that leaves something undone breaks a promise, with a seed that keeps them otherwise",
         arguments: [
-            (ReunionRun.Neglect.looking, "two groups for good"), (.foundingAnew, "stands still for good"),
+            (ReunionRun.Neglect.looking, "two groups for good"), (.refounding, "stands still for good"),
             (.foundingWithoutFirst, "nobody has founded"), (.resending, "nobody was told"),
         ])
     func neglects(neglect: ReunionRun.Neglect, violation: String) throws {

@@ -57,7 +57,7 @@ public nonisolated struct WireJoinRequest: Sendable {
   public var address: String = String()
 
   /// Addresses of members, those that may not run yet among them. Everybody can have the same list, with the own address in
-  /// it: who finds a member joins it, and where nobody is one of the list founds the group. A name stands for all its addresses.
+  /// it: a caller that finds a member joins it; if there is none, one of the list founds the group. A name stands for all its addresses.
   /// Without seeds the caller founds a group of its own.
   public var seeds: [String] = []
 
@@ -78,12 +78,12 @@ public nonisolated struct WireJoinRequest: Sendable {
   /// After how long without a sign of life a member is left out of the group; half a second where it is 0.
   public var silenceLimitMilliseconds: UInt32 = 0
 
-  /// What the member says of itself in each view, in 2 KiB at most.
+  /// The member's description in each view, 2 KiB at most.
   public var role: String = String()
 
   public var tags: Dictionary<String,String> = [:]
 
-  /// Of two groups of one name that find each other the one stays that has the member with the greatest.
+  /// When two groups of one name meet, the group whose member has the greatest precedence stays.
   public var precedence: UInt64 = 0
 
   public var mergeRule: WireJoinRequest.MergeRule = .older
@@ -258,7 +258,7 @@ public nonisolated struct WireEvent: Sendable {
     set {event = .excluded(newValue)}
   }
 
-  /// This member has come into another group of the same name, or one that another survivor has founded anew, which may lack
+  /// This member has come into another group of the same name, or one that another survivor has founded again, which may lack
   /// what the caller has heard. The `state` that follows is that group's: the caller multicasts what it misses there. Every member
   /// that yields does so, and it must do no harm when that comes twice.
   public var yielded: WireYielded {
@@ -332,7 +332,7 @@ public nonisolated struct WireEvent: Sendable {
     /// The others went on without this member, which they could not reach, and it joins them again. What was delivered
     /// meanwhile it never hears; with `has_state` it is given the state.
     case excluded(WireExcluded)
-    /// This member has come into another group of the same name, or one that another survivor has founded anew, which may lack
+    /// This member has come into another group of the same name, or one that another survivor has founded again, which may lack
     /// what the caller has heard. The `state` that follows is that group's: the caller multicasts what it misses there. Every member
     /// that yields does so, and it must do no harm when that comes twice.
     case yielded(WireYielded)
@@ -373,7 +373,7 @@ public nonisolated struct WireView: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Grows by one with each view of a group. Who has yielded goes on with the numbers of the group that stays.
+  /// Grows by one with each view of a group. A member that has yielded goes on with the numbers of the group that stays.
   public var number: UInt64 = 0
 
   /// Those that have been there longest first.
@@ -397,7 +397,7 @@ public nonisolated struct WireMember: Sendable {
 
   public var name: String = String()
 
-  /// Of the members of groups: what each has said of itself when it joined.
+  /// In groups only: the member's description, as it gave it when it joined.
   public var address: String = String()
 
   public var role: String = String()
@@ -495,7 +495,7 @@ public nonisolated struct WireDirect: Sendable {
 
   public var payload: Data = Data()
 
-  /// Of a call: to be given back with the answer.
+  /// For a call: the number to give back with the answer.
   public var question: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -583,7 +583,7 @@ public nonisolated struct WireDirectResponse: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Of a call: the answer.
+  /// The answer to a call.
   public var payload: Data = Data()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

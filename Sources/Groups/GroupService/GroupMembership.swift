@@ -10,12 +10,12 @@ final class GroupMembership: Membership {
     private static let waitingLimit = 32 << 20
     /// What a call takes beside its payload.
     private static let callBytes = 1024
-    /// So long a question for the state waits for its answer, or for the next piece of that.
+    /// How long a question for the state waits for its answer, or for the next piece.
     private static let patience = Duration.seconds(10)
     static let callPatience = Duration.seconds(60)
-    /// So long a member goes on asking for a state that nobody gives.
+    /// How long a member keeps asking for a state that no other member gives.
     private static let statePatience = Duration.seconds(30)
-    /// What an event takes beside a state in it: the field and its length.
+    /// Bytes that an event needs beside a state: the field and its length.
     private static let eventBytes = 8
 
     private struct Question {

@@ -57,7 +57,7 @@ public final class GroupServer: Sendable {
         return HostAddress(address.ipAddress ?? "", address.port ?? 0)
     }
 
-    /// Of each member of a group that lives here.
+    /// The numbers of each group member that this server hosts.
     package func numbers() async -> [(group: String, member: String, numbers: GroupNumbers)] {
         var all: [(group: String, member: String, numbers: GroupNumbers)] = []
         for case let membership as GroupMembership in table.all {
@@ -67,7 +67,7 @@ public final class GroupServer: Sendable {
         return all.sorted { ($0.group, $0.member) < ($1.group, $1.member) }
     }
 
-    /// Calls `GoOn` of the server at that address. Throws what the system says where nobody answers.
+    /// Calls `GoOn` of the server at that address. Throws the system's error if the server does not answer.
     package static func tellToGoOn(_ group: String, at address: HostAddress) throws -> GRPCStatus {
         try GRPCRequest.send(
             try WireGoOnRequest.with { $0.group = group }.serializedBytes(), to: "/synod.group.v1.Group/GoOn",

@@ -29,7 +29,7 @@ struct JoinPlan: Sendable {
     static let loops = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     private static let payloadLimit = HostSettings(cluster: "", listening: "0.0.0.0:0").payloadLimit
 
-    /// What the member has noticed last.
+    /// The member's last notice.
     private final class LastNotice: Sendable {
         let text = Mutex("")
     }

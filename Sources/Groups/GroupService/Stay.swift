@@ -6,7 +6,7 @@ import Synchronization
 final class Stay: Sendable {
     /// What the caller names the membership by. Nobody guesses that of another.
     let name = (0..<2).map { _ in String(UInt64.random(in: .min ... .max), radix: 36) }.joined()
-    /// Of the group, or the program.
+    /// The name of the group or program.
     let group: String
     /// Where other members reach this one.
     let address: HostAddress
@@ -28,7 +28,7 @@ final class Stay: Sendable {
 
     var isLeaving: Bool { leaving.withLock { $0 != nil } }
 
-    /// What the caller of `Join` is told in the end.
+    /// The status that ends the call of `Join`.
     var ending: GRPCStatus { failure.withLock { $0 } ?? GRPCStatus(.unavailable, "this synod group stops") }
 
     /// The member leaves, as it cannot serve its caller.

@@ -102,7 +102,7 @@ final class EventQueue<Event: QueuedEvent>: Sendable {
         if isDrained { drained() }
     }
 
-    /// Of what waits for the reader.
+    /// The size of the events that wait for the reader.
     var bytes: Int { state.withLock { $0.bytes } }
 
     /// For tests.

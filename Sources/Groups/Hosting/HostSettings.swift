@@ -13,10 +13,10 @@ public struct HostSettings: Sendable {
     /// For people; the address where there is none. No two members have the same, and a process that has a member's name is taken
     /// for that member, started again, at whatever address.
     public var name = ""
-    /// What a member of a group says of itself beside that (`MemberProfile`), in 2 KiB at most.
+    /// With `tags`, the rest of a group member's description (`MemberProfile`): 2 KiB at most.
     public var role = ""
     public var tags: [String: String] = [:]
-    /// Of two groups of one name that find each other the one stays that has the member with the greatest.
+    /// When two groups of one name meet, the group whose member has the greatest precedence stays.
     public var precedence: UInt64 = 0
     /// Which stays where that does not decide it. The same for all.
     public var mergeRule = MergeRule.older
@@ -84,7 +84,7 @@ public enum HostError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .nobodyAnswers(let seeds):
-            "nobody answers at \(HostAddress.list(seeds)), for whom this process waits"
+            "nobody answers at \(HostAddress.list(seeds)); this process waits for an answer there"
         case .refused(let address, let reason): "\(address) and this process do not go together: \(reason)"
         case .unusableFile(let reason): reason
         case .tooLarge(let count, let limit):

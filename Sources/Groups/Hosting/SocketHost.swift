@@ -221,7 +221,7 @@ final class SocketHost: LinkHost {
         [.urgent, .bulk, .freight].map { Way(receiver: process, lane: $0) }
     }
 
-    /// What a process says of itself, once that is known. Fails when it is forgotten before.
+    /// A process's description, once the host knows it. Fails when it is forgotten before.
     func findEntry(of process: ProcessID) -> EventLoopFuture<HostEntry> {
         if let entry = entry(of: process) { return loop.makeSucceededFuture(entry) }
         let promise = loop.makePromise(of: HostEntry.self)

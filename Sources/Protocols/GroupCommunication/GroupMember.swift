@@ -202,7 +202,7 @@ public struct GroupMember: Participant, Hashable {
         stage = .member(membership(of: View(founders: founders)))
     }
 
-    /// One that founds a group, or founds it anew, in a view of its own.
+    /// One that founds a group, or founds it again, in a view of its own.
     init(process: ProcessID, alone view: View, settings: Settings) {
         self.init(process: process, contacts: [], settings: settings, speaksAtOnce: false)
         stage = .member(membership(of: view))

@@ -5,7 +5,7 @@ enum MulticastKind: CaseIterable {
     case groups
     /// Members that make the same state of what they hear, and give it to those that join.
     case states
-    /// Processes that found, leave and merge groups by themselves, whoever crashes and however the network is cut.
+    /// Processes that found, leave and merge groups by themselves, under any crashes and cuts.
     case reunions
 
     static var allCases: [MulticastKind] {

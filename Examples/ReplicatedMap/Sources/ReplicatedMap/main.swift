@@ -1,7 +1,7 @@
 import Foundation
 import Hosting
 
-// An entry is `KEY TIME VALUE`. Of two with one key the later stays, so that an entry may come twice.
+// An entry is `KEY TIME VALUE`. The later entry for a key stays, so an entry may come twice.
 var map: [Substring: Substring] = [:]
 func put(_ entries: Payload, into map: inout [Substring: Substring]) {
     for entry in "\(entries)".split(separator: "\n") {

@@ -4,13 +4,13 @@ import GroupService
 import Hosting
 import Runtime
 
-/// `synod group go-on`: an operator's word that the members for whom a group waits are gone.
+/// `synod group go-on`: an operator's word that the members that a group waits for are gone.
 struct GoOnCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "synod group go-on",
         abstract: "Have a group that waits go on with the members that are left.",
         discussion: """
-            Of those who answer, the one with the latest state founds the group anew. If the others are only cut off there are two \
+            Of those who answer, the one with the latest state founds the group again. If the others are only cut off there are two \
             groups then, and one of them yields when they meet.
             """)
 

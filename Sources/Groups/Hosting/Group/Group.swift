@@ -18,9 +18,9 @@ import Synchronization
 /// Members come, leave and crash; all see the same sequence of views, and those that go from one to the next together have delivered
 /// the same in between (virtual synchrony; see `GroupMember`). Where a network is cut in two the side with a majority goes on; the
 /// members on the other wait, are told that they were excluded once they hear of the others, and join again. Where most members have
-/// crashed and come back, a survivor founds the group anew with its state. Two groups of one name that find each other become one.
+/// crashed and come back, a survivor founds the group again with its state. Two groups of one name that find each other become one.
 ///
-/// The process is a member for as long as somebody holds the group, its `events` or its `news`.
+/// The process is a member for as long as the application holds the group, its `events` or its `news`.
 public final class Group: Sendable {
     public typealias Order = MulticastOrder
 
@@ -92,7 +92,7 @@ public final class Group: Sendable {
     /// What a member calls itself; nil for one that is gone and forgotten.
     public func name(of process: ProcessID) async -> String? { await profile(of: process)?.name }
 
-    /// What a member says of itself; nil for one that is gone and forgotten.
+    /// A member's description; nil for one that is gone and forgotten.
     public func profile(of process: ProcessID) async -> MemberProfile? {
         try? await on { $0.member.findEntry(of: process).map(MemberProfile.init) }
     }
@@ -159,11 +159,11 @@ public final class Group: Sendable {
         }
     }
 
-    /// Ends the wait for members that do not answer: of those who do, the one with the latest state founds the group anew, and the others
+    /// Ends the wait for members that do not answer: the survivor with the latest state founds the group again, and the others
     /// join it. Returns when this process is in a group that goes on, at once where it is; throws `HostError.notTakenIn` after half a
     /// minute.
     ///
-    /// For who knows that the others are gone. Where they are only cut off there are two groups then, of which one yields later.
+    /// Call it only if the others are gone. If they are only cut off there are two groups then, of which one yields later.
     public func goOn() async throws { try await on { $0.member.goOn() } }
 
     /// Leaves the group in order: what this process has multicast is delivered. Where that takes more than ten seconds, as when

@@ -20,7 +20,7 @@ final class GroupCore {
     private var isLeaving = false
     /// The member waits for the group's state, and has much to hold back until then.
     private var holdsBack = false
-    /// What the application was told last.
+    /// The last `.waits` that the application was told.
     private var isWaiting = false
     private var counts = GroupNumbers()
     private var journal: GroupJournal?
@@ -96,7 +96,7 @@ final class GroupCore {
         case .stopped(let reason):
             if reason == .left { isLeaving = false }
             member.onStopped(reason)
-        case .abandoned: member.seekAnew(isLeftBehind: false)
+        case .abandoned: member.seekAgain(isLeftBehind: false)
         case .yielded(let state):
             counts.yields += 1
             tell(

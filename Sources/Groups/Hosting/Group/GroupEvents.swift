@@ -17,8 +17,8 @@ public enum GroupEvent: Hashable, Sendable {
     /// So few members are heard that the group cannot go on without the others: it waits for them. Or it goes on again.
     case waits(Bool)
     /// The others went on without this process, which they could not reach. It joins them again under another name. What was
-    /// delivered meanwhile it never hears; in a group that has a state it is given that. What it has multicast and the group lacks
-    /// goes out again, so it may hear its own a second time.
+    /// delivered meanwhile it never hears; in a group that has a state it is given that. Its multicasts that the group lacks
+    /// go out again, so it may hear its own a second time.
     case excluded
 }
 
@@ -46,7 +46,7 @@ public final class GroupStateQuestion: Hashable, Sendable {
 }
 
 /// The events of one member, for one reader at a time: the next goes on where the last has stopped. As long as nobody reads, whoever
-/// multicasts waits. Who holds them stays a member.
+/// multicasts waits. Holding them keeps the process a member.
 public struct GroupEvents: AsyncSequence, Sendable {
     public typealias Element = GroupEvent
     let queue: EventQueue<QueuedNews>

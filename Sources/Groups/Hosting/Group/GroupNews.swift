@@ -4,7 +4,7 @@ import Synchronization
 /// Everything that a member hears, in order: its events, what comes of failures, and what is meant for it alone.
 public enum GroupNews: Sendable {
     case event(GroupEvent)
-    /// This process has come into another group of the same name, or one that another survivor has founded anew. That group may lack
+    /// This process has come into another group of the same name, or one that another survivor has founded again. That group may lack
     /// what this process has delivered. The `.state` that follows replaces the application's.
     case yielded(GroupMerge)
     /// The group lacks these multicasts of this process, by the numbers that `Group.submit` returns, and they do not go out again:
@@ -21,7 +21,7 @@ public enum GroupNews: Sendable {
 /// The chance to bring what a member's state holds into the group that it has yielded to. Every member that yields has it, so what they
 /// multicast must do no harm when it comes twice.
 public struct GroupMerge: Sendable {
-    /// Of the group that stays; nil where groups have none.
+    /// The state of the group that stays; nil where groups have none.
     public let state: Payload?
     let outgoing: MulticastQueue
 
@@ -79,7 +79,7 @@ public struct GroupError: Error, Hashable, Sendable, CustomStringConvertible {
 
         /// The receiver is no member, or one of the two has left the view meanwhile. It may have had what was sent.
         public static let gone = Code(description: "gone")
-        /// The time is up. What was sent may still arrive.
+        /// The time is up. The payload may still arrive.
         public static let timedOut = Code(description: "timedOut")
         /// The receiver has let go of the call without an answer.
         public static let unanswered = Code(description: "unanswered")

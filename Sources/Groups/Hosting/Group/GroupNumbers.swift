@@ -24,12 +24,12 @@ public struct GroupNumbers: Hashable, Sendable {
     public internal(set) var departures: UInt64 = 0
     public internal(set) var yields: UInt64 = 0
     public internal(set) var foundings: UInt64 = 0
-    /// Of its own multicasts: how many it was handed, up to which it keeps none any more, and how many it was told are lost.
+    /// The member's own multicasts: how many it was handed, up to which it keeps none any more, and how many it was told are lost.
     public internal(set) var accepted: UInt64 = 0
     public internal(set) var settled: UInt64 = 0
     public internal(set) var lost: UInt64 = 0
     public internal(set) var delivered: UInt64 = 0
-    /// Of multicasts that wait to go out, of those kept until every member has delivered them, and of events that nobody has read.
+    /// Bytes of multicasts that wait to go out, of those that some member may lack, and of unread events.
     public internal(set) var queuedBytes = 0
     public internal(set) var keptBytes = 0
     public internal(set) var unreadBytes = 0
@@ -37,7 +37,7 @@ public struct GroupNumbers: Hashable, Sendable {
     public internal(set) var held = 0
     public internal(set) var lags: [Lag] = []
 
-    /// Nil where nobody lags.
+    /// Nil if no member lags.
     public var slowest: Lag? { lags.filter { $0.multicasts > 0 }.max { $0.multicasts < $1.multicasts } }
 
     public var samples: [Sample] {
@@ -52,7 +52,7 @@ public struct GroupNumbers: Hashable, Sendable {
             sample("departures_total", departures, "Members that left a view, or were left out."),
             sample("yields_total", yields, "Times that another group's state replaced the member's."),
             sample(
-                "foundings_total", foundings, "Times that the member founded the group, or founded it anew."),
+                "foundings_total", foundings, "Times that the member founded the group, or founded it again."),
             sample("multicasts_total", accepted, "Multicasts that the application handed in."),
             sample("multicasts_unsettled", accepted - settled, "Own multicasts that some member may lack."),
             sample("multicasts_lost_total", lost, "Own multicasts that were reported lost."),

@@ -1,6 +1,6 @@
 import Automata
 
-/// What a member says of itself, by its `HostSettings`.
+/// A member's description, from its `HostSettings`.
 public struct MemberProfile: Hashable, Sendable {
     public let process: ProcessID
     /// Its address where it was given none.

@@ -6,7 +6,7 @@ import NIOCore
 ///
 /// Lives on the host's event loop.
 final class PostDesk {
-    /// Of letters that are on their way.
+    /// Bytes of letters that are on their way.
     private static let limit = 32 << 20
 
     private struct Awaited {

@@ -17,7 +17,7 @@ struct HostEntry: Hashable, Sendable, WireForm {
     var name: String
     var about = About()
 
-    /// What a process says of itself beside its name.
+    /// A process's description beside its name.
     struct About: Hashable, Sendable {
         var role = ""
         var tags: [String: String] = [:]
@@ -29,7 +29,7 @@ struct HostEntry: Hashable, Sendable, WireForm {
 
     /// Empty where it goes by its address, which processes that listen on every address of their machines may share.
     var givenName: String { HostAddress(name) == nil ? name : "" }
-    /// What no other process that runs has.
+    /// The name or the address, whichever tells the process from all others that run.
     var label: String { givenName.isEmpty ? "\(address)" : name }
     var seat: Seat<HostAddress> { Seat(process, at: address, name: givenName) }
 
@@ -91,7 +91,7 @@ enum HostLane: UInt8, Sendable {
     case bulk = 2
     /// Nothing comes but the question who is there.
     case inquiry = 3
-    /// What others wait for and is much, such as a state: signs of life do not stand behind that either.
+    /// Large urgent frames, such as a state, so that signs of life do not wait behind them.
     case freight = 4
 }
 

@@ -3,7 +3,7 @@ import Glibc
 import GroupCommunication
 import NIOCore
 
-/// What lives on a `HostedMember`: a member of a group, or a process of a program.
+/// The process that a `HostedMember` hosts: a member of a group, or a process of a program.
 protocol Resident: AnyObject {
     /// The membership under the former name is over, and the host has a new one.
     /// - Parameter isLeftBehind: the process was a member, and the others go on without it.
@@ -22,16 +22,16 @@ protocol Resident: AnyObject {
 ///
 /// Lives on the host's event loop.
 final class HostedMember {
-    /// So long a process that starts looks for anybody who has been a member, and so long it waits to be taken in.
+    /// How long a new process looks for a present or former member, and how long it waits to be admitted.
     private static let seekingLimit = TimeSpan.seconds(10)
     private static let joiningLimit = TimeSpan.seconds(30)
-    /// After that it says for whom it waits.
+    /// After this time the process gives notice of the addresses that it waits for.
     private static let quietPatience = TimeSpan.seconds(3)
-    /// So long a member that has left still answers others: see `GroupMember.Report.stopped`.
+    /// How long a member that has left still answers others: see `GroupMember.Report.stopped`.
     private static let farewell = TimeAmount.milliseconds(200)
-    /// Who leaves and cannot, as so many others are away, ends all the same.
+    /// A member that cannot leave, as too many others are away, ends after this time.
     static let leavingLimit = TimeAmount.seconds(10)
-    /// Who is excluded again and again, as over a connection that is broken for good, does not hold up the others each time.
+    /// A process that is excluded again and again waits longer, so that it does not hold up the others.
     private static let joiningPauses: [TimeAmount] = [
         .zero, .zero, .seconds(1), .seconds(2), .seconds(4), .seconds(8),
     ]
@@ -45,14 +45,14 @@ final class HostedMember {
     private let inquiries: Inquiries
     private var nextRound: Scheduled<Void>?
     private var exclusions: (count: Int, last: Instant)?
-    /// Since when it is no member of a group that goes on, and for whom it has said that it waits.
+    /// Since when the process is in no group that goes on, and the addresses of its last notice.
     private var apart: (since: Instant, said: [HostAddress])?
     private var joined: EventLoopPromise<Void>?
     private var goneOn: [EventLoopPromise<Void>] = []
     private var left: EventLoopPromise<Void>?
     private(set) var isOver = false
     private var isGivenUp = false
-    /// Of the view that was installed last.
+    /// The members of the last installed view.
     private(set) var members: [ProcessID] = []
 
     init(_ host: SocketHost) {
@@ -93,7 +93,7 @@ final class HostedMember {
         return promise.futureResult
     }
 
-    /// Nobody waits for it any more.
+    /// The caller of `join` was cancelled.
     func giveUpJoining() {
         isGivenUp = true
         failJoining(HostError.hasStopped)
@@ -129,7 +129,7 @@ final class HostedMember {
         nextRound = loop.assumeIsolated().scheduleTask(in: pause) { [weak self] in
             guard let self, takesRequests else { return }
             refresh()
-            // Who has been a member need not hear from all before it comes back.
+            // A former member need not hear from every address before it comes back.
             let isEager = reunion.own.stage == .seeking && reunion.own.view != nil
             inquiries.begin(isCalm: isGoing, isEager: isEager) { [weak self] seeds in
                 guard let self else { return [] }
@@ -176,7 +176,7 @@ final class HostedMember {
             resident?.join(contacts, lineage)
         case .found(let lineage, let view):
             if reunion.own.kept != nil {
-                host.settings.notice("this process founds its group anew, with its state")
+                host.settings.notice("this process founds its group again, with its state")
             }
             rename(isLeftBehind: false)
             reunion.joins([], lineage, as: host.me, at: host.now)
@@ -234,7 +234,7 @@ final class HostedMember {
         goneOn = []
     }
 
-    /// What a process says of itself. One that belongs to the view may have to be asked for.
+    /// A process's description. The host may have to ask other members for it.
     func findEntry(of process: ProcessID) -> EventLoopFuture<HostEntry> {
         if let entry = host.entry(of: process) { return loop.makeSucceededFuture(entry) }
         return members.contains(process)
@@ -243,8 +243,8 @@ final class HostedMember {
 
     func findName(of process: ProcessID) -> EventLoopFuture<String> { findEntry(of: process).map(\.name) }
 
-    /// Again and again those who were no members the last time either. Whoever has left is told so until then; who says something
-    /// is known again.
+    /// Forgets processes that were no members at the last call either. Until then a process that has left is
+    /// told so; one that speaks later is known again.
     private func forgetStrangers(_ last: Set<ProcessID>) {
         loop.assumeIsolated().scheduleTask(in: TimeAmount(memory)) { [weak self] in
             guard let self, !isOver else { return }
@@ -266,11 +266,11 @@ final class HostedMember {
             count = exclusions.count + 1
         }
         exclusions = (count, host.now)
-        seekAnew(after: Self.joiningPauses[min(count, Self.joiningPauses.count - 1)], isLeftBehind: true)
+        seekAgain(after: Self.joiningPauses[min(count, Self.joiningPauses.count - 1)], isLeftBehind: true)
     }
 
     /// The process is in the middle of a step.
-    func seekAnew(after pause: TimeAmount = .zero, isLeftBehind: Bool) {
+    func seekAgain(after pause: TimeAmount = .zero, isLeftBehind: Bool) {
         let name = host.me
         loop.assumeIsolated().execute { [weak self] in
             guard let self, !isOver, host.me == name else { return }

@@ -12,10 +12,10 @@ final class Inquiries {
         var findings: [Finding<HostAddress>] = []
         /// In their order, each with the addresses that it stands for.
         var seeds: [[HostAddress]] = []
-        /// As they were given: those at which nobody answers, and those of them whose names do not resolve.
+        /// As they were given: the seeds that do not answer, and those of them whose names do not resolve.
         var absentSeeds: [HostAddress] = []
         var unresolved: [HostAddress] = []
-        /// Of a seed that will have nothing to do with this process.
+        /// The error of a seed that refuses this process.
         var refusal: HostError?
 
         var hasFoundMember: Bool {
@@ -49,9 +49,9 @@ final class Inquiries {
     }
 
     /// - Parameters:
-    ///   - isCalm: names need not be looked up anew each time.
+    ///   - isCalm: names need not be looked up each time.
     ///   - isEager: the round ends with the first member of a group that goes on.
-    ///   - choose: takes the addresses of the seeds, and returns whom to ask.
+    ///   - choose: takes the addresses of the seeds, and returns the addresses to ask.
     func begin(
         isCalm: Bool, isEager: Bool, choose: @escaping ([HostAddress]) -> [HostAddress],
         end: @escaping (Outcome) -> Void
@@ -77,7 +77,7 @@ final class Inquiries {
         round = nil
     }
 
-    /// What was asked under a former name would take this process for another.
+    /// Drops inquiries made under a former name: they would take this process for another.
     func forget() {
         breakOff()
         (unanswered, results, refusals) = ([], [:], [:])

@@ -12,7 +12,7 @@ final class Seeds {
         var given: HostAddress
         var addresses: [HostAddress]
 
-        /// A machine that has an address of IPv4 and one of IPv6 is to count once: those of the kind at which somebody answers.
+        /// A machine that has an address of IPv4 and one of IPv6 is to count once: those of the kind at which a process answers.
         func addresses(ofWhichAnswer answering: Set<HostAddress>) -> [HostAddress] {
             let kinds = [
                 addresses.filter { !$0.host.contains(":") }, addresses.filter { $0.host.contains(":") },
@@ -21,9 +21,9 @@ final class Seeds {
         }
     }
 
-    /// So long a round waits for a name server, and goes by the last answer then.
+    /// How long a round waits for a name server before it uses the last answer.
     private static let patience = TimeAmount.seconds(1)
-    /// So long an answer serves a member whose group goes on.
+    /// How long an answer serves a member whose group goes on.
     private static let calmLifetime = TimeAmount.seconds(5)
 
     private let loop: any EventLoop

@@ -169,7 +169,7 @@ final class ProgramCore {
 }
 
 extension ProgramCore: Resident {
-    /// Who founds the program anew has lost its channels as well.
+    /// A process that founds the program again has lost its channels as well.
     func onRenamed(isLeftBehind: Bool) {
         process.stop()
         giveUp(.excluded)

@@ -1,6 +1,6 @@
 import Automata
 
-/// What one member says to one other.
+/// A payload from one member to one other.
 package struct Letter: Hashable, Sendable {
     package enum Kind: UInt8, Sendable {
         case message, call, answer
@@ -36,7 +36,7 @@ struct Correspondence: Hashable, Sendable {
 
     private var partners: [Partner] = []
 
-    /// Of letters that are on their way.
+    /// Bytes of letters that are on their way.
     var bytes: Int { partners.reduce(0) { $0 + $1.bytes } }
 
     private mutating func place(of process: ProcessID) -> Int {

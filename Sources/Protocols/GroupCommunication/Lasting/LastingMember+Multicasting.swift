@@ -118,7 +118,7 @@ extension LastingMember {
             outbox.wasSent()
             sentInView += UInt64(batch.payloads.count)
         }
-        // Alone it hears from nobody.
+        // A lone member gets no confirmations.
         if peers.isEmpty, !outbox.isEmpty { settle() }
     }
 

@@ -55,14 +55,14 @@ package struct LastingMember: Participant, Hashable {
         case lost(ClosedRange<UInt64>)
         /// Every other member was asked for the state, and none has given it. They are asked again.
         case lacksState
-        /// No member has the state, and this one is the oldest. It takes part no more, so that a survivor can found the group anew.
+        /// No member has the state, and this one is the oldest. It takes part no more, so that a survivor can found the group again.
         case abandoned
         case received(Letter, from: ProcessID)
         /// The message with this ticket has reached its receiver.
         case arrived(ticket: UInt64)
     }
 
-    /// What this process knows of another member.
+    /// Another member's progress with this process's multicasts, and this process's with its.
     struct Peer: Hashable, Sendable {
         let process: ProcessID
         /// The last multicast of this life that it has delivered.
@@ -102,7 +102,7 @@ package struct LastingMember: Participant, Hashable {
     /// The lineage and the view of the application's state.
     var holding: KeptState?
 
-    // These begin anew with each name.
+    // These start over with each name.
     package private(set) var process: ProcessID
     var member: StatefulMember?
     var lineage: Lineage?
@@ -209,7 +209,7 @@ package struct LastingMember: Participant, Hashable {
         if case .member(let message) = message {
             return pass(.received(message, from: sender), at: now, &outputs)
         }
-        // Who is in no view with this process yet says it again.
+        // A sender that is not in this process's view yet will repeat its message.
         guard view?.contains(sender) == true else { return }
         switch message {
         case .asks(let life):

@@ -1,6 +1,6 @@
 import Automata
 
-/// What `LastingMember`s say to each other.
+/// The messages between `LastingMember`s.
 package enum LastingMessage: Hashable, Sendable {
     case member(StatefulMessage)
     /// How far has the receiver delivered the multicasts of the sender, which has this life?

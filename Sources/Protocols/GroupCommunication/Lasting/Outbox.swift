@@ -1,6 +1,6 @@
 import Automata
 
-/// What an application has multicast, until every member has delivered it. Multicasts are numbered from 1 through a whole life.
+/// An application's multicasts, until every member has delivered them. They count from 1 through a life.
 struct Outbox: Hashable, Sendable {
     /// At this the application waits.
     private static let limit = 32 << 20
@@ -13,7 +13,7 @@ struct Outbox: Hashable, Sendable {
     }
 
     private var batches = FIFO<Batch>()
-    /// So many of them went out under the name that the process has now.
+    /// How many batches went out under the name that the process has now.
     private var sent = 0
     private(set) var accepted: UInt64 = 0
     private(set) var bytes = 0
@@ -56,10 +56,10 @@ struct Outbox: Hashable, Sendable {
     }
 }
 
-/// What travels as one multicast of the member below: a batch, and whose it is.
+/// A batch with its sender's life and numbers, which travels as one multicast of the member below.
 struct Parcel {
     let life: LifeID
-    /// Of the first payload: in the life, and among its sender's in the view.
+    /// The first payload's number in the life, and among its sender's in the view.
     let first: UInt64
     let firstInView: UInt64
     let payloads: PackedPayloads

@@ -1,12 +1,12 @@
 import Automata
 
-/// What came of asking who is at an address.
+/// The result of asking who is at an address.
 package struct Finding<Address: Hashable & Sendable>: Hashable, Sendable {
     package enum Result: Hashable, Sendable {
         case there(Standing)
         /// The process that asked.
         case itself
-        /// The machine says that nobody listens there, or who does is of another group.
+        /// The machine refuses the connection, or the process there belongs to another group.
         case nobody
         /// No answer in time: there may be a process behind a cut, or one that stands still.
         case silent

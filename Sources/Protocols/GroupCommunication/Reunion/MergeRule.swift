@@ -3,7 +3,7 @@
 public struct MergeRule: Hashable, Sendable, CustomStringConvertible {
     public let description: String
 
-    /// The one that was founded first; of a group and one that was founded anew with its state, the former.
+    /// The one that was founded first; of a group and one that was founded again with its state, the former.
     public static let older = MergeRule(description: "older")
     /// The one with more members, and of two with as many the older.
     public static let larger = MergeRule(description: "larger")

@@ -3,16 +3,16 @@ import Automata
 // MARK: Who founds a group, and when
 
 extension Reunion {
-    /// So long the first of the seeds waits for the other seeds.
+    /// How long the first of the seeds waits for the other seeds.
     static var firstPatience: TimeSpan { .seconds(2) }
-    /// So long another waits for the first.
+    /// How long another seed waits for the first.
     static var othersPatience: TimeSpan { .seconds(4) }
-    /// So long a survivor waits for seeds that are silent and were no members.
+    /// How long a survivor waits for seeds that are silent and were no members.
     static var strangersPatience: TimeSpan { .seconds(10) }
 
-    /// Where no group is open to this process. Of all that answer only one founds, so that they need not agree on more.
+    /// Where no group is open to this process. Only one of those that answer founds, so they need no agreement.
     mutating func foundIfDue(_ round: Round<Address>, at now: Instant, today: UInt64) -> Step {
-        // Who joins has seen a group go on a moment ago, unless it is the one that waits here.
+        // A joining process has seen a group go on a moment ago, unless it is the one that waits here.
         let busy = round.others.filter {
             $0.stage == .going || $0.stage == .joining && $0.lineage != own.lineage
         }
@@ -29,7 +29,7 @@ extension Reunion {
         return isTold || isDue ? founding(today: today) : .stay
     }
 
-    /// Where a survivor meets a group that was founded later, in ignorance of it, and has less in its state: it founds its own anew,
+    /// Where a survivor meets a group that was founded later, in ignorance of it, and has less in its state: it founds its own again,
     /// and the other yields to that.
     func outweigh(_ round: Round<Address>, _ other: Standing?, at now: Instant, today: UInt64) -> Step? {
         guard own.stage != .going, let other, let kept = own.kept, let theirs = other.kept,
@@ -83,7 +83,7 @@ extension Reunion {
     ///
     /// A majority of it is not enough. Those who have started again have forgotten what they decided, and a member that is silent may
     /// have gone on with them, and then alone. So each member must answer, itself or the process that has its address or its name now,
-    /// or its machine must say that nobody is there.
+    /// or its machine must refuse the connection.
     private func hasEnded(_ round: Round<Address>, at now: Instant) -> Bool {
         guard let view = own.view else { return false }
         let absent = absentSeats(round)

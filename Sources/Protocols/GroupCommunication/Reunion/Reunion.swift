@@ -1,13 +1,13 @@
 import Automata
 
-/// Brings the processes of one name into one group, whatever has happened to them: it says whom to ask, whom to join, and when to
+/// Brings the processes of one name into one group, whatever has happened to them: it says where to ask, which members to join, and when to
 /// found a group.
 ///
 /// ```
-///                 somebody's group goes on                taken in
+///                 another's group goes on                 taken in
 ///    seeking ───────────────────────────────▶ joining ─────────────▶ going ◀──▶ waiting
 ///      │ ▲                                       ▲                     │           │
-///      │ └─ excluded, or nobody takes it in      └─ another group stays ┘           │
+///      │ └─ excluded, or it is not admitted      └─ another group stays ┘           │
 ///      └─────── no group can go on, and it is the best to found one ◀──────────────┘
 /// ```
 ///
@@ -15,25 +15,25 @@ import Automata
 /// lineage are safe by consensus (`GroupMember`). Founding is safe only as far as silence can be told from absence, so two groups
 /// may come to be; then the members of one find the other and join it (`MergeRule`).
 package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
-    /// What the host is to do. Each but `stay` ends the membership that the process has or asks for, and it takes a new name.
+    /// The host's next step. Each but `stay` ends the membership that the process has or asks for, and it takes a new name.
     package enum Step: Hashable, Sendable {
         case stay
         case join([ProcessID], Lineage)
         /// With the state that it keeps, and a view of this number.
         case found(Lineage, view: UInt64)
-        /// Those whom it has asked take nobody in any more.
+        /// The members that it has asked admit no process any more.
         case withdraw
         /// The process at that address has the name that this one wants.
         case giveUp(Address)
     }
 
-    /// So long another group must be seen to go on before a member leaves its own for it: who has stood still takes its own for one
-    /// that goes on, for a moment.
+    /// How long a member must see another group go on before it yields: a process that has stood still
+    /// believes for a moment that its group goes on.
     static var rivalPatience: TimeSpan { .seconds(2) }
     static var joiningPatience: TimeSpan { .seconds(3) }
 
     package internal(set) var own: Standing
-    /// Of the last view, without this process. The host keeps them as it learns who is where.
+    /// The last view's other members. The host keeps them as it learns who is where.
     package var seats: [Seat<Address>] = []
     /// Why the last round founded no group: these are to answer first, or to found it themselves.
     package internal(set) var awaited: [Address] = []
@@ -43,7 +43,7 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
     private var book = AddressBook<Address>()
     private var contacts: [ProcessID] = []
     private var rival: Rival?
-    /// Somebody has told of a process with this one's name, which has not been asked yet.
+    /// Another process has told of a process with this one's name, which has not been asked yet.
     private var suspectsNamesake = false
 
     private struct Rival: Hashable, Sendable {
@@ -89,7 +89,7 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
         (own.kept, own.hasState, own.precedence) = (kept, isCurrent, precedence)
     }
 
-    /// Those who do not answer are gone, says somebody who knows. Of those who do, the one with the latest state founds the group anew.
+    /// The application says that the silent members are gone. The survivor with the latest state founds the group.
     package mutating func goOn() { own.isImpatient = own.stage != .going }
 
     /// That process has asked who is here: it may know this group, and this group not its own.
@@ -97,7 +97,7 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
         book.note(process, at: address, isDue: true, now)
     }
 
-    /// Somebody who was asked knows that process.
+    /// A process that was asked knows that one.
     package mutating func heard(of seat: Seat<Address>, _ now: Instant) {
         guard own.stage != .going, let address = seat.address, !book.knows(address) else { return }
         book.note(seat.process, at: address, isDue: true, now)
@@ -112,7 +112,7 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
             ? .seconds(1) ... .seconds(2) : .milliseconds(150) ... .milliseconds(250)
     }
 
-    /// Whom the next round asks. A group that has all its seeds for members, and has lost nobody, asks nobody.
+    /// The addresses of the next round: none in a group that has all its seeds and has lost no member.
     package mutating func addresses(seeds: [Address], at now: Instant) -> [Address] {
         suspectsNamesake = false
         guard own.stage == .going else {
@@ -178,7 +178,7 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
         return rival.map { now.since($0.since) >= Self.rivalPatience } ?? false
     }
 
-    /// Of two that want one name, the one keeps it that has been a member, or asked to be first.
+    /// When two processes want one name, the one keeps it that has been a member, or asked to join first.
     private func namesake(in round: Round<Address>) -> Address? {
         guard own.view == nil, !own.name.isEmpty else { return nil }
         let other = round.others.first {
@@ -188,7 +188,7 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
     }
 }
 
-/// What one round has found.
+/// The findings of one round.
 struct Round<Address: Hashable & Sendable> {
     let findings: [Finding<Address>]
     /// One for each address of a seed. A seed that stands for no address is silent.

@@ -5,7 +5,7 @@ package struct Lineage: Hashable, Sendable {
     /// When the group was founded with nothing, in nanoseconds of its founder's calendar. A wrong clock changes which of two groups
     /// yields, and nothing else.
     package var origin: UInt64
-    /// How often it was founded anew since, with a survivor's state.
+    /// How often it was founded again since, with a survivor's state.
     package var generation: UInt64
     /// The name that the founder had when it decided to; it decides so once under each.
     package var founder: ProcessID
@@ -23,7 +23,7 @@ package struct KeptState: Hashable, Sendable {
     }
 }
 
-/// What a process answers when another asks who is at its address.
+/// A process's answer when another asks who is at its address.
 package struct Standing: Hashable, Sendable {
     package enum Stage: UInt8, Sendable {
         /// It knows no group that could take it in.
@@ -47,7 +47,7 @@ package struct Standing: Hashable, Sendable {
     package var name: String
     package var stage = Stage.seeking
     package var listing = Listing.unlisted
-    /// Of which it is a member, or wants to be.
+    /// The lineage that it is a member of, or wants to join.
     package var lineage: Lineage?
     /// The last that it has installed, under whatever name.
     package var view: View?
@@ -56,7 +56,7 @@ package struct Standing: Hashable, Sendable {
     package var hasState = false
     /// The greatest among the members of its view.
     package var precedence: UInt64 = 0
-    /// Somebody has told it to go on without those who do not answer.
+    /// The application has told it to go on without the silent members.
     package var isImpatient = false
 
     package init(_ process: ProcessID, name: String) { (self.process, self.name) = (process, name) }
@@ -85,7 +85,7 @@ extension Standing: WireForm {
             form.append(byte)
         }
         form.append(precedence)
-        // What may be missing is a list of one at most.
+        // An optional travels as a list of one element at most.
         form.append([lineage].compactMap { $0 })
         form.append([view].compactMap { $0 }) { form, view in
             form.append(view.number)

@@ -13,7 +13,7 @@ import TextForms
 ///     yields, lost FIRST LAST      it has come into another group, which lacks these of its multicasts
 ///     ends                         it is there when the run ends
 ///
-/// A group that is founded anew, or beside another, has views of its own, and so a history of its own. Who comes back under another
+/// A group that is founded again, or beside another, has views of its own, and so a history of its own. A member that comes back under another
 /// name multicasts again what the group lacks, so a text is delivered as one multicast under each name at most.
 struct RecordedGroup {
     struct Fault: Error, CustomStringConvertible {
@@ -37,7 +37,7 @@ struct RecordedGroup {
     private var processes: [GroupHistory.Process] = []
     private var names: [Sending: GroupHistory.Name] = [:]
     private var sent: [Substring: Moment] = [:]
-    /// Who has ended, and has handed in a text that nobody delivered, without being told.
+    /// Names a text that no member delivered, although its sender lived to the end and was told of no loss.
     private var silentLoss: String?
 
     var multicasts: Int { Set(names.keys.map(\.text)).count }
@@ -54,7 +54,7 @@ struct RecordedGroup {
             let members = Set(processes.flatMap { $0.log.flatMap(\.view.members) })
             for (sending, name) in names where members.contains(sending.sender) {
                 guard let moment = sent[sending.text] else { continue }
-                // Of what was sent in the view before, all is delivered.
+                // Every multicast of the view before is delivered.
                 let isAtOnce = moment.process == sending.sender && moment.view == name.view
                 history.causes[name] = isAtOnce ? moment.delivered : 0
             }

@@ -17,7 +17,7 @@ struct ListKeeper {
     /// Without a state: what was delivered under the name that the process has now.
     var list: [Entry] = []
     var view: View?
-    /// Of messages to single members: the last ticket, and the last one from each sender.
+    /// For messages to single members: the last ticket, and the last one from each sender.
     var ticket: UInt64 = 0
     var lastLetters: [ProcessID: UInt64] = [:]
     var unanswered: [(ticket: UInt64, receiver: ProcessID)] = []

@@ -138,7 +138,7 @@ extension ReunionRun {
             let result = look(at: address, from: index)
             hosts[index]?.findings.append(Finding(address, result))
             hosts[index]?.asked.removeAll { $0.address == address }
-            // What the others have answered is a second old when the round gives up on this one.
+            // The others' answers are a second old when the round gives up on this one.
             if result == .silent { hosts[index]?.roundEnd = now + .seconds(1) }
         }
         if let end = hosts[index]?.roundEnd, end <= now { endRound(index) }
@@ -153,11 +153,11 @@ extension ReunionRun {
         switch step {
         case .stay: break
         case .join where neglect == .looking && own.stage == .going: break
-        case .found where neglect == .foundingAnew && own.view != nil: break
+        case .found where neglect == .refounding && own.view != nil: break
         case .found where neglect == .foundingWithoutFirst && own.view == nil && own.listing != .first: break
         case .join(let contacts, let lineage): begin(.join(contacts, lineage), contacts, lineage, at: index)
         case .found(let lineage, let view):
-            if own.kept != nil { counts.foundingsAnew += 1 }
+            if own.kept != nil { counts.refoundings += 1 }
             if isGentle, own.kept == nil, hosts.contains(where: { $0?.reunion.own.kept != nil }) {
                 fail("a group is founded with nothing, beside a process that has the state")
             }

@@ -6,25 +6,25 @@ import Simulation
 /// Processes that know each other's addresses and nothing else. Any number of them crash and start again, stand still, or are cut off.
 ///
 /// In the end they are one group with one list, in which no multicast is twice or out of its sender's order, and each that an
-/// application has handed in is there or was reported lost. Where the network was never cut and nobody stood still, two groups never
-/// go on at once, and a state that somebody has held all the time is never replaced by none.
+/// application has handed in is there or was reported lost. Where the network was never cut and no process stood still, two groups never
+/// go on at once, and a state that a process has held all the time is never replaced by none.
 ///
 /// Multicasts go over the simulated network. The rounds of `Reunion` are played by the run: it looks at each address at a moment of the
 /// round, and lets the answer be lost where the network is cut.
 struct ReunionRun {
-    /// What a host may leave undone, for the tests that show that it is needed.
+    /// A duty that a host may leave undone, for the tests that show that it is needed.
     enum Neglect: CaseIterable {
         /// A member of a group that goes on does not look for another.
         case looking
-        /// A survivor does not found its group anew.
-        case foundingAnew
+        /// A survivor does not found its group again.
+        case refounding
         /// Only the first of the seeds founds a group.
         case foundingWithoutFirst
         /// A process forgets what it has multicast when it takes another name.
         case resending
     }
 
-    /// What runs on one machine, beside the member.
+    /// The application and the rounds of one machine.
     struct Host {
         var application: ListKeeper
         var reunion: Reunion<Int>
@@ -47,8 +47,8 @@ struct ReunionRun {
     private static let settling = TimeSpan.seconds(90)
 
     var tally = RunTally()
-    /// How often a process took the state of another lineage, was told of lost multicasts, and founded a group anew.
-    var counts = (yields: 0, losses: 0, foundingsAnew: 0)
+    /// How often a process took the state of another lineage, was told of lost multicasts, and founded a group again.
+    var counts = (yields: 0, losses: 0, refoundings: 0)
     var cluster: SimulatedCluster<Hosted>
     var random: SeededRandom
     let machines: [ProcessID]
@@ -67,7 +67,7 @@ struct ReunionRun {
     let seeds: [[Int]]
     var isFaulty = true
     var lives: UInt64 = 0
-    /// Without a state: everything that anybody has delivered in each lineage.
+    /// Without a state: everything that any member has delivered in each lineage.
     var delivered: [Lineage: Set<ListKeeper.Entry>] = [:]
     private var starts: [Instant?]
     private var healing: Instant?
@@ -210,7 +210,7 @@ struct ReunionRun {
     }
 
     private mutating func judge() {
-        // What a process has multicast before it crashed may reach the last member a moment later.
+        // The last multicasts of a crashed process may reach the last member a moment later.
         pass(until: now + .seconds(1), striking: false)
         let applications = hosts.compactMap { $0?.application }
         let isTotal = settings.order == .agreed || settings.order == .sequencer
