@@ -20,11 +20,11 @@ import Testing
 
     private func member(
         _ name: UInt64, of lineage: Lineage, _ stage: Standing.Stage = .going, among others: [UInt64] = [],
-        multicasts: UInt64 = 0, precedence: UInt64 = 0
+        view: UInt64 = 3, multicasts: UInt64 = 0, precedence: UInt64 = 0
     ) -> Result {
         var standing = Standing(ProcessID(name), name: "")
         (standing.stage, standing.lineage, standing.hasState) = (stage, lineage, true)
-        standing.view = View(number: 3, members: ([name] + others).map { ProcessID($0) })
+        standing.view = View(number: view, members: ([name] + others).map { ProcessID($0) })
         (standing.kept, standing.precedence) = (
             KeptState(lineage, view: 3, multicasts: multicasts), precedence
         )
@@ -112,6 +112,7 @@ import Testing
         #expect(
             yields(to: member(9, of: older)) && !yields(to: member(9, of: Self.younger, among: [10, 11, 12])))
         #expect(!yields(to: member(9, of: older, .waiting)))
+        #expect(!yields(to: member(9, of: older, view: 1)))
         #expect(yields(to: member(9, of: Self.younger, precedence: 1)))
         #expect(yields(to: member(9, of: Self.younger, among: [10, 11, 12]), rule: .larger))
         #expect(!yields(to: member(9, of: older), rule: .larger))

@@ -4,17 +4,20 @@ import Testing
 
 @Suite("Groups that come together again, under simulation") struct ReunionRunTests {
     @Test(
-        "a host that leaves something undone breaks a promise, with a seed that keeps them otherwise",
+        "a host that leaves a duty undone breaks a promise, in a run that keeps them all otherwise",
         arguments: [
-            (ReunionRun.Neglect.looking, "two groups for good"), (.refounding, "stands still for good"),
-            (.foundingWithoutFirst, "nobody has founded"), (.resending, "nobody was told"),
-        ])
-    func neglects(neglect: ReunionRun.Neglect, violation: String) throws {
-        let seed = try #require(
-            (1...60 as ClosedRange<UInt64>).first {
-                ReunionRun(seed: $0, neglect: neglect).tally.violation?.contains(violation) == true
-            })
-        print("NEGLECT", neglect, seed, ReunionRun(seed: seed).counts)
+            (ReunionRun.Neglect.looking, 37, "two groups for good"),
+            (.refounding, 27, "stands still for good"),
+            (.foundingWithoutFirst, 4, "nobody has founded"), (.resending, 39, "nobody was told"),
+        ] as [(ReunionRun.Neglect, UInt64, String)])
+    func neglects(neglect: ReunionRun.Neglect, seed: UInt64, violation: String) {
+        #expect(ReunionRun(seed: seed, neglect: neglect).tally.violation?.contains(violation) == true)
         #expect(ReunionRun(seed: seed).tally.violation == nil)
+    }
+
+    @Test("runs come by groups that yield, reported losses and groups that are founded again")
+    func reach() {
+        let counts = [10, 27].map { ReunionRun(seed: $0).counts }
+        #expect(counts[0].yields > 0 && counts[0].losses > 0 && counts[1].refoundings > 0)
     }
 }

@@ -248,7 +248,7 @@ final class HostedMember {
     private func forgetStrangers(_ last: Set<ProcessID>) {
         loop.assumeIsolated().scheduleTask(in: TimeAmount(memory)) { [weak self] in
             guard let self, !isOver else { return }
-            let strangers = reunion.own.stage == .joining ? [] : Set(host.others).subtracting(members)
+            let strangers = Set(host.others).subtracting(members)
             host.forget(Array(strangers.intersection(last)))
             forgetStrangers(strangers)
         }
