@@ -85,7 +85,7 @@ import WriteAheadLog
         }
         let handle = Handle()
         let exporter = CheckpointExporter(
-            store: StoreBox(store), loop: loops.next(), clusterID: Self.cluster, own: Self.sender,
+            store: CurrentStore(store), loop: loops.next(), clusterID: Self.cluster, own: Self.sender,
             formation: formation, times: times, encryption: nil, instruments: Instruments(), report: report
         ) { input in
             guard sent.add(input) < rounds else { return }

@@ -1,4 +1,5 @@
 import Automata
+import Member
 import Testing
 
 @testable import Runtime

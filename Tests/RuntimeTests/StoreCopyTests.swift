@@ -91,8 +91,8 @@ struct StoreCopyTests {
         #expect(store.isBehind && !store.isFull)
 
         let host = Mailbox<HostInput>(capacity: .max)
-        let keeper = StoreKeeper(
-            store: StoreBox(store), folders: folders, host: host, instruments: Instruments())
+        let keeper = StoreMaintenance(
+            store: CurrentStore(store), folders: folders, host: host, instruments: Instruments())
         let thread = DedicatedThread(name: "keeper") { keeper.run() }
         keeper.copy(.latest)
         var told: [HostInput] = []
@@ -293,7 +293,7 @@ struct StoreCopyTests {
     @Test(
         "while no sync of the store can be relied on nothing is read in it, and no checkpoint is made of it")
     func suspended() throws {
-        let box = StoreBox(MemoryStore())
+        let box = CurrentStore(MemoryStore())
         box.suspend(StoreError(.full, "no room"))
         #expect(throws: StoreError(.full, "no room")) { try box.read { _ in } }
         #expect(throws: StoreError(.full, "no room")) { try box.openView() }

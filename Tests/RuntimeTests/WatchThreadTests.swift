@@ -8,7 +8,7 @@ import Testing
 /// A watch thread over a store in memory, which the test writes as the replica thread would.
 private final class WatchWorld {
     let memory: MemoryStore
-    let box: StoreBox
+    let box: CurrentStore
     let feed: WatchFeed
     let instruments = Instruments()
     let host = Mailbox<HostInput>(capacity: 10)
@@ -17,7 +17,7 @@ private final class WatchWorld {
 
     init() throws {
         memory = MemoryStore()
-        box = StoreBox(memory)
+        box = CurrentStore(memory)
         ledger = try memory.read { try Ledger(from: $0) }
         feed = WatchFeed(revision: ledger.revision)
     }

@@ -11,10 +11,10 @@ import WriteAheadLog
 /// A member of a cluster in production: the host that carries out what a `Replica` asks for, and the service
 /// that dialects talk to.
 ///
-///     replica thread   the replica, its timers, the applied state      (`Host`)
+///     replica thread   the replica, its timers, the applied state      (`ReplicaThread`)
 ///     log thread       writes and syncs the log                        (`LogThread`)
 ///     watch thread     every watcher                                   (`WatchThread`)
-///     store thread     makes the store durable, and anew               (`StoreKeeper`)
+///     store thread     makes the store durable, and anew               (`StoreMaintenance`)
 ///     apply thread     batches that take long                          (`ApplyThread`)
 ///     backup thread    backups for commands on this machine            (`LocalBackups`)
 ///     event loops      the peers' connections                          (`PeerNetwork`)
@@ -24,14 +24,14 @@ public final class Server: CoordinationService, @unchecked Sendable {
     private let directory: DataDirectory
     private let ownLoops: MultiThreadedEventLoopGroup?
     private let inbox = Mailbox<HostInput>(capacity: 16_384)
-    private let store: StoreBox
+    private let store: CurrentStore
     private let feed: WatchFeed
     private let board = StatusBoard()
     private let instruments: Instruments
     private let network: PeerNetwork
     private let importer: CheckpointImporter
     private let exporter: CheckpointExporter
-    private let keeper: StoreKeeper
+    private let keeper: StoreMaintenance
     private let applyThread: ApplyThread
     private let logThread: LogThread
 
@@ -156,7 +156,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             checkpoints: importer, instruments: instruments, commands: CommandVersions(of: options.families),
             hints: AddressHints(members: options.initialCluster),
             report: report)
-        keeper = StoreKeeper(
+        keeper = StoreMaintenance(
             store: store, folders: folders, host: inbox, instruments: instruments, families: options.families)
         applyThread = ApplyThread(store: store, host: inbox)
         logThread = LogThread(log: recovery.log, host: inbox, network: network, instruments: instruments)
@@ -205,7 +205,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
                 inbox.send(.failed($0))
             })
         let host = UnsafeTransfer(
-            Host(
+            ReplicaThread(
                 options: options, identity: identity, inbox: inbox, log: logThread, network: network,
                 feed: feed, store: store, keeper: keeper, board: board, instruments: instruments,
                 checkpointExporter: exporter, applyThread: applyThread, member: recovery.member,

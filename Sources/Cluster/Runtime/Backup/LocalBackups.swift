@@ -24,7 +24,7 @@ final class LocalBackups: Sendable {
     }
 
     /// Until `stop`.
-    func run(_ store: StoreBox, _ families: [any Space.Type], _ report: Reporter) {
+    func run(_ store: CurrentStore, _ families: [any Space.Type], _ report: Reporter) {
         while true {
             let client = accept(listener, nil, nil)
             let isStopping = state.withLock { state in
@@ -52,7 +52,7 @@ final class LocalBackups: Sendable {
         }
     }
 
-    private func send(_ store: StoreBox, _ families: [any Space.Type], to client: Int32) throws {
+    private func send(_ store: CurrentStore, _ families: [any Space.Type], to client: Int32) throws {
         var patience = Self.patience
         setsockopt(client, SOL_SOCKET, SO_SNDTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
         _ = fcntl(client, F_SETFD, FD_CLOEXEC)

@@ -18,7 +18,7 @@ final class CheckpointExporter: Sendable {
     /// On the way, and not taken by the socket.
     private static let piecesInFlight = 4
 
-    private let store: StoreBox
+    private let store: CurrentStore
     private let families: [any Space.Type]
     private let loop: any EventLoop
     private let clusterID: UInt64
@@ -41,7 +41,7 @@ final class CheckpointExporter: Sendable {
     private let state = Mutex(State())
 
     init(
-        store: StoreBox, families: [any Space.Type] = Ledger.families, loop: any EventLoop,
+        store: CurrentStore, families: [any Space.Type] = Ledger.families, loop: any EventLoop,
         clusterID: UInt64, own: ProcessID,
         formation: OwnFormation, times: LinkTimes, encryption: PeerEncryption?,
         instruments: Instruments, report: Reporter, tell: @escaping @Sendable (HostInput) -> Void

@@ -1,4 +1,5 @@
 import Automata
+import Member
 import NIOCore
 
 // What peers say to each other on a connection is a sequence of frames:

@@ -1,4 +1,5 @@
 import Automata
+import Member
 import NIOCore
 import NIOPosix
 

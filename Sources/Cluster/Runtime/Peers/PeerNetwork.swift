@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Member
 import NIOCore
 import NIOPosix
 import PeerLinks

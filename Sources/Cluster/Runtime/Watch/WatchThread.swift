@@ -6,7 +6,7 @@ import Member
 /// its deliveries, one batch for each port and turn.
 final class WatchThread {
     private let feed: WatchFeed
-    private let store: StoreBox
+    private let store: CurrentStore
     private let instruments: Instruments
     private let families: [any Space.Type]
     private let fail: (String) -> Void
@@ -21,7 +21,7 @@ final class WatchThread {
     private var isStopped = false
 
     init(
-        feed: WatchFeed, store: StoreBox, instruments: Instruments,
+        feed: WatchFeed, store: CurrentStore, instruments: Instruments,
         families: [any Space.Type] = Ledger.families, fail: @escaping (String) -> Void
     ) {
         self.families = families

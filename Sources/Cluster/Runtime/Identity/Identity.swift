@@ -1,14 +1,10 @@
 import Automata
+import Member
 import WriteAheadLog
 
 /// Who this process is, so that members agree on everybody's number without talking.
 struct Identity: Hashable, Sendable {
-    struct Member: Hashable, Sendable {
-        var id: ProcessID
-        var name: String
-        var peerURLs: [String]
-        var isLearner = false
-    }
+    typealias Member = Roster.Entry
 
     var clusterID: UInt64
     var memberID: ProcessID

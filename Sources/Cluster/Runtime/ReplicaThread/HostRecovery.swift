@@ -8,7 +8,7 @@ import WriteAheadLog
 
 /// What a process finds when it starts: its store, and the log from which the replica continues.
 struct HostRecovery {
-    let store: StoreBox
+    let store: CurrentStore
     let log: WriteAheadLog
     let member: MemberCore
     let segments: LogSegments
@@ -17,7 +17,7 @@ struct HostRecovery {
         options: ServerOptions, identity: Identity, directory: DataDirectory, logDirectory: String,
         folders: StoreFolders, ownFormation: OwnFormation, report: Reporter
     ) throws {
-        store = StoreBox(try folders.open(folders.current))
+        store = CurrentStore(try folders.open(folders.current))
         let first = HostRecovery.firstConfiguration(ownFormation, identity)
         let applied = try HostRecovery.appliedState(of: try store.store, first)
         // What was restored has no configuration before its cluster is formed.

@@ -6,10 +6,10 @@ import Paxos
 import Replica
 
 // The store: its durable points and its replacement by a checkpoint; the log's segments.
-extension Host {
+extension ReplicaThread {
     /// The store is another one now, or was just opened.
     func onStoreRead() {
-        onMembersChanged()
+        watch(.membersChanged)
         publishState()
         countTallies()
     }

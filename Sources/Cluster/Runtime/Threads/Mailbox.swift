@@ -23,7 +23,7 @@ final class Mailbox<Message: Sendable>: @unchecked Sendable {
         var isRecalled = false
         var isClosed = false
         var visit: Visit?
-        var visits = Trials()
+        var visits = Backoff()
         /// When a visit ended that took longer than `shortVisit`, until it is known whether anybody waited for that.
         var longVisitEnded: Instant?
     }
@@ -33,7 +33,7 @@ final class Mailbox<Message: Sendable>: @unchecked Sendable {
     private let wakeUps: UnsafeMutablePointer<UInt32>
     /// Before the consumer sleeps it lets other threads run, of which one may be about to send: that saves the sleep and
     /// the wake-up. Where it finds nothing it is tried ever more seldom. The consumer's own.
-    private var yields = Trials()
+    private var yields = Backoff()
     /// What `offer` observes; `send` does not, because what it carries must not be lost.
     private let capacity: Int
 

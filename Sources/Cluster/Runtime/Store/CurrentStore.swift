@@ -3,7 +3,7 @@ import Synchronization
 
 /// The store in use. A checkpoint that is installed replaces it; whoever reads the old one at that moment
 /// finishes there. When the server has stopped there is none, and the files are nobody's.
-final class StoreBox: Sendable {
+final class CurrentStore: Sendable {
     private struct State: Sendable {
         var store: (any ServerStore)?
         var suspension: StoreError?

@@ -5,7 +5,7 @@ import Paxos
 import Replica
 
 // Lets the member write to the store, and tells everybody of what is applied.
-extension Host {
+extension ReplicaThread {
     /// What ranges and deletions of a batch may cost on the replica thread; see `WorkAllowance`.
     static let unitsHere = 5_000
 
@@ -28,7 +28,7 @@ extension Host {
         let begun = MonotonicClock.now()
         let batch: AppliedBatch
         do {
-            let allowance = WorkAllowance(units: Host.unitsHere)
+            let allowance = WorkAllowance(units: ReplicaThread.unitsHere)
             batch = try store.store.write { try member.nextBatch(in: $0, within: allowance) }
         } catch is WorkAllowance.Spent {
             tell(.batchLeft)

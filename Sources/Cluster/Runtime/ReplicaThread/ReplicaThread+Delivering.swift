@@ -2,7 +2,7 @@ import Coordination
 import Member
 
 // What clients are told, in one batch for each port at the end of a turn.
-extension Host {
+extension ReplicaThread {
     func answer(_ client: ClientToken, _ result: Result<ServiceAnswer, ServiceError>) {
         // One port for each event loop: there are few.
         guard let port = ports.first(where: { $0.number == client.port }) else { return }

@@ -13,7 +13,7 @@ final class HandoverTicket: Sendable {
 }
 
 // The end.
-extension Host {
+extension ReplicaThread {
     func endHandover() {
         let tickets = handoverTickets
         handoverTickets = []

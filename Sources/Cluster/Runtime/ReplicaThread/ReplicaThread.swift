@@ -15,15 +15,15 @@ import WriteAheadLog
 ///
 /// One turn takes everything that is queued, steps the member, lets messages and records go, and only then applies a
 /// batch, so that nobody waits for the store who need not.
-final class Host {
+final class ReplicaThread {
     let options: ServerOptions
     let identity: Identity
     let inbox: Mailbox<HostInput>
     let log: LogThread
     let network: PeerNetwork
     let feed: WatchFeed
-    let store: StoreBox
-    let keeper: StoreKeeper
+    let store: CurrentStore
+    let keeper: StoreMaintenance
     let board: StatusBoard
     let instruments: Instruments
     let checkpointExporter: CheckpointExporter
@@ -60,36 +60,23 @@ final class Host {
     var lackOfRoom = ""
     var members: [ServiceMember] = []
 
-    // How the cluster began.
+    // The process's place in its cluster.
     let directory: DataDirectory
     let ownFormation: OwnFormation
-    var founding: Founding
-    var toldMissing: [ProcessID] = []
-    var toldMissingAt: Instant
-    var toldLostVotesAt = Instant.zero
-    /// Who the members are by now, as others have told this process while it heard of no leader.
-    var hearsay = Roster()
-    /// The members when that last changed, and who has left since, each with the time until which it is spoken to.
-    var membersBefore: [Identity.Member] = []
-    var leavers: [(member: Identity.Member, until: Instant)] = []
-    /// Since when no leader is known, and when somebody was last asked for the members.
-    var leaderlessSince: Instant?
-    var askedForMembersAt = Instant.zero
-    /// When this member was told that it is none any more.
-    var removedAt: Instant?
+    var membership: MembershipWatch
 
     var isStopped = false
 
     init(
         options: ServerOptions, identity: Identity, inbox: Mailbox<HostInput>, log: LogThread,
-        network: PeerNetwork, feed: WatchFeed, store: StoreBox, keeper: StoreKeeper, board: StatusBoard,
+        network: PeerNetwork, feed: WatchFeed, store: CurrentStore, keeper: StoreMaintenance,
+        board: StatusBoard,
         instruments: Instruments, checkpointExporter: CheckpointExporter, applyThread: ApplyThread,
         member: MemberCore, segments: LogSegments, directory: DataDirectory,
         ownFormation: OwnFormation, founding: Founding, report: Reporter
     ) {
         self.directory = directory
         self.ownFormation = ownFormation
-        self.founding = founding
         self.options = options
         self.identity = identity
         self.inbox = inbox
@@ -106,7 +93,11 @@ final class Host {
         self.member = member
         self.segments = segments
         now = MonotonicClock.now()
-        toldMissingAt = now
+        membership = MembershipWatch(
+            .init(
+                clusterID: identity.clusterID, firstMembers: identity.members,
+                electionTimeout: options.electionTimeout),
+            founding: founding, at: now)
         timers = Timers(now: now, beat: .milliseconds(100))
         outbox = Outbox(network)
     }
@@ -118,7 +109,7 @@ final class Host {
         do {
             onStoreRead()
             tell(.start)
-            found(.start)
+            watch(.start)
             // One thread at a time is in this one's place.
             nonisolated(unsafe) unowned let host = self
             inbox.allowVisits { host.visit(with: $0) }
@@ -201,8 +192,8 @@ final class Host {
         case .checkpointSent(let receiver, let success):
             tell(.checkpointSent(to: receiver, success: success))
         case .checkpointFailed(let process): tell(.checkpointFailed(process))
-        case .formation(let message, let sender): found(.received(message, from: sender))
-        case .roster(let roster): onRoster(roster)
+        case .formation(let message, let sender): watch(.formation(message, from: sender))
+        case .roster(let roster): watch(.roster(roster))
         case .failed(let reason): onFailure(reason)
         case .handOver(let ticket):
             handoverTickets.append(ticket)
@@ -223,9 +214,7 @@ final class Host {
         readClock()
         log.relieve()
         tell(.beat(storeReading))
-        continueFounding()
-        leaveIfRemoved()
-        lookForOthers()
+        watch(.beat)
         measureLinks()
         publishState()
     }
@@ -302,11 +291,11 @@ final class Host {
         case .refuseCheckpoint(let id, let refusal): refuseCheckpoint(id, refusal)
         case .sendCheckpoint(let receiver): sendCheckpoint(to: receiver)
         case .trim(let slot): trimLog(before: slot)
-        case .membersChanged: onMembersChanged()
+        case .membersChanged: watch(.membersChanged)
         case .report(let what): say(what)
         case .handedOver: endHandover()
         case .stopped: isStopped = true
-        case .retired: removedAt = removedAt ?? now
+        case .retired: watch(.retired)
         case .fail(let failure): fail(failure)
         }
     }

@@ -1,5 +1,6 @@
-/// Something that pays only sometimes: where it does not it is tried ever more seldom.
-struct Trials {
+/// Back-off for an optimisation that pays only sometimes: each failure doubles how many attempts are
+/// skipped, up to 63.
+struct Backoff {
     private var untilNext = 0
     private var pause = 0
 

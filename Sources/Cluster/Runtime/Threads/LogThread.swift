@@ -44,9 +44,9 @@ final class LogThread {
     private static let noBell: Int32 = -1
     /// Held by who ends that write, which is the event loop or the log thread.
     private let ending = Mutex(())
-    private let bells = LogBells()
+    private let bells = WriteCompletions()
     /// Begun without success, writes are tried ever more seldom.
-    private var beginnings = Trials()
+    private var beginnings = Backoff()
     private var begunAt = Instant.zero
     /// What leaves when the write is durable.
     private var promises: [LogWork] = []

@@ -6,7 +6,7 @@ import Synchronization
 
 /// Event counters that the operating system raises when the log's disk has ended a write, one for each event loop that has
 /// begun any.
-final class LogBells: Sendable {
+final class WriteCompletions: Sendable {
     private struct Bell {
         let counter: Int32
         /// Nil until the event loop listens to it.

@@ -5,7 +5,7 @@ import Paxos
 import Replica
 
 // What an operator reads and counts, and who is there.
-extension Host {
+extension ReplicaThread {
     func onLinksChanged() {
         let links = network.links
         tell(.understood(links.compactMap { link in link.commands.map { MemberVersions(link.peer, $0) } }))

@@ -7,7 +7,7 @@ import Synchronization
 import WriteAheadLog
 
 /// A thread for what takes long and must not hold up the others: making the store durable, and making it anew.
-final class StoreKeeper: Sendable {
+final class StoreMaintenance: Sendable {
     private enum Work: Sendable {
         case synchronize(upTo: Slot)
         case copy(StoreCopySource)
@@ -18,7 +18,7 @@ final class StoreKeeper: Sendable {
     }
 
     private let mailbox = Mailbox<Work>(capacity: .max)
-    private let store: StoreBox
+    private let store: CurrentStore
     private let folders: StoreFolders
     private let host: Mailbox<HostInput>
     private let instruments: Instruments
@@ -26,7 +26,7 @@ final class StoreKeeper: Sendable {
     private let isStopping = Atomic<Bool>(false)
 
     init(
-        store: StoreBox, folders: StoreFolders, host: Mailbox<HostInput>, instruments: Instruments,
+        store: CurrentStore, folders: StoreFolders, host: Mailbox<HostInput>, instruments: Instruments,
         families: [any Space.Type] = Ledger.families
     ) {
         self.families = families

@@ -6,7 +6,7 @@ import Replica
 
 // What the member wants of a store that is made anew: the store thread copies and puts in place, and between two turns
 // this thread switches.
-extension Host {
+extension ReplicaThread {
     func renew(_ output: MemberOutput) {
         switch output {
         case .copyStore(let source): keeper.copy(source)
@@ -46,7 +46,7 @@ extension Host {
     private func switchStore(_ rest: [Entry]) {
         let copy = copyInHand
         do {
-            try copy.apply(rest, within: WorkAllowance(units: Host.unitsHere))
+            try copy.apply(rest, within: WorkAllowance(units: ReplicaThread.unitsHere))
         } catch is WorkAllowance.Spent {
             return tell(.switchPutOff(copy.standing))
         } catch {

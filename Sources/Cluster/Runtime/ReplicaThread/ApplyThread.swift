@@ -12,10 +12,10 @@ final class ApplyThread: Sendable {
     }
 
     private let mailbox = Mailbox<Work>(capacity: .max)
-    private let store: StoreBox
+    private let store: CurrentStore
     private let host: Mailbox<HostInput>
 
-    init(store: StoreBox, host: Mailbox<HostInput>) {
+    init(store: CurrentStore, host: Mailbox<HostInput>) {
         self.store = store
         self.host = host
     }

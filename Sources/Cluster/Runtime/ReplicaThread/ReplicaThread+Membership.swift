@@ -1,0 +1,96 @@
+import Automata
+import Coordination
+import Member
+import Paxos
+import Replica
+import WriteAheadLog
+
+// Carries out what `MembershipWatch` decides: founding, links, the list of members, and removal.
+extension ReplicaThread {
+    /// Scripts of container images look for its first words.
+    private static let removal =
+        "the member has been permanently removed from the cluster; to take part again it is started with an empty data directory and "
+        + "taken in as a new one"
+
+    func watch(_ input: MembershipWatch.Input) {
+        var outputs: [MembershipWatch.Output] = []
+        membership.step(input, of: member, at: now, into: &outputs)
+        for output in outputs { carryOut(output) }
+    }
+
+    private func carryOut(_ output: MembershipWatch.Output) {
+        switch output {
+        case .send(.question, let receiver):
+            if let member = identity.members.first(where: { $0.id == receiver }) { network.ask(member) }
+        // The connection on which a question comes answers it, from `ownFormation`.
+        case .send: break
+        case .record(let formation): record(formation)
+        case .begin(let formation, let isFounder):
+            report(
+                .info,
+                isFounder
+                    ? "the cluster is formed (\(hex(formation.nonce), as: "formation")), and this member takes part"
+                    : "the cluster was formed (\(hex(formation.nonce), as: "formation")) without this disk")
+            tell(.formed(formation.configuration))
+        case .publish(let shown, let roster):
+            members = shown
+            let isLearner = roster.members.contains { $0.id == identity.memberID && $0.isLearner }
+            board.update { ($0.members, $0.isLearner, $0.epoch) = (shown, isLearner, roster.epoch) }
+            network.roster = roster
+        case .link(let known, let isFormed):
+            report.names.use(known)
+            if isFormed { network.use(members: known) }
+        case .askForRoster: network.askForRoster()
+        case .report(let what): say(what)
+        case .endAsRemoved: onFailure(Self.removal)
+        }
+    }
+
+    private func record(_ formation: Formation) {
+        ownFormation.beginRecording(formation)
+        do {
+            try directory.record(DataDirectory.Formation(formation))
+            try storeFirstConfiguration(formation)
+        } catch {
+            return onFailure("how the cluster was formed cannot be made durable: \(error)")
+        }
+        ownFormation.endRecording()
+        watch(.recorded)
+    }
+
+    /// A checkpoint of the store carries its configuration. After a crash it is made from the formation again.
+    private func storeFirstConfiguration(_ formation: Formation) throws {
+        guard formation.configuration.epoch > 0 else { return }
+        try store.store.write { transaction in
+            let applied = try AppliedState(from: transaction)
+            guard applied.configuration.isEmpty else { return }
+            try AppliedState.setSlot(applied.slot, in: transaction)
+            try AppliedState.setConfiguration(
+                ConfigurationCodec.encode(formation.configuration), in: transaction)
+        }
+    }
+
+    private func say(_ what: MembershipWatch.Report) {
+        switch what {
+        case .waitsFor(let missing):
+            var line = LogLine("the cluster forms once all its first members are there at once; waiting for ")
+            for (index, member) in missing.enumerated() {
+                line = line + (index > 0 ? ", " : "") + "\(member: member, as: "waiting-for")"
+            }
+            report(.info, line)
+        case .lostOwnVote:
+            report(
+                .error,
+                "this member has no vote: its data directory is not the one with which it took part, so what it "
+                    + "had promised and acknowledged is lost. It follows the others and answers serializable reads "
+                    + "only. If the old directory is still there, stop the member and start it with that one, as "
+                    + "it was when the member last stopped; otherwise have it removed, and taken in again with an empty directory. See \"A "
+                    + "lost disk\" in docs/operations")
+        case .lostVote(let member):
+            report(
+                .warning,
+                "\(member: member) has no vote any more: it came back with another data directory than the one "
+                    + "with which it took part. As long as it does, the cluster tolerates one failure less")
+        }
+    }
+}
