@@ -201,15 +201,12 @@ let floors: [Floor] = [
     Floor(level: 0, name: "TextForms", in: .base, part: .core),
     Floor(level: 0, name: "Linearizability", in: .study, uses: ["TextForms"], part: .core),
     Floor(level: 0, name: "SpaceTime", in: .study, uses: ["TextForms"], part: .lab),
-    // for what takes long on a command line
-    Floor(level: 4, name: "LongWork", in: .study, part: .lab),
     // L6 compose
     Floor(
-        level: 6, name: "SnapshotScenarios", in: .study,
+        level: 6, name: "SnapshotSimulation", in: .study,
         uses: [
             "Automata", "LogicalTime", "GlobalSnapshot", "GroupCommunication", "RollbackRecovery",
-            "Simulation", "LongWork",
-            "TextForms",
+            "Simulation", "TextForms",
         ], part: .lab),
     Floor(
         level: 6, name: "ReplicaSimulation", in: .study,
@@ -220,20 +217,17 @@ let floors: [Floor] = [
     ),
     Floor(
         level: 6, name: "Impossibility", in: .study,
-        uses: ["Automata", "Paxos", "Consensus", "Simulation", "LongWork", "TextForms"],
+        uses: ["Automata", "Paxos", "Consensus", "Simulation"],
         part: .lab),
     Floor(
-        level: 6, name: "MulticastSimulation", in: .study,
-        uses: ["Automata", "Multicast", "GroupCommunication", "Simulation", "LongWork", "TextForms"],
-        part: .lab),
-    Floor(
-        level: 6, name: "LinearizabilityReport", in: .study, uses: ["Linearizability", "TextForms"],
+        level: 6, name: "GroupSimulation", in: .study,
+        uses: ["Automata", "Multicast", "GroupCommunication", "Simulation", "TextForms"],
         part: .lab),
     Floor(
         level: 6, name: "Models", in: .study,
         uses: [
             "Automata", "Paxos", "Consensus", "GlobalSnapshot", "Multicast", "GroupCommunication",
-            "ModelChecking", "LongWork", "TextForms", "ChubbyProtocol", "ClientSessions", "Coordination",
+            "ModelChecking", "TextForms", "ChubbyProtocol", "ClientSessions", "Coordination",
         ], part: .lab),
     // Apart from `Hosting`, so that only who encrypts builds the library for it.
     Floor(level: 6, name: "HostingTLS", in: .groups, uses: ["Hosting"], external: [nio, nioSSL]),
@@ -241,28 +235,26 @@ let floors: [Floor] = [
     Floor(
         level: 6, name: "GroupService", in: .groups, uses: ["Hosting", "GRPC", "Listening", "GroupProtobuf"],
         external: [nio, nioPosix, protobuf]),
-    // L7 to look at
     Floor(
-        level: 7, name: "Scenarios", in: .study,
-        uses: [
-            "Automata", "Paxos", "Consensus", "GlobalSnapshot", "Multicast", "GroupCommunication", "Replica",
-            "Simulation", "SpaceTime", "TextForms", "SnapshotScenarios", "Impossibility", "LongWork",
-            "ChubbyProtocol", "ClientSessions", "Coordination",
-        ], part: .lab),
-    Floor(
-        level: 7, name: "Exploration", in: .study,
+        level: 6, name: "Exploration", in: .study,
         uses: ["Automata", "ModelChecking", "SpaceTime", "TextForms"], part: .lab
     ),
+    // L7 to look at
+    Floor(
+        level: 7, name: "Lab", in: .study,
+        uses: [
+            "Automata", "Paxos", "Consensus", "GlobalSnapshot", "Multicast", "GroupCommunication", "Replica",
+            "Simulation", "SpaceTime", "TextForms", "SnapshotSimulation", "Impossibility", "ChubbyProtocol",
+            "ClientSessions", "Coordination", "Models", "Exploration",
+        ], part: .lab),
     // L8 the commands that study
     Floor(
         level: 8, name: "StudyCommands", in: .study,
         uses: [
-            "Simulation", "TextForms", "Scenarios", "Exploration", "SpaceTime", "ModelChecking",
-            "Impossibility", "MulticastSimulation",
-            "LinearizabilityReport",
-            "SnapshotScenarios",
+            "Simulation", "TextForms", "Lab", "Exploration", "SpaceTime", "ModelChecking", "Impossibility",
+            "GroupSimulation", "Linearizability", "SnapshotSimulation",
             "ReplicaSimulation",
-            "Models", "LongWork",
+            "Models",
         ],
         part: .lab),
 ]
@@ -296,9 +288,9 @@ let tests: [Floor] = [
         part: .core
     ),
     Floor(
-        level: 10, name: "SnapshotScenariosTests",
+        level: 10, name: "SnapshotSimulationTests",
         uses: [
-            "SnapshotScenarios", "RollbackRecovery", "GlobalSnapshot", "Simulation", "Automata",
+            "SnapshotSimulation", "RollbackRecovery", "GlobalSnapshot", "Simulation", "Automata",
             "LogicalTime",
         ], part: .lab),
     Floor(level: 10, name: "ReplicaTests", uses: ["Replica", "Paxos", "Automata"], part: .core),
@@ -321,13 +313,15 @@ let tests: [Floor] = [
         ], part: .core),
     Floor(level: 10, name: "ConsensusTests", uses: ["Consensus", "Automata", "Simulation"], part: .core),
     Floor(level: 10, name: "SpaceTimeTests", uses: ["SpaceTime", "TextForms"], part: .lab),
-    Floor(level: 10, name: "ScenariosTests", uses: ["Scenarios", "SpaceTime"], part: .lab),
+    Floor(
+        level: 10, name: "LabTests", uses: ["Lab", "Exploration", "ModelChecking", "Models", "SpaceTime"],
+        part: .lab),
     Floor(
         level: 10, name: "ExplorationTests",
         uses: ["Exploration", "ModelChecking", "SpaceTime", "Automata"], part: .lab),
     Floor(
         level: 10, name: "StudyCommandsTests",
-        uses: ["StudyCommands", "Exploration", "ModelChecking", "Models", "Scenarios", "SpaceTime"],
+        uses: ["StudyCommands", "Lab", "Linearizability", "TextForms"],
         part: .lab),
     Floor(
         level: 10, name: "ImpossibilityTests",
@@ -336,7 +330,7 @@ let tests: [Floor] = [
         level: 10, name: "MulticastTests", uses: ["Multicast", "Automata", "Simulation", "ModelChecking"],
         part: .core),
     Floor(
-        level: 10, name: "MulticastSimulationTests", uses: ["MulticastSimulation", "Multicast"], part: .lab),
+        level: 10, name: "GroupSimulationTests", uses: ["GroupSimulation", "Multicast"], part: .lab),
     Floor(
         level: 10, name: "GroupCommunicationTests",
         uses: ["GroupCommunication", "Multicast", "Paxos", "Automata", "Simulation"], part: .core),
@@ -359,9 +353,7 @@ let tests: [Floor] = [
         part: .lab
     ),
     Floor(
-        level: 10, name: "LinearizabilityTests", uses: ["Linearizability", "LinearizabilityReport"],
-        part: .lab
-    ),
+        level: 10, name: "LinearizabilityTests", uses: ["Linearizability"], part: .lab),
     Floor(
         level: 10, name: "LMDBStoreTests",
         uses: ["LMDBStore", "LayeredStore", "Automata", "Coordination", "CLMDB"]),
@@ -470,7 +462,7 @@ func target(_ floor: Floor) -> Target {
 }
 
 /// What tests read as text.
-let stories = ["ReplicaTests": ["Scenarios"], "SnapshotScenariosTests": ["Golden"]]
+let stories = ["ReplicaTests": ["Scenarios"], "SnapshotSimulationTests": ["Golden"]]
 
 func testTarget(_ floor: Floor) -> Target {
     check(floor)

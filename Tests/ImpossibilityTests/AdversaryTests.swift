@@ -40,24 +40,4 @@ import Testing
             }
         }
     }
-
-    @Test(
-        "a wrong command line ends with 2",
-        arguments: [
-            [], ["fly"], ["valence", "--protocol", "x"], ["adversary", "--seed", "x"],
-            ["ben-or", "--crashes", "9"],
-            ["adversary", "--rounds", "2"], ["valence", "--ballots", "1,,2"], ["valence", "--ballots"],
-        ])
-    func usage(arguments: [String]) {
-        #expect(ImpossibilityProgram(say: { _ in }, complain: { _ in }).run(arguments) == 2)
-    }
-
-    @Test("exit codes: 0 seen, 1 disagreement, 3 too many configurations")
-    func exitCodes() {
-        let program = ImpossibilityProgram(say: { _ in }, complain: { _ in })
-        #expect(program.run(["adversary", "--deliveries", "200", "--omega", "--json"]) == 0)
-        #expect(program.run(["valence", "--protocol", "wait-for-all-but-one"]) == 1)
-        #expect(program.run(["valence", "--max-configurations", "50"]) == 3)
-        #expect(program.run(["ben-or", "--seeds", "5", "--json"]) == 0)
-    }
 }

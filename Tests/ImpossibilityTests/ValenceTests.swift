@@ -67,13 +67,6 @@ import Testing
         }
         #expect(report.isInterrupted && !report.isCut && report.rows.count == 1)
         #expect(report.lines.last?.contains("interrupted after") == true)
-        var said: [String] = []
-        let program = ImpossibilityProgram(
-            say: { said.append($0) }, complain: { _ in }, isInterrupted: { true })
-        #expect(program.run(["valence", "--json"]) == 130)
-        #expect(said.count == 1 && said[0].contains("\"complete\":false,\"interrupted\":true"))
-        #expect(said[0].contains("\"unfinished\":{\"inputs\":\"00\",\"configurations\":"))
-        #expect(program.run(["ben-or", "--seeds", "5"]) == 130)
     }
 
     @Test("more configurations than allowed are said to be so")

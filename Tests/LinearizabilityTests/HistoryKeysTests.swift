@@ -1,7 +1,6 @@
 import Testing
 
 @testable import Linearizability
-@testable import LinearizabilityReport
 
 @Suite("Keys in histories") struct HistoryKeysTests {
     private static func outcome(
@@ -130,9 +129,6 @@ import Testing
         let text = Self.registers[0].replacing("%", with: "5")
         let verdict = try ObjectModel.compareAndSetRegister.check(HistoryReader(hasKeys: false).read(text))
         #expect(verdict.clearestViolation?.key == "0")
-        #expect(
-            verdict.headline(name: "h", model: .compareAndSetRegister)
-                == "h: NOT linearizable as cas-register, key 0 (4 operations, 10 events, 2 keys)")
     }
 
     @Test(
@@ -226,13 +222,8 @@ import Testing
         #expect(error == HistoryError(line: 4, "process 0 ends read of key y but began that of key x"))
     }
 
-    @Test("--keyed and --no-keys decide where the history does not")
+    @Test("the caller decides on keys where the history does not")
     func options() throws {
-        func keys(_ options: String...) throws -> HistoryReader.Keys? {
-            try LinearizableArguments(["--model", "lock"] + options + ["file"]).keys
-        }
-        #expect(try keys() == nil && keys("--keyed") == .always && keys("--no-keys") == .never)
-        #expect(throws: LinearizableArguments.Fault.self) { try keys("--keyed", "--no-keys") }
         let locks = "0 invoke acquire a\n0 ok acquire a\n1 invoke acquire b\n1 ok acquire b"
         #expect(try Self.outcome(locks, .lock, keys: .always) == .linearizable)
         #expect(try Self.outcome(locks, .lock, keys: .never) == .violated)

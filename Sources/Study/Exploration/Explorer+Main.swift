@@ -26,29 +26,18 @@ extension Explorer {
         """
     }
 
-    private static let options = [
-        "serve": ["--listen", "--states"], "check": ["--out", "--states"],
-        "steer": ["--start", "--steps", "--out", "--states"],
-    ]
-
     func run(_ arguments: [String], say: (String) -> Void) throws(ExplorationError) -> Int32 {
-        if arguments.first == "help" || arguments.contains("--help") || arguments.contains("-h") {
+        if arguments.asksForHelp {
             say(Self.usage)
             return 0
         }
-        var rest = arguments[...]
-        let command = rest.first?.hasPrefix("--") == false ? rest.removeFirst() : "serve"
-        guard let known = Self.options[command] else {
-            throw ExplorationError(
-                "there is no command \"\(command)\"\(NearestName.hint(command, in: Self.options.keys.sorted()))"
-            )
-        }
-        let values = try ValueOptions(rest, known: known)
+        let options: ExplorerArguments
+        do { options = try ExplorerArguments(arguments) } catch { throw ExplorationError(error.description) }
         var explorer = self
-        explorer.statesLimit = try values.count("--states") ?? statesLimit
-        if command == "serve" { try explorer.serve(at: values["--listen"] ?? "127.0.0.1:8470") }
-        let file = try values["--out"].map { path throws(ExplorationError) in try DiagramFile(path) }
-        return try command == "check" ? explorer.check(file, say) : explorer.steer(values, file, say)
+        explorer.statesLimit = options.states ?? statesLimit
+        if options.command == .serve { try explorer.serve(at: options.address) }
+        let file = try options.out.map { path throws(ExplorationError) in try DiagramFile(path) }
+        return try options.command == .check ? explorer.check(file, say) : explorer.steer(options, file, say)
     }
 
     private func check(_ file: DiagramFile?, _ say: (String) -> Void) throws(ExplorationError) -> Int32 {
@@ -61,9 +50,9 @@ extension Explorer {
     }
 
     private func steer(
-        _ values: ValueOptions, _ file: DiagramFile?, _ say: (String) -> Void
+        _ options: ExplorerArguments, _ file: DiagramFile?, _ say: (String) -> Void
     ) throws(ExplorationError) -> Int32 {
-        let model = try steered(start: values["--start"], steps: values["--steps"])
+        let model = try steered(start: options.start, steps: options.steps)
         let run = model.diagram
         try file?.write(run)
         (run.transcript + model.outlook(states: statesLimit) { false }).forEach(say)

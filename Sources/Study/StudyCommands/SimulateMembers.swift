@@ -1,4 +1,3 @@
-import LongWork
 import ReplicaSimulation
 import TextForms
 

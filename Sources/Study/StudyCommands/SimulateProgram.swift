@@ -1,5 +1,3 @@
-import LongWork
-import MulticastSimulation
 import ReplicaSimulation
 import Simulation
 import TextForms

@@ -1,5 +1,5 @@
 import Simulation
-import SnapshotScenarios
+import SnapshotSimulation
 import TextForms
 
 /// `simulate snapshots --runs 10000`, or one run with its trace: `simulate snapshots --seed 7 --trace`. The same for
@@ -10,45 +10,41 @@ enum SimulateSnapshots: String, CaseIterable {
     /// Of programs whose processes come and go, and that go back to them.
     case programs
 
+    private struct Settings {
+        var runs = 1
+        var first: UInt64 = 1
+        var printsTrace = false
+        var interruptions = ProgramSweep.Interruptions.none
+    }
+
+    private var table: OptionTable<Settings> {
+        var rows: [OptionRow<Settings>] = [
+            .value("--runs", .number(1...999_999_999), "so many runs (default 1)") { $0.runs = $1 },
+            .value("--from", .seed, "the seed of the first run (default 1)") { $0.first = $1 }.or("--seed"),
+            .flag("--trace", "print the whole trace of the first run") { $0.printsTrace = true },
+        ]
+        guard self == .programs else { return OptionTable(rows) }
+        let step = OptionValue<ProgramSweep.Interruptions>("N", is: "a number or every", words: ["every"]) {
+            $0 == "every" ? .every : OptionValue<Int>.number(0...999_999_999).read($0).map { .one($0) }
+        }
+        rows.append(
+            .value("--interruption", step, "crash a process at this step of a return, or at every step") {
+                $0.interruptions = $1
+            })
+        return OptionTable(rows)
+    }
+
+    private var usage: String {
+        "usage: simulate \(rawValue) [--runs COUNT --from N | --seed N] [--trace]"
+            + (self == .programs ? " [--interruption N | --interruption every]" : "") + "\n\n\(table.help)"
+    }
+
     /// Returns the exit code.
     func run(_ arguments: [String], say: (String) -> Void, complain: (String) -> Void) -> Int32 {
-        var (runs, first, printsTrace) = (1, UInt64(1), false)
-        var interruptions = ProgramSweep.Interruptions.none
-        let valued = ["--runs", "--seed", "--from"] + (self == .programs ? ["--interruption"] : [])
-        var rest = arguments[...]
-        func refuse(_ reason: String) -> Int32 {
-            complain("simulate \(rawValue): \(reason); see simulate \(rawValue) --help")
-            return 2
+        table.run("simulate \(rawValue)", usage: usage, arguments, Settings(), say, complain) { settings, _ in
+            if settings.printsTrace { trace(of: settings.first, settings.interruptions).forEach(say) }
+            return sweep(settings.runs, from: settings.first, settings.interruptions, say) ? 0 : 1
         }
-        while let argument = rest.popFirst() {
-            let parts = argument.split(separator: "=", maxSplits: 1).map(String.init)
-            let flag = parts.first ?? ""
-            switch flag {
-            case "--help", "-h":
-                say(
-                    "usage: simulate \(rawValue) [--runs COUNT --from N | --seed N] [--trace]"
-                        + (self == .programs ? " [--interruption N | --interruption every]" : ""))
-                return 0
-            case "--trace": printsTrace = true
-            case _ where valued.contains(flag):
-                guard let value = parts.count == 2 ? parts[1] : rest.popFirst() else {
-                    return refuse("\(flag) needs a value")
-                }
-                switch (flag, UInt64(value)) {
-                case ("--runs", let count?) where (1..<1_000_000_000).contains(count): runs = Int(count)
-                case ("--seed", let seed?), ("--from", let seed?): first = seed
-                case ("--interruption", let number?) where number < 1_000_000_000:
-                    interruptions = .one(Int(number))
-                case ("--interruption", nil) where value == "every": interruptions = .every
-                default: return refuse("\(flag) cannot be \"\(value)\"")
-                }
-            default:
-                let hint = NearestName.hint(flag, in: valued + ["--trace", "--help"])
-                return refuse("\"\(argument)\" is no option\(hint)")
-            }
-        }
-        if printsTrace { trace(of: first, interruptions).forEach(say) }
-        return sweep(runs, from: first, interruptions, say) ? 0 : 1
     }
 
     private func trace(of seed: UInt64, _ interruptions: ProgramSweep.Interruptions) -> [String] {

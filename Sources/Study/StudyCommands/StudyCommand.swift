@@ -1,6 +1,3 @@
-import LinearizabilityReport
-import LongWork
-import Models
 import TextForms
 
 /// The commands that study the protocols. `synod` and the smaller program `synod-lab`, which needs no network stack,

@@ -1,5 +1,6 @@
 import EtcdDialect
 import Glibc
+import TextForms
 
 /// `synod snapshot`, and what a link named `etcdutl` does: the same commands and flags as etcd's tool has for snapshots.
 enum SnapshotCommand {
@@ -50,22 +51,18 @@ enum SnapshotCommand {
     }
 
     private static func status(_ arguments: [String]) throws(UsageError) {
-        var (form, files): (String, [String]) = ("simple", [])
-        var rest = arguments[...]
-        while let argument = rest.popFirst() {
-            if let value = argument.firstIndex(of: "=").map({ argument[argument.index(after: $0)...] }),
-                argument.hasPrefix("-w=") || argument.hasPrefix("--write-out=")
-            {
-                form = String(value)
-            } else if ["-w", "--write-out"].contains(argument) {
-                form = rest.popFirst() ?? ""
-            } else {
-                files.append(argument)
-            }
+        let forms = OptionValue<String>.choice(["simple", "json", "table"]) { $0 }
+        let row = OptionRow<String>.value("--write-out", forms) { $0 = $1 }
+        var form = "simple"
+        let files: [String]
+        do throws(OptionError) {
+            files = try OptionTable([row.or("-w")], takesOperands: true).parse(arguments, into: &form)
+        } catch {
+            throw UsageError(message: error.description, exitCode: 2)
         }
-        guard let file = files.first, files.count == 1, !file.hasPrefix("-"),
-            ["simple", "json", "table"].contains(form)
-        else { throw UsageError(message: "expected one FILE, and -w simple, json or table", exitCode: 2) }
+        guard let file = files.first, files.count == 1, !file.hasPrefix("-") else {
+            throw UsageError(message: "expected one FILE, and -w simple, json or table", exitCode: 2)
+        }
         let found: EtcdSnapshot.Summary
         do { found = try EtcdSnapshot(file).summary() } catch {
             throw UsageError(message: "\(file) is \(error)")

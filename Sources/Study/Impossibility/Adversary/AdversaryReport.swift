@@ -1,16 +1,16 @@
 /// A run of the adversary: so many deliveries without Ω, and then, where that is asked for, with it.
-struct AdversaryReport {
-    private(set) var lines: [String] = []
+package struct AdversaryReport {
+    package private(set) var lines: [String] = []
     /// Nobody decided while the adversary was free.
-    private(set) var stayedUndecided = true
+    package private(set) var stayedUndecided = true
     private(set) var fairness: SynodAdversary.Fairness
     /// The deliveries after which everybody had decided.
-    private(set) var decidedAt: Int?
-    private(set) var isSafe = true
+    package private(set) var decidedAt: Int?
+    package private(set) var isSafe = true
     private(set) var watched: [UndecidedRun.Delivery] = []
 
     /// `omega`: also switches Ω on afterwards and goes on until everybody has decided.
-    init(processes: Int, deliveries: Int, seed: UInt64, omega: Bool, watches: Bool = false) {
+    package init(processes: Int, deliveries: Int, seed: UInt64, omega: Bool, watches: Bool = false) {
         let inputs = (0..<processes).map { $0 % 2 == 1 }
         var adversary = SynodAdversary(inputs: inputs, seed: seed, watches: watches)
         lines.append("Paxos with \(processes) proposers, inputs \(ValenceReport.text(inputs)), seed \(seed):")

@@ -4,10 +4,10 @@ import Simulation
 
 /// A run of Ben-Or's consensus in which messages are delivered in the worst order that is found without knowing coins
 /// that are still to be tossed, and processes crash.
-struct BenOrRun {
+package struct BenOrRun {
     private(set) var decisions: [Bool?]
     private(set) var crashed: [Bool]
-    private(set) var rounds: UInt32 = 0
+    package private(set) var rounds: UInt32 = 0
     private(set) var deliveries = 0
     let inputs: [Bool]
 
@@ -16,7 +16,7 @@ struct BenOrRun {
     private static let deliveryLimit = 2_000_000
 
     /// `crashes`: how many processes crash, at moments of the seed's choice; fewer than half.
-    init(processes count: Int, crashes: Int, seed: UInt64) {
+    package init(processes count: Int, crashes: Int, seed: UInt64) {
         var random = SeededRandom(seed: seed)
         let inputs = (0..<count).map { _ in random.coin() }
         self.inputs = inputs
@@ -44,10 +44,10 @@ struct BenOrRun {
     }
 
     /// Everybody who has not crashed has decided.
-    var isDecided: Bool { zip(decisions, crashed).allSatisfy { $0 != nil || $1 } }
+    package var isDecided: Bool { zip(decisions, crashed).allSatisfy { $0 != nil || $1 } }
 
     /// All decisions are the same, also of those that crashed later, and somebody's input.
-    var isSafe: Bool {
+    package var isSafe: Bool {
         let decided = Set(decisions.compactMap { $0 })
         return decided.count <= 1 && decided.isSubset(of: inputs)
     }

@@ -1,5 +1,5 @@
 /// What the configurations of a protocol say about it, for every vector of inputs from all 0 to all 1.
-struct ValenceReport {
+package struct ValenceReport {
     struct Row {
         let inputs: [Bool]
         let initial: Valence
@@ -8,12 +8,12 @@ struct ValenceReport {
     }
 
     private(set) var rows: [Row] = []
-    private(set) var lines: [String] = []
-    private(set) var disagrees = false
+    package private(set) var lines: [String] = []
+    package private(set) var disagrees = false
     /// Whether there were more configurations than allowed.
-    private(set) var isCut = false
+    package private(set) var isCut = false
     /// Whether somebody asked for the end; the rows before are complete.
-    private(set) var isInterrupted = false
+    package private(set) var isInterrupted = false
     /// Configurations from the inputs at which it was cut or interrupted.
     private(set) var unfinished: (inputs: [Bool], configurations: Int)?
 

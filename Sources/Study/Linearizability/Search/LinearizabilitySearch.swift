@@ -18,7 +18,8 @@ public enum SearchResult: Hashable, Sendable {
 /// - an observation whose answer is right now is taken at once and never given up: it changes nothing and only
 ///   makes room;
 /// - an operation that nobody knows the end of is tried like the others, but need not take effect;
-/// - a configuration from which one of the next answers can no longer come is not entered (`Outlook`).
+/// - a configuration from which one of the next answers can no longer come is not entered
+///   (`AnswerLookahead`).
 public struct LinearizabilitySearch<Object: SequentialObject> {
     /// How many configurations are remembered at most.
     public var configurationLimit: Int

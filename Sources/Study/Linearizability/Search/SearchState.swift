@@ -26,7 +26,7 @@ struct SearchState<Object: SequentialObject> {
     private let observed: Object.Observed
     private var object: Object
     private var linearized: LinearizedSet
-    private var outlook: Outlook<Object>
+    private var lookahead: AnswerLookahead<Object>
     private var path: [Step] = []
     private var left = 0
     /// The entry to try next; nil before the first.
@@ -44,7 +44,7 @@ struct SearchState<Object: SequentialObject> {
         returnEntry = Array(repeating: 0, count: operations.count)
         place = Array(repeating: 0, count: operations.count)
         linearized = LinearizedSet(count: operations.count)
-        outlook = Outlook(operations)
+        lookahead = AnswerLookahead(operations)
         observed = Object.observed(by: operations)
         var entries: [(event: Int, operation: Int, isReturn: Bool)] = []
         for (index, operation) in operations.enumerated() {
@@ -135,7 +135,7 @@ struct SearchState<Object: SequentialObject> {
     /// answers that come next can still be given.
     private mutating func take(_ entry: Int, unlessIn seen: inout Set<Configuration>) -> Bool {
         let index = operationAt[entry]
-        guard let after = effect(of: entry), !outlook.isHopeless(after, having: index, operations) else {
+        guard let after = effect(of: entry), !lookahead.isHopeless(after, having: index, operations) else {
             return false
         }
         linearized.insert(place[index])
@@ -152,7 +152,7 @@ struct SearchState<Object: SequentialObject> {
         linearized.insert(place[index])
         path.append(Step(entry: entry, before: object, isForced: isForced))
         object = after
-        outlook.take(index)
+        lookahead.take(index)
         unlink(entry)
         if operations[index].returned != nil {
             unlink(returnEntry[index])
@@ -166,7 +166,7 @@ struct SearchState<Object: SequentialObject> {
             let index = operationAt[step.entry]
             linearized.remove(place[index])
             object = step.before
-            outlook.takeBack(index)
+            lookahead.takeBack(index)
             stepsInCommon = min(stepsInCommon, path.count)
             if operations[index].returned != nil {
                 relink(returnEntry[index])

@@ -5,7 +5,7 @@ public struct CheckableModel: Sendable {
     public let name: String
     let values: ParameterValues
     /// What somebody might expect of it and it does not promise.
-    let notPromised: [String]
+    package let notPromised: [String]
     private let check: @Sendable (CheckOptions) -> CheckReport
     private let begin: @Sendable () -> any Steering
 
@@ -16,6 +16,9 @@ public struct CheckableModel: Sendable {
         check = { options in CheckReport(Checker(model, options).run(), of: model) }
         begin = { SteeredRun(model) }
     }
+
+    /// The values of its parameters, in the order of the catalogue.
+    package var parameters: [(name: String, value: ParameterValue)] { values.all }
 
     /// As it would be asked for on the command line.
     public var title: String { values.text.isEmpty ? name : "\(name) \(values.text)" }

@@ -2,6 +2,9 @@ import GlobalSnapshot
 import ModelChecking
 
 extension ModelCatalogue {
+    /// The name of the property that the recorded sum of a snapshot must have.
+    package static let rightSum = SnapshotSystem.rightSum
+
     private static let topology = Parameter(
         "topology", "which channels there are",
         .choice(SnapshotSystem.Topology.allCases.map(\.rawValue)), standard: "complete")

@@ -43,7 +43,7 @@ public enum ModelCatalogue {
     }
 
     /// The entry of that name. Throws with the name that was probably meant.
-    @discardableResult static func check(name: String) throws(CatalogueError) -> Entry {
+    @discardableResult package static func check(name: String) throws(CatalogueError) -> Entry {
         if let entry = Self[name] { return entry }
         let names = entries.map(\.name)
         if let meant = NearestName.of(name, in: names + ["counts"]) {

@@ -99,15 +99,6 @@ public enum ParameterValue: Hashable, Sendable, ExpressibleByIntegerLiteral, Exp
         case .said: ""
         }
     }
-
-    var json: String {
-        switch self {
-        case .number(let number): "\(number)"
-        case .numbers(let numbers): "[\(numbers.map(String.init).joined(separator: ", "))]"
-        case .word(let word): JSONText.string(word)
-        case .said: "true"
-        }
-    }
 }
 
 /// Values for the parameters of one entry, each of its kind.

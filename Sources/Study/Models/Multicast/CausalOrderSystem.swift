@@ -20,7 +20,9 @@ struct CausalOrderSystem: Sendable {
         let all = multicasts.reduce(0, +)
         var words = SystemWords<CausalProcess>()
         words.request = { _ in "multicasts its next" }
-        words.message = { "multicast \($0.number)" }
+        words.message = {
+            "multicast \($0.stamp.number) [\($0.vector.map(String.init).joined(separator: ","))]"
+        }
         words.process = { "delivered [\($0.log.map(\.description).joined(separator: " "))]" }
         return ProcessSystem(
             processes, options,
@@ -54,7 +56,13 @@ struct CausalOrderSystem: Sendable {
 }
 
 struct CausalProcess: CheckedProcess {
-    typealias Message = CausalOrder.Stamp
+    struct Message: Hashable, Sendable {
+        let stamp: CausalOrder.Stamp
+        /// The whole timestamp, for readers: a stamp carries only the entries that changed. The vector
+        /// follows from the sender's `causes`, so it adds no states.
+        let vector: [Int]
+    }
+
     enum Request: Hashable, Sendable { case multicast }
 
     private var order: CausalOrder
@@ -77,10 +85,13 @@ struct CausalProcess: CheckedProcess {
             causes.append(log)
             let stamp = order.stampNext()
             log.append(MulticastID(sender: order.process, number: stamp.number))
-            for other in order.group where other != order.process { outputs.append(.send(stamp, to: other)) }
-        case .received(let stamp, let sender):
+            let vector = order.group.map { member in log.count { $0.sender == member } }
+            for other in order.group where other != order.process {
+                outputs.append(.send(Message(stamp: stamp, vector: vector), to: other))
+            }
+        case .received(let message, let sender):
             var deliveries: [CausalOrder.Delivery] = []
-            _ = order.receive(Payload([]), stamp, from: sender, into: &deliveries)
+            _ = order.receive(Payload([]), message.stamp, from: sender, into: &deliveries)
             log += deliveries.map(\.id)
         case .started, .timerFired, .durable: break
         }

@@ -10,7 +10,7 @@ struct JournalEntry {
     let run: String?
     let name: String
     let process: String
-    let event: Account.Event
+    let event: ProcessJournal.Event
     /// Members that mean nothing here.
     let others: [String]
 
@@ -38,7 +38,7 @@ struct JournalEntry {
         run = try fields.text("run")
         self.name = name
         process = try fields.text("process") ?? name
-        event = Account.Event(
+        event = ProcessJournal.Event(
             kind: try fields.kind(), sentence: sentence, at: try fields.time() ?? origin.line, origin: origin,
             sent: try fields.sendings(), received: try fields.texts("received") ?? [],
             cut: try fields.text("cut"),
@@ -105,14 +105,14 @@ private struct Fields {
         return time
     }
 
-    func sendings() throws(RunFault) -> [Account.Sending] {
+    func sendings() throws(RunFault) -> [ProcessJournal.Sending] {
         switch (try text("sent"), try texts("to")) {
         case (nil, nil), (nil, []?): return []
         case (nil, _?): throw fault("sent", "is missing beside \"to\": what is the message called?")
         case (_?, nil): throw fault("to", "is missing beside \"sent\": who is the message for?")
         case (let message?, let receivers?):
             let label = try text("label") ?? "a message"
-            return receivers.map { Account.Sending(message: message, receiver: $0, label: label) }
+            return receivers.map { ProcessJournal.Sending(message: message, receiver: $0, label: label) }
         }
     }
 }

@@ -6,7 +6,7 @@ import TextForms
 struct JournalReader {
     let title: String
     /// By the names of processes, in the order of the files.
-    private(set) var accounts: [Account] = []
+    private(set) var journals: [ProcessJournal] = []
     private(set) var remarks = Remarks()
 
     init(_ texts: [SavedText]) throws(RunFault) {
@@ -23,17 +23,17 @@ struct JournalReader {
                     .unknownMember, at: entry.event.origin, "the member \"\(other)\" means nothing here")
             }
             guard places[entry.name] == nil else { continue }
-            places[entry.name] = accounts.count
-            accounts.append(Account(name: entry.name, aliases: []))
+            places[entry.name] = journals.count
+            journals.append(ProcessJournal(name: entry.name, aliases: []))
         }
         // What one process has written into several files is put in order.
         for entry in files.sorted(by: { $0[0].event.at < $1[0].event.at }).joined() {
             guard let place = places[entry.name] else { continue }
-            if accounts[place].aliases.last != entry.process { accounts[place].aliases.append(entry.process) }
-            accounts[place].events.append(entry.event)
+            if journals[place].aliases.last != entry.process { journals[place].aliases.append(entry.process) }
+            journals[place].events.append(entry.event)
         }
-        accounts.linkMessages(&remarks)
-        accounts.checkSnapshots(&remarks)
+        journals.linkMessages(&remarks)
+        journals.checkSnapshots(&remarks)
         self.remarks = remarks
     }
 

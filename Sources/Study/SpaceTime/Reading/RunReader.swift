@@ -27,7 +27,7 @@ public struct RunReader: Sendable {
             throw RunFault("\(empty.name) holds no event")
         }
         let areJSON = texts.map { expression == nil && Self.isJSON($0) }
-        var (title, accounts, remarks): (String, [Account], [String])
+        var (title, journals, remarks): (String, [ProcessJournal], [String])
         if areJSON.contains(true) {
             for (file, isJSON) in zip(files, areJSON) where isJSON {
                 guard let run = try SpaceTimeRun(json: file.text, from: file.name) else { continue }
@@ -39,13 +39,13 @@ public struct RunReader: Sendable {
                 throw RunFault("journals and logs for ShiViz do not go together")
             }
             try refuseWhatIsForLogs(files[0].name)
-            let journals = try JournalReader(texts)
-            (title, accounts, remarks) = (journals.title, journals.accounts, journals.remarks.sentences)
+            let reader = try JournalReader(texts)
+            (title, journals, remarks) = (reader.title, reader.journals, reader.remarks.sentences)
         } else {
             let logs = try ShiVizReader(texts, self)
-            (title, accounts, remarks) = (logs.title, logs.accounts, logs.remarks)
+            (title, journals, remarks) = (logs.title, logs.journals, logs.remarks)
         }
-        var run = try SpaceTimeRun(title, merging: accounts)
+        var run = try SpaceTimeRun(title, merging: journals)
         run.summary += remarks
         return (run, remarks)
     }

@@ -1,7 +1,7 @@
 /// Reads one execution out of logs for ShiViz, as GoVector, JVector and others write them: one log for each process, or one for all.
 struct ShiVizReader {
     let title: String
-    let accounts: [Account]
+    let journals: [ProcessJournal]
     let remarks: [String]
 
     init(_ texts: [SavedText], _ asked: RunReader) throws(RunFault) {
@@ -26,7 +26,7 @@ struct ShiVizReader {
                 remarks.add(.passedOver, at: line.origin, "passed over, as it is of no event: \(line.quoted)")
             }
         }
-        accounts = try StampedRun(events).accounts(&remarks)
+        journals = try StampedRun(events).journals(&remarks)
         title =
             files.map(\.name).joined(separator: ", ") + (names[chosen].isEmpty ? "" : ": \(names[chosen])")
         self.remarks = said + remarks.sentences

@@ -61,26 +61,26 @@ struct StampedRun {
     }
 
     /// Throws for timestamps that no run gives.
-    func accounts(_ remarks: inout Remarks) throws(RunFault) -> [Account] {
-        var accounts = zip(names, entries).map { name, entries in
-            Account(name: name, aliases: [name], events: entries.map { Self.event($0.logged) })
+    func journals(_ remarks: inout Remarks) throws(RunFault) -> [ProcessJournal] {
+        var journals = zip(names, entries).map { name, entries in
+            ProcessJournal(name: name, aliases: [name], events: entries.map { Self.event($0.logged) })
         }
         for receiver in names.indices {
             for place in entries[receiver].indices {
                 for cause in try causes(of: place, at: receiver) {
                     let message = "\(cause.sender).\(cause.place).\(receiver).\(place)"
-                    accounts[cause.sender].events[cause.place].sent.append(
+                    journals[cause.sender].events[cause.place].sent.append(
                         .init(message: message, receiver: names[receiver], label: "a message"))
-                    accounts[receiver].events[place].received.append(message)
+                    journals[receiver].events[place].received.append(message)
                 }
             }
             remarkOnMissingEvents(of: receiver, &remarks)
         }
-        return accounts.filter { !$0.events.isEmpty }
+        return journals.filter { !$0.events.isEmpty }
     }
 
-    private static func event(_ logged: LoggedEvent) -> Account.Event {
-        Account.Event(
+    private static func event(_ logged: LoggedEvent) -> ProcessJournal.Event {
+        ProcessJournal.Event(
             kind: .step, sentence: logged.text, at: logged.origin.line, origin: logged.origin,
             details: [SpaceTimeRun.Detail("in the log", ["\(logged.origin)"] + logged.fields)])
     }

@@ -1,0 +1,68 @@
+import Exploration
+import SpaceTime
+
+/// The pages of `synod lab serve`, without the server: an address in, a page out.
+///
+/// | address | |
+/// |---|---|
+/// | `/` | what there is to see |
+/// | `/run/SCENARIO?PARAMETER=VALUE` | a run that its seed draws |
+/// | `/steer/MODEL?PARAMETER=VALUE&steps=N.N` | one in which the reader chooses; `.json` for its script |
+/// | `/outcomes/MODEL.json` with the same query | what the checker says it can still come to |
+/// | `/promises/MODEL.json` | which properties it says can still be broken |
+/// | `/concepts/PAGE` | a page of `docs/concepts` |
+///
+/// `format=text|json|shiviz|svg|html` gives either run as a file.
+public struct LabSite: Sendable {
+    public struct Answer: Sendable {
+        public let status: Int
+        /// The media type.
+        public let type: String
+        public let body: String
+    }
+
+    /// States that are looked at for what can still happen.
+    private let statesLimit: Int
+    private let concepts: ConceptPages
+
+    public init(statesLimit: Int) { self.init(statesLimit: statesLimit, concepts: .installed) }
+
+    init(statesLimit: Int, concepts: ConceptPages) {
+        self.statesLimit = statesLimit
+        self.concepts = concepts
+    }
+
+    /// `isInterrupted` is asked while the checker looks. Query and path are decoded.
+    public func answer(
+        path: String, query: [String: String], isInterrupted: @escaping @Sendable () -> Bool = { false }
+    ) -> Answer {
+        let page = answer(PageRequest(path: path, query: query, isInterrupted: isInterrupted))
+        return Answer(status: page.status, type: page.type, body: page.body)
+    }
+
+    package func answer(_ request: PageRequest) -> PageAnswer {
+        let parts = request.parts
+        if parts.isEmpty { return PageAnswer(LabIndex.page) }
+        guard parts.count == 2 else { return PageAnswer(nothingAt: request.path) }
+        var parameters = request.query.filter { !["format", "event"].contains($0.key) }
+        do {
+            switch parts[0] {
+            case "concepts": return concepts.answer(parts[1]) ?? PageAnswer(nothingAt: request.path)
+            case "run":
+                let form = try request.form
+                let run = try ScenarioCatalogue.scenario(parts[1]).run(parameters).run
+                return form.map { PageAnswer(run, as: $0) }
+                    ?? PageAnswer(run.page(adding: nil, isInLab: true))
+            case "steer", "outcomes", "promises":
+                let isForScript = parts[1].hasSuffix(".json")
+                let name = isForScript ? String(parts[1].dropLast(5)) : parts[1]
+                let steps = parameters.removeValue(forKey: "steps") ?? ""
+                return try SteeredModel(name, parameters, steps: steps)
+                    .answer(request, as: parts[0], isForScript: isForScript, states: statesLimit)
+            default: return PageAnswer(nothingAt: request.path)
+            }
+        } catch {
+            return PageAnswer(refusing: error)
+        }
+    }
+}

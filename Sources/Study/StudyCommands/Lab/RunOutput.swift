@@ -1,0 +1,36 @@
+import Glibc
+import SpaceTime
+import TextForms
+
+/// How a run is written, and where to.
+struct RunOutput {
+    static let usage = "[--format \(RunForm.words(separator: "|"))] [--out FILE]"
+
+    /// The lines that these two options have in a command's help.
+    static let help = [
+        "--format \(RunForm.words(separator: "|")) (text): how the run is written",
+        "--out FILE: where to; its end is said here",
+    ]
+
+    /// Nil unless the user names one; the run is then written as text.
+    var form: RunForm?
+    /// Nil for the terminal.
+    var path: String?
+
+    /// `say` writes a line.
+    func put(_ run: SpaceTimeRun, say: (String) -> Void) throws {
+        let text = (form ?? .text).text(of: run)
+        guard let path else {
+            // `say` ends the line itself.
+            return say(text.hasSuffix("\n") ? String(text.dropLast()) : text)
+        }
+        guard let file = fopen(path, "w") else { throw Self.fault(path) }
+        let isWritten = fputs(text, file) >= 0
+        guard fclose(file) == 0, isWritten else { throw Self.fault(path) }
+        run.summary.forEach(say)
+    }
+
+    private static func fault(_ path: String) -> OptionError {
+        OptionError("\(path) cannot be written: \(String(cString: strerror(errno)))")
+    }
+}

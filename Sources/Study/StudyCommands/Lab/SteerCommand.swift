@@ -1,0 +1,46 @@
+import Exploration
+import Lab
+import Models
+import TextForms
+
+/// `synod lab steer`: a model in which the user takes the scheduler's place.
+struct SteerCommand {
+    static let usage = """
+        usage: lab steer MODEL [--PARAMETER VALUE …] [--steps N.N…] [--format …] [--out FILE]
+               The models and their parameters are those of check.
+        """
+
+    /// States that are looked at for what can still happen.
+    static let states = 100_000
+
+    let say: (String) -> Void
+    let complain: (String) -> Void
+    let isInterrupted: @Sendable () -> Bool
+
+    /// Exit codes: 0, 1 where a property is broken, 2 for a wrong command line.
+    func run(_ arguments: [String]) -> Int32 {
+        guard let name = arguments.first, !arguments.asksForHelp else {
+            say(Self.usage)
+            say("models: \(ModelCatalogue.entries.map(\.name).joined(separator: ", "))")
+            return 0
+        }
+        do {
+            let parameters = try ModelCatalogue.check(name: name).parameters.map {
+                ($0.name, $0.kind == .flag)
+            }
+            var options = RunArguments()
+            try RunArguments.table(parameters + [("steps", false)]).parse(
+                arguments.dropFirst(), into: &options)
+            let steps = options.values.removeValue(forKey: "steps") ?? ""
+            let model = try SteeredModel(name, options.values, steps: steps)
+            let diagram = model.diagram
+            try options.output.put(diagram, say: say)
+            if options.output.form == nil {
+                model.outlook(states: Self.states, isInterrupted: isInterrupted).forEach(say)
+            }
+            return diagram.isKept == false ? 1 : 0
+        } catch {
+            return OptionError.refuse(error, command: "lab steer", complain: complain)
+        }
+    }
+}

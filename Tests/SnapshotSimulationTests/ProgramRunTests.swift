@@ -1,0 +1,49 @@
+import RollbackRecovery
+import SnapshotSimulation
+import Testing
+
+@Suite("Programs that go back to their snapshots") struct ProgramRunTests {
+    /// A few of what `simulate programs` runs.
+    @Test(
+        "whoever crashes, every snapshot of the whole program holds what it began with, and so does the program in the end"
+    )
+    func sweep() {
+        var sweep = ProgramSweep()
+        var lines: [String] = []
+        #expect(sweep.run(count: 20) { lines.append($0) }, "\(lines.joined(separator: "\n"))")
+        print(lines.last ?? "")
+        // Runs in which nothing of interest happens would prove nothing.
+        #expect(sweep.total.crashes > 5 && sweep.total.exclusions > 5 && sweep.total.returns > 20)
+        #expect(sweep.total.witnesses > 100 && sweep.total.messagesInChannels > 1_000)
+    }
+
+    /// A few of what `simulate programs --interruption every` runs.
+    @Test(
+        "whoever crashes while a program goes back, and at whichever step, in the end it has what it began with"
+    )
+    func interruptions() {
+        var sweep = ProgramSweep()
+        var lines: [String] = []
+        for number in stride(from: 0, to: 250, by: 49) {
+            sweep.interruptions = .one(number)
+            #expect(sweep.run(count: 1) { lines.append($0) }, "\(lines.joined(separator: "\n"))")
+        }
+        // One for whose sake all go back, and one meanwhile.
+        #expect(sweep.total.crashes == 2 * sweep.runs && sweep.total.returns >= sweep.runs)
+    }
+
+    @Test("without its rules it is refuted", arguments: RecoverableProcess.Flaw.allCases)
+    func flaws(flaw: RecoverableProcess.Flaw) {
+        var sweep = ProgramSweep()
+        sweep.flaw = flaw
+        var lines: [String] = []
+        #expect(!sweep.run(count: 25) { lines.append($0) })
+        print("\(flaw.rawValue): \(lines.first ?? "")")
+    }
+
+    @Test("the same seed gives the same run")
+    func sameSeed() {
+        let first = ProgramRun.run(.init(seed: 5))
+        #expect(first == ProgramRun.run(.init(seed: 5)) && first.hash != ProgramRun.run(.init(seed: 6)).hash)
+    }
+}
