@@ -136,7 +136,8 @@ format:
 
 # Pages that are written from the sources: the flags of the server, and those of the public libraries, which
 # are not part of the tree and lie in .build-docs/pages and .build-docs-client/pages.
-DOCUMENTED = Automata LogicalTime Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation ModelChecking Linearizability
+DOCUMENTED = Automata LogicalTime Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation ModelChecking Linearizability \
+	SpaceTime Exploration
 docs: release
 	.build/release/synod flags > docs/operations/flags.md
 	SYNOD_LAB=1 SYNOD_DOCS=1 swift package --scratch-path .build-docs \

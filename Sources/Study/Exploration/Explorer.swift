@@ -23,7 +23,11 @@ public struct Explorer: Sendable {
     private let begin: @Sendable (_ start: Int) -> any Steering
     private let checkWhole: @Sendable (CheckOptions) -> WholeCheck
 
-    /// - Parameter title: stands above its pages and pictures; by default the name of the model's type.
+    /// Explores a model from each of its initial states.
+    ///
+    /// - Parameters:
+    ///   - model: the states, steps and properties to explore.
+    ///   - title: stands above its pages and pictures; by default the name of the model's type.
     public init<M: Model>(_ model: M, title: String? = nil) {
         let initial = model.initialStates()
         self.title = title ?? "\(M.self)"
@@ -38,8 +42,13 @@ public struct Explorer: Sendable {
     ///
     /// - Parameters:
     ///   - count: from 1 to 64.
+    ///   - make: makes the process for one place.
     ///   - options: the network and the faults; by default channels keep their order and nothing fails.
-    ///   - wishes: what a process may be asked for in a state. Each is a choice of whoever steers.
+    ///   - wishes: the requests that a process may get in a state. The user chooses among them.
+    ///   - properties: the properties that the checker holds the system against.
+    ///   - outcomes: the results that the checker looks for while the user steers.
+    ///   - fairness: the steps that an infinite run must not put off for ever.
+    ///   - title: stands above its pages and pictures; by default the name of the processes' type.
     public init<Process: Participant & Hashable>(
         processes count: Int, _ make: (Place) -> Process, options: SystemOptions = SystemOptions(),
         wishes: @escaping CheckedParticipant<Process>.Wishes = { _ in [] },
@@ -59,7 +68,9 @@ public struct Explorer: Sendable {
 
     /// The run that these choices make, as the page's address has them.
     ///
-    /// - Parameter start: the place of its initial state, from 0.
+    /// - Parameters:
+    ///   - steps: the number of the choice at each step.
+    ///   - start: the place of its initial state, from 0.
     public func diagram(steps: [Int], start: Int = 0) throws(ExplorationError) -> SpaceTimeRun {
         try steered(start: "\(start)", steps: SteeredModel.words(steps)).diagram
     }

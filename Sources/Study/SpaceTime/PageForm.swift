@@ -21,7 +21,11 @@ extension SpaceTimeRun {
     /// The colours and forms that pages share.
     public static var pageStyle: String { PageStyle.text }
 
-    /// - Parameter isInLab: the lab serves the page, which then links to the lab's first page and to its concept pages.
+    /// The run as a page of HTML.
+    ///
+    /// - Parameters:
+    ///   - addition: further parts of the page, beside the diagram and the states.
+    ///   - isInLab: the lab serves the page, which then links to the lab's first page and its concept pages.
     public func page(adding addition: PageAddition?, isInLab: Bool = false) -> String {
         """
         <!DOCTYPE html>

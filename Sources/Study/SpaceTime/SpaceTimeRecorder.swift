@@ -82,7 +82,10 @@ public struct SpaceTimeRecorder: Sendable {
     /// A cut by the number of events of each process that lie before it, in the run as it is by now.
     ///
     /// - Parameters:
-    ///   - isOrdered: processes receive what another has sent in its order, so that what was left out is lost and not on its way.
+    ///   - name: the name of the cut in the diagram.
+    ///   - events: for each process, how many of its events lie before the cut.
+    ///   - note: a sentence about the cut, for the reader.
+    ///   - isOrdered: channels keep their order, so a message that a later one overtook counts as lost.
     ///   - kinds: the messages that are the state of a channel.
     public mutating func cut(
         _ name: String, _ events: [Int], note: String, isOrdered: Bool = false,
