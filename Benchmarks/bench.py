@@ -45,6 +45,16 @@ cluster's processes together; at the end the highest memory (VmHWM) of any of it
 Each answer is checked. Of h2load's: HTTP status 200; the answers' bytes add up to what that many single answers
 have, which a gRPC error, having none, would miss. The generator judges each by its status, its key or path and the
 length of its value. And the revision grows by the number of puts, the versions of znodes by that of sets.
+
+Each round of h2load has fresh servers. Latency runs from handing a request to the kernel to the end of its answer; a row
+at 1 in flight has 3,000 requests, so its p99.9 is the third slowest. The kernel counts CPU in ticks of 10 ms, which is
+within 10 µs for each answer at 1 in flight and within 1 µs at 256. The first line of the output says how busy the machine was.
+
+Both ZooKeeper servers start from one zoo.cfg with a tick of 2 s, Apache's with a heap of 1 GB, which it fills before it
+collects. Each process first answers 20,000 requests of each kind, so that the JVM compiles them. 1, 32, 256 and 1,000 in
+flight use 1, 8, 16 and 100 sessions. failover is the median of five. On a disk a few slow syncs decide the p99 of
+listings: use TMPDIR=/dev/shm. Consul's clients have one request in flight on each connection. Each worker of the cell has
+a session and a file of its own, and its writes are those of table 1 in "Paxos Made Live".
 """
 
 import argparse

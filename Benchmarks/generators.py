@@ -6,6 +6,10 @@
 Puts of 256 bytes to one key and linearizable ranges of it, at 1 and 256 in flight, as `bench.py` has them; both
 generators send the same gRPC messages. Under each pair stands the CPU per request of the generators themselves, their
 start included.
+
+The server's CPU for an answer agrees within 6 %. Our generator's rate is up to 25 % higher, because it leaves the server
+more of the cores, and because h2load counts its start and its connections. It sends prebuilt frames from one thread, and
+neither uses nor allows a dynamic table of headers.
 """
 
 import argparse

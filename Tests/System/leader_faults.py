@@ -8,6 +8,7 @@ Afterwards the history is read back and must hold every acknowledged put at the 
 named, and answers must have come in the order of revisions. All processes must have the same HashKV. The time
 from each kill to the first put that was sent after it and acknowledged is printed and must be below 3 s.
 Then a process is kept away until the log behind it is trimmed, and must come back while load goes on.
+A put whose answer did not come claims nothing.
 """
 
 import argparse

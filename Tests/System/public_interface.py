@@ -1,7 +1,12 @@
 #!/usr/bin/env python3
 """What others use of the libraries and of the commands is still there. Tests/Compatibility/Interface has the public declarations
 of each library and the flags of each command, a line each: lines are added (`--record`), and none goes. The compiler says what there
-is of the modules of a build, and the help what there is of commands."""
+is of the modules of a build, and the help what there is of commands.
+
+The comparison fails for a declaration that is gone, a further case of an enumeration, and a further requirement without a
+default. A function may take more parameters with defaults, though that breaks a program that passes the function itself on.
+The lines are the compiler's words: record them again when another version of Swift says the same differently.
+"""
 
 import argparse
 import json

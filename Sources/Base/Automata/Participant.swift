@@ -13,7 +13,8 @@ where
     associatedtype Timer: Hashable & Sendable
     associatedtype Request: Hashable & Sendable
     associatedtype Report: Hashable & Sendable
-    /// What is there again after a crash. Who keeps nothing comes back under another name, as somebody new.
+    /// What is there again after a crash. A process that keeps nothing comes back under another name:
+    /// it has forgotten its promises, and must not be taken for the process that made them.
     associatedtype Kept: WireForm & Hashable & Sendable = Never
 
     /// Rises when processes of before and after do not understand each other.

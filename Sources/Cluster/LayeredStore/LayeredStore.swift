@@ -9,6 +9,9 @@ import Synchronization
 /// Nothing that a request waits for is written to the disk here: the log makes requests durable, and `synchronize`
 /// makes the store catch up from time to time. A store always opens in the state of its last `synchronize` that
 /// returned, whether the process ended well, was killed, or the machine lost power.
+///
+/// The layers exist because a lone put changes about seven pages of the data file, and the next put changes
+/// most of them again. A sealed layer writes each page once.
 public final class LayeredStore: OrderedStore, @unchecked Sendable {
     public struct Options: Sendable {
         /// What is kept in memory at most before a write waits until it is in the data file. A host that synchronises

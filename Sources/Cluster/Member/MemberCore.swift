@@ -12,6 +12,13 @@ import Replica
 /// It has no clock, no socket, no disk and no thread; a host gives it time and carries out what it wants (see
 /// `MemberInput`, `MemberOutput`). Each part of it is a value that owns its state; what a part needs of another passes
 /// through here.
+///
+/// The parts: `ProposalTable` and `ReadTable` (what clients wait for), `LeaseKeeper`, `LeaderWatch` and
+/// `TransferDesk` (who leads, and handing over), `Room` and `LogBacklog` (space on the disks), `Applier`,
+/// `CompactionDesk`, `DurablePoint`, `ComparisonDesk`, `StoreRenewal` and `CheckpointDesk`.
+///
+/// `nextBatch` changes nothing in the member; `.applied` follows only if the host commits. So another thread
+/// can make a batch from a copy of the applier, and a batch can be rolled back or fail for want of room.
 public struct MemberCore: Automaton, Sendable {
     public struct Settings: Sendable {
         public var electionTimeout: TimeSpan

@@ -19,6 +19,10 @@ import Paxos
 /// 2015.) Every slot is governed by one configuration: a leader that proposes a new one in slot s proposes
 /// nothing after s before s is chosen, then runs phase 1 at its ballot among the new configuration for the
 /// slots after s. This is stop-and-go by one slot, where Part-Time Parliament waits for alpha slots.
+///
+/// `Replica` keeps what all roles share (acceptor, learner, configuration, timers) and dispatches. Each role
+/// has a folder: a file `X` there is a value that owns its state and rules, and a file `Replica+X` is what
+/// needs both. It is no `Participant`, because trimmed records, checkpoints and reads ask more of a host.
 public struct Replica: Automaton, Hashable, Sendable {
     public let settings: Settings
     /// How often this process has started, this time included; no two starts of a process that had any

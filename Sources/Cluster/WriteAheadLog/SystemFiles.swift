@@ -68,6 +68,7 @@ final class SystemFile: OpenFile {
     /// What no file system and disk asks more of than that offset, length and address are multiples of it.
     static let blockBytes = 4096
 
+    /// A larger write goes through the system's cache, which takes two thirds of the time for 1 MB.
     private static let smallBytes = 16 << 10
 
     private let descriptor: Int32

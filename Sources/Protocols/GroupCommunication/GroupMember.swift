@@ -20,6 +20,10 @@ import Paxos
 ///
 /// Within a view multicasts go by `ReliableMulticast` and are delivered in the promised order (`ViewOrder`). Suspicions
 /// come from outside, as from `FailureDetector`; `MonitoredGroupMember` joins the two.
+///
+/// The decision on a view carries the multicasts that some member may lack, at most a window for each sender.
+/// So a member that learns the decision can end the view, whichever process crashes. Views stand here and not
+/// in `Multicast`, because the multicasts need no consensus.
 public struct GroupMember: Participant, Hashable {
     public typealias Message = GroupMessage
     public typealias Input = ParticipantInput<GroupMessage, Timer, Request>

@@ -24,7 +24,7 @@ public struct Configuration: Hashable, Sendable {
     }
 
     /// Throws `ConfigurationError` when a phase-1 quorum could miss a phase-2 quorum, or when a process is
-    /// named twice.
+    /// named twice. The check stands here because it depends on the number of voters.
     public init(
         epoch: UInt64 = 1, voters: [ProcessID], learners: [ProcessID] = [], quorums: QuorumSystem,
         disks: [MemberDisk] = []

@@ -6,6 +6,9 @@
 // between the moment at which the system sets that error and the read that finds it. A program's own `read` goes before the C
 // library's in every linker, and costs nothing where a read succeeds. ThreadSanitizer keeps its own, by which it knows what
 // one thread tells another through a descriptor.
+//
+// Asking each socket for its error before a read would cost a system call for every message, and miss an error that comes in
+// between. Time-outs of our own would have to beat the system's on every connection, also after the process was stopped.
 #if defined(__linux__) && !__has_feature(thread_sanitizer)
 #define _GNU_SOURCE
 #include <errno.h>

@@ -6,6 +6,10 @@ import Automata
 /// own clock since it saw the last time applied, and the command names that time. So of two that take themselves for the
 /// leader one adds nothing, nobody compares the clocks of two machines, and a new leader goes on where the last one was:
 /// no session ends early by a change of leader, and none is given its whole time again.
+///
+/// The leader tells the time once a second while something depends on it, at once when something is due, and
+/// otherwise not at all. Each step is small, so a leader that stood still shortens no session. A lock-delay
+/// begins with the first time that a leader tells after it has seen the delay.
 public struct CatalogClock {
     /// The store as it was looked at.
     public struct Look: Hashable, Sendable {

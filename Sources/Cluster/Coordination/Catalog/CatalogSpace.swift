@@ -4,6 +4,11 @@ import Automata
 ///
 /// Two things are meant to be better than theirs: a key's `lockIndex` never falls, so that it fences whoever held the key
 /// before; and the times of sessions and delays stand in the log, so that no change of leader lengthens or forgets one.
+///
+/// An index is a revision. Each key, session, node and service remembers that of its last change, and a
+/// change of a node is one of all its services. The revision at which a name ended stands in a table of its
+/// own, so that a blocking read hears of it and no index falls; when there are too many, one floor replaces
+/// the older half.
 public struct CatalogSpace: Space {
     public static var id: SpaceID { .catalog }
     public static func compactRevision(in reader: any OrderedReader) throws -> Int64 {

@@ -2,6 +2,8 @@ import Automata
 
 /// Keeps the members among the catalog's nodes, at whoever leads: each with a check by which others see whether it is there, and on
 /// which sessions depend.
+///
+/// The first request of a client makes the missing nodes, so a cluster without Consul's clients stores none.
 public struct MemberNodes {
     public static let check = "serfHealth"
     /// The name under which the members themselves are a service.

@@ -1,5 +1,9 @@
 /// How many keys live in each stretch of the key-value space (see `StretchCounts`), and whether a store has that: one
 /// that an earlier version of the program has written gets it before the first change.
+///
+/// A stretch has at most 1,024 keys, and the count of a range is a sum over stretches. The counts stand in
+/// the store and not in memory, so a view has the counts that belong to it and a start reads nothing. A
+/// second copy of the applied slot shows that the last program to change the store has kept them.
 struct KeyCounts: Sendable {
     typealias Stretches = StretchCounts<LivingKeys>
 

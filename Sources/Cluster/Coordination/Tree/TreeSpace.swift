@@ -4,6 +4,10 @@ import Automata
 /// names, access, quotas, and changes that take effect together.
 ///
 /// Apache's numbers have 32 bits where these have 64, which on the wire are the same until they would overflow.
+///
+/// Sessions begin, move and end by entries of the log, and their passwords are drawn at random, so any member
+/// can judge a client that comes back. A node is not written when its children change; its `ChildTally` is.
+/// Refusals come in the order of Apache's checks, because clients tell them apart by which comes first.
 public struct TreeSpace: Space {
     public static var id: SpaceID { .tree }
     public static var operations: [String] { ["tree_changes_total", "tree_attachments_total", expiries] }

@@ -2,6 +2,12 @@ import Automata
 
 /// Users and roles, with the semantics of etcd's API, and the judge over what they may do with the key-value space. Clients
 /// of other families are not bound by it.
+///
+/// A command stands in the log with its user (`ActingCommand`), and the ledger asks this space before it
+/// executes the command. So a withdrawn right counts from its slot on, whatever the member believed when the
+/// request came. A read is judged on the view that answers it, and a member judges its watches again when the
+/// rules change. Tokens are signed with a key that the cluster shares, so every member knows them without a
+/// look-up.
 public struct UserSpace: Space {
     public static var id: SpaceID { .users }
     public static var judges: Bool { true }

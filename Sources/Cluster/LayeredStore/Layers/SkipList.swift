@@ -3,6 +3,9 @@ import Coordination
 /// The rows of one table that are not in the data file yet: a skip list (Pugh, 1990) of their versions, by key and of
 /// each key the newest first. One thread writes while any number read without waiting: they follow links that are set
 /// last, and pass over what transactions wrote that they do not see. Nothing is freed before the whole layer is.
+///
+/// A copy-on-write tree would copy a path for every transaction while a reader is open. Here a view is a
+/// transaction's number, and a transaction that fails is unlinked.
 final class SkipList: @unchecked Sendable {
     private let arena: Arena
     private let head: RowNode

@@ -3,6 +3,9 @@ import Coordination
 import Paxos
 
 /// When members compare their stores, and what follows from what they find; see `ComparisonCommand`.
+///
+/// The simulator holds members against the same digest, so each of its runs with comparisons also looks for a
+/// member that is put out of service without cause.
 struct ComparisonDesk: Sendable {
     /// Nil: only when somebody asks for it.
     private let interval: TimeSpan?

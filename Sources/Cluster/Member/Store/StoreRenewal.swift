@@ -10,6 +10,9 @@ import Paxos
 ///
 /// Until it is in place a restart finds the old store, so that no durable point is taken meanwhile and the log is not
 /// trimmed. There is at most one copy.
+///
+/// A checkpoint that is installed before the switch discards the copy, and so does a sync that fails while
+/// the store is copied. A later checkpoint waits until the copy is in place.
 struct StoreRenewal: Sendable {
     struct Copy: Sendable {
         let source: StoreCopySource

@@ -22,6 +22,10 @@ import Paxos
 ///
 /// All first members have to be there, not just a quorum: a quorum of members that lost their disks beside one
 /// that is down would otherwise form the cluster a second time, and lose what the first had acknowledged.
+///
+/// A member asks for the formation and is never told it unasked, and an answer names the disk that asked.
+/// Otherwise a member that has just lost its disk, and said that it knows no formation, could believe a late
+/// announcement.
 public struct Founding: Automaton, Hashable, Sendable {
     public struct Settings: Hashable, Sendable {
         public var process: ProcessID

@@ -8,6 +8,9 @@ import Paxos
 /// asked again, so that a process which has just stopped holds up nobody for long.
 /// (Moraru, Andersen, Kaminsky, There Is More Consensus in Egalitarian Parliaments, 2013, calls the first thrifty; Dean,
 /// Barroso, The Tail at Scale, 2013, calls the second a hedged request.)
+///
+/// A write goes to all acceptors at once. Sending it to one follower first would save a sixth of the CPU of a
+/// lone put, but then one slow disk delays a write; now it takes two.
 struct PromptQuorum: Hashable, Sendable {
     private struct Question: Hashable, Sendable {
         let round: UInt64

@@ -1,6 +1,8 @@
 import CYaml
 
 /// A document in YAML or JSON, as libyaml reads it. A key may stand twice.
+///
+/// Yams would refuse such a key, which etcd takes, and it imports all of Foundation with 40 MB of tables.
 enum YAMLNode {
     /// `isPlain`: without quotes, so that it may be a number, a truth value or null.
     case scalar(String, isPlain: Bool)

@@ -4,6 +4,8 @@ import Glibc
 
 /// Hashes of passwords by bcrypt, in the form in which etcd keeps them, by the system's libcrypt. Each takes as long as it is
 /// meant to, at the usual cost some 50 ms: no event loop is to wait for it.
+///
+/// A hash that etcd has made must stay valid, and no Swift package for bcrypt is well kept.
 enum PasswordHash {
     /// Costs that bcrypt knows; each is twice the one before.
     static let costs = 4...31

@@ -1,6 +1,8 @@
 import CCrypto
 
 /// The SHA-256 of a stream that is seen piece by piece, by the system's libcrypto.
+///
+/// One hash does not pay for a cryptography package, which takes over a minute to build.
 final class StreamDigest {
     private let context = EVP_MD_CTX_new()
 

@@ -1,6 +1,11 @@
 import Coordination
 
 /// Which connections of an event loop watch which path, so that a change finds them.
+///
+/// An event loop watches the whole tree with one watcher, from its clients' first watch on, and keeps this
+/// second index. It can then hold an answer back until every change up to the answer's revision was told: a
+/// ZooKeeper client must hear of a change before it sees the result. Without a watch nothing is sent and
+/// nothing waits.
 struct WatchBoard {
     private var watchers: [[UInt8]: [ClientConnection]] = [:]
     /// How many watch everything below a path: without any, nobody looks further up than the parent.

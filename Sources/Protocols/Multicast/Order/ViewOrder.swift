@@ -19,6 +19,9 @@ public enum MulticastOrder: String, Hashable, Sendable, CaseIterable {
 ///
 /// The total orders keep the order of each sender as well. Over uniform streams they are causal too: what a sender had
 /// delivered had its place before it sent.
+///
+/// Because the streams are shared, all members have the same words of the order when a view ends. So a failed
+/// sequencer needs no protocol of its own.
 public struct ViewOrder: Hashable, Sendable {
     private enum Rule: Hashable, Sendable {
         case fifo([UInt64])
