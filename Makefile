@@ -1,5 +1,5 @@
 # run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs; also faults and upgrade, and what they build on.
-# `check` and `test` never write to the tree; `format` and `docs` do.
+# `check` and `test` never write to the tree; `format` does.
 
 .DEFAULT_GOAL := run
 .PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults group-faults upgrade format docs bootstrap release
@@ -134,12 +134,11 @@ upgrade: release
 format:
 	swift format --in-place --recursive $(FORMATTED)
 
-# Pages that are written from the sources: the flags of the server, and those of the public libraries, which
+# Pages that are written from the sources: those of the public libraries, which
 # are not part of the tree and lie in .build-docs/pages and .build-docs-client/pages.
 DOCUMENTED = Automata LogicalTime Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation ModelChecking Linearizability \
 	SpaceTime Exploration
-docs: release
-	.build/release/synod flags > docs/operations/flags.md
+docs: bootstrap
 	SYNOD_LAB=1 SYNOD_DOCS=1 swift package --scratch-path .build-docs \
 		--allow-writing-to-directory .build-docs/pages generate-documentation \
 		$(addprefix --target ,$(DOCUMENTED)) --enable-experimental-combined-documentation \

@@ -32,6 +32,7 @@ def tarball(folder, file):
     run("tar", "-C", folder, "-xf", file)
     [program] = folder.glob("synod-*/synod")
     expect(run(program, "version") == run(places.synod(), "version"), "it is another program")
+    expect("| `--name` |" in (program.parent / "docs/operations/flags.md").read_text(), "the page of flags is missing")
     expect(program.stat().st_size < PROGRAM_BYTES_LIMIT, f"the program has {program.stat().st_size} bytes")
     return f"{program.stat().st_size / 1e6:.1f} MB"
 

@@ -30,12 +30,12 @@ enum FlagHelp {
         return text
     }
 
-    /// The page `docs/operations/flags.md`.
+    /// The page that `synod flags` prints, and that the packages have in their manual.
     static var markdown: String {
         var text = """
             # Flags of `synod serve`
 
-            Written by `make docs` from the tables in `Sources/Commands/synod/Flags`; a test holds the two against each other. Names, defaults and meanings are etcd's. `--a-flag` is `SYNOD_A_FLAG` in the
+            `synod flags` prints this page. Names, defaults and meanings are etcd's. `--a-flag` is `SYNOD_A_FLAG` in the
             environment (`ETCD_A_FLAG` when the command runs under the name `etcd`) and `a-flag` in a
             configuration file. The same flag on the command line and in the environment is an error; a
             configuration file overrides both.

@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""Every relative link of a page leads to a file and a heading, and every page that the sources name is there.
+
+    documented_links.py
+"""
+
+import os
+import re
+from pathlib import Path
+
+from harness import places
+from harness.report import Report, expect
+
+ROOT = Path(places.ROOT)
+# The files of earlier releases stay as they were.
+FROZEN = ROOT / "Tests/Compatibility"
+ARCHITECTURE_LINES_LIMIT = 150
+
+
+def files(*suffixes):
+    for folder, folders, names in os.walk(ROOT):
+        folders[:] = [name for name in folders if not name.startswith(".") and Path(folder, name) != FROZEN]
+        yield from (Path(folder, name) for name in sorted(names) if name.endswith(suffixes))
+
+
+def prose(page):
+    return re.sub(r"^```.*?^```", "", page.read_text(encoding="utf-8"), flags=re.MULTILINE | re.DOTALL)
+
+
+def anchors(page):
+    """As GitHub makes them of headings."""
+    headings = re.findall(r"^#+ (.*)", prose(page), re.MULTILINE)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def links():
+    broken, count = [], 0
+    for page in files(".md"):
+        for link in re.findall(r"\]\(([^)\s:]+)\)", re.sub(r"`[^`]*`", "", prose(page))):
+            path, _, anchor = link.partition("#")
+            target = page.parent / path if path else page
+            count += 1
+            if not target.exists() or (anchor and anchor not in anchors(target)):
+                broken.append(f"{page.relative_to(ROOT)}: {link}")
+    expect(count > 100, f"only {count} links were found")
+    expect(not broken, "\n".join(broken))
+    return f"{count} links"
+
+
+def named_pages():
+    # scripts/package writes this one.
+    packaged = "docs/operations/flags.md"
+    broken = []
+    for file in files(".swift", ".proto", ".py", "Makefile"):
+        text = file.read_text(encoding="utf-8")
+        for page in re.findall(r"\bdocs/[\w/-]+\.md", text):
+            if page != packaged and not (ROOT / page).exists():
+                broken.append(f"{file.relative_to(ROOT)}: {page}")
+        for heading in re.findall(r'"([A-Z][\w ]+)\\?" in docs/operations', text):
+            if f"\n## {heading}\n" not in prose(ROOT / "docs/operations/README.md"):
+                broken.append(f"{file.relative_to(ROOT)}: {heading}")
+    expect(not broken, "\n".join(broken))
+
+
+def one_page():
+    lines = len((ROOT / "docs/architecture.md").read_text(encoding="utf-8").splitlines())
+    expect(lines <= ARCHITECTURE_LINES_LIMIT, f"it has {lines} lines; depth belongs in docs/inside")
+
+
+def main():
+    report = Report("documented links")
+    report.check("every link leads to a file and a heading", links)
+    report.check("the pages and headings that sources name are there", named_pages)
+    report.check("the architecture is one page", one_page)
+    return report.close()
+
+
+if __name__ == "__main__":
+    raise SystemExit(main())
