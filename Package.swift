@@ -5,8 +5,8 @@ import PackageDescription
 // tools that stand beside the house); `check()` below refuses the package when one does not, and
 // `Tests/ArchitectureTests` holds every `import` against the same table.
 
-/// `Packaging/Study` is this manifest and `Sources` once more, by links. A package that depends on that folder has the
-/// part `lab` without a variable in its environment, and so resolves no package of others.
+/// `Packaging/Study` is this manifest and `Sources` once more, by links. A package that depends on that
+/// folder has the part `lab` without a variable in its environment, and so resolves no package of others.
 let isStudyOnly = Context.packageDirectory.hasSuffix("/Packaging/Study")
 
 /// How much of the house a build takes.

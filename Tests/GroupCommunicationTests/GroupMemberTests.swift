@@ -130,6 +130,14 @@ private struct Town {
         #expect(town.delivered[late] == ["after"] && town.delivered[names[0]] == ["before", "after"])
     }
 
+    @Test("a late request of a process that is gone makes it no member")
+    func lateRequest() {
+        var town = town(3)
+        town.give(.received(.join(names[3], 0), from: names[3]), to: names[0])
+        town.tick()
+        #expect(town.members[names[0]]?.view == View(founders: Array(names.prefix(3))))
+    }
+
     @Test("who leaves is told, also the first; what it said is delivered")
     func leave() {
         var town = town(3)

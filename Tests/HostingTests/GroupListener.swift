@@ -1,7 +1,8 @@
 import Hosting
 import Synchronization
 
-/// Reads the news of a member as they come, and keeps them. It answers a call with the same text in capitals, and none that is empty.
+/// Reads the news of a member as they come, and keeps them. It answers a call with the same text in capitals,
+/// and none that is empty.
 final class GroupListener: Sendable {
     let group: Group
     private let heard = Mutex([GroupNews]())

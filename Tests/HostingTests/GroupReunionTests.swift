@@ -8,7 +8,8 @@ import Testing
 
 /// Founding, founding again and merging over loopback; `group_faults.py` does it over networks that are cut.
 @Suite("Groups on sockets that come together") struct GroupReunionTests {
-    /// Of their own for each test, as those that are apart ask at addresses that another test may have by then.
+    /// Of their own for each test, as those that are apart ask at addresses that another test may have by
+    /// then.
     private let cluster = "reunion \(UInt64.random(in: .min ... .max))"
 
     private func join(

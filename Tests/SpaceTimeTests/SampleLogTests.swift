@@ -4,7 +4,8 @@ import Testing
 
 /// The folder `log` of ShiViz's repository, where a machine has it beside the tree.
 private enum SampleLogs {
-    /// `shiviz` in `SYNOD_SHARED_DATA`, or in the folder `shared/data` beside the package; `nil` where neither is there.
+    /// `shiviz` in `SYNOD_SHARED_DATA`, or in the folder `shared/data` beside the package; `nil` where
+    /// neither is there.
     static var folder: URL? {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
@@ -14,7 +15,8 @@ private enum SampleLogs {
         return FileManager.default.fileExists(atPath: folder.appending(path: "chord.log").path) ? folder : nil
     }
 
-    /// Of the first execution, the events and arrows that ShiViz's own parser finds with the expression that it has for the log.
+    /// Of the first execution, the events and arrows that ShiViz's own parser finds with the expression that
+    /// it has for the log.
     static let sizes: [(String, Int, Int)] = [
         ("chord", 1235, 541), ("ewd998", 77, 18), ("facebook", 47, 23), ("facebook-study", 47, 23),
         ("facebook-multiple", 47, 23), ("facebook-multiple-study", 47, 23), ("multiple-comparison", 8, 4),

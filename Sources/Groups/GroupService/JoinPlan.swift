@@ -25,7 +25,8 @@ struct JoinPlan: Sendable {
     /// Less would take every hesitation for a crash; more would keep a group waiting that could go on.
     private static let silenceLimits: ClosedRange<UInt32> = 250...60_000
 
-    /// Members have a thread of their own: a large request keeps that of the calls for long, and they would be taken for crashed.
+    /// Members have a thread of their own: a large request keeps that of the calls for long, and they would
+    /// be taken for crashed.
     static let loops = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     private static let payloadLimit = HostSettings(cluster: "", listening: "0.0.0.0:0").payloadLimit
 

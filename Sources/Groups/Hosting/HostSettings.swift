@@ -10,8 +10,8 @@ public struct HostSettings: Sendable {
     public var listening: HostAddress
     /// What others are told to call, where that is another address: behind a translation of addresses, say.
     public var advertised: HostAddress? = nil
-    /// For people; the address where there is none. No two members have the same, and a process that has a member's name is taken
-    /// for that member, started again, at whatever address.
+    /// For people; the address where there is none. No two members have the same, and a process that has a
+    /// member's name is taken for that member, started again, at whatever address.
     public var name = ""
     /// With `tags`, the rest of a group member's description (`MemberProfile`): 2 KiB at most.
     public var role = ""

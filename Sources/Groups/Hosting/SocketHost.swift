@@ -15,7 +15,8 @@ final class SocketHost: LinkHost {
     private var formerNames: [ProcessID] = []
     /// Given the bytes of a message. What it throws ends the connection.
     var onMessage: (ByteBuffer, ProcessID) throws -> Void = { _, _ in }
-    /// Says how a process stands that `Reunion` brings among others, to the one that asks. Nil for other processes.
+    /// Says how a process stands that `Reunion` brings among others, to the one that asks. Nil for other
+    /// processes.
     var onInquiry: ((HostEntry) -> Standing?)?
 
     private struct Way: Hashable {

@@ -275,7 +275,8 @@ public struct GroupMember: Participant, Hashable {
                 process: process, group: view.members, guarantee: settings.guarantee,
                 // The order's own words need room beside the user's.
                 window: isOrdered ? 2 * settings.window : settings.window,
-                // A uniform stream delivers what most have said they have, so they cannot wait for the delivery to say it.
+                // A uniform stream delivers what most have said they have, so they cannot wait for the
+                // delivery to say it.
                 waitsForUser: settings.order == .causal && settings.guarantee == .reliable,
                 digestInterval: settings.interval),
             order: ViewOrder(

@@ -3,9 +3,11 @@ import SpaceTime
 import TextForms
 
 extension Explorer {
-    /// Does what the program's arguments say, and ends the process: `serve`, which is the default, `check` or `steer`.
+    /// Does what the program's arguments say, and ends the process: `serve`, which is the default, `check` or
+    /// `steer`.
     ///
-    /// Exit codes: 0, 1 where a property is broken, 2 for a wrong command line, 3 where the states were too many.
+    /// Exit codes: 0, 1 where a property is broken, 2 for a wrong command line, 3 where the states were too
+    /// many.
     public func main() -> Never {
         do {
             exit(try run(Array(CommandLine.arguments.dropFirst())) { print($0) })

@@ -9,8 +9,13 @@ import SpaceTime
 /// try Explorer(model).serve()
 /// ```
 ///
-/// A plain `Model` needs nothing more. With `actors` and `actor(of:)` its steps have a line for each actor, and with
-/// `messages(in:)` and `messages(takenBy:in:)` there are messages between the lines. A `ProcessSystem` has all of these.
+/// A plain `Model` needs nothing more. With `actors` and `actor(of:)` its steps have a line for each actor,
+/// and with `messages(in:)` and `messages(takenBy:in:)` there are messages between the lines. A
+/// `ProcessSystem` has all of these.
+///
+/// The lab explores models and not simulated runs: the checker then looks at the very states that the reader
+/// sees, and a run is a list of numbers. Its server uses the C library alone, so a package that explores its
+/// own model resolves no network stack.
 public struct Explorer: Sendable {
     /// The states at which each search ends, so that a page answers also for a model without an end.
     public var statesLimit = 100_000
@@ -75,11 +80,13 @@ public struct Explorer: Sendable {
         try steered(start: "\(start)", steps: SteeredModel.words(steps)).diagram
     }
 
-    /// The run that says most about the model: the counterexample of its first property that has one, or else the longest example
-    /// of a `sometimes`, or else one that takes its choices in turn. Its summary says what holds.
+    /// The run that says most about the model: the counterexample of its first property that has one, or else
+    /// the longest example of a `sometimes`, or else one that takes its choices in turn. Its summary says
+    /// what holds.
     public func diagram() throws(ExplorationError) -> SpaceTimeRun { try diagram(of: check { false }) }
 
-    /// Writes ``diagram()`` to a file, in the form that its name ends with: `.svg`, `.html`, `.json`, `.txt`, or `.log` for ShiViz.
+    /// Writes ``diagram()`` to a file, in the form that its name ends with: `.svg`, `.html`, `.json`, `.txt`,
+    /// or `.log` for ShiViz.
     public func draw(to path: String) throws(ExplorationError) {
         let file = try DiagramFile(path)
         try file.write(diagram())

@@ -12,7 +12,8 @@ package struct SteeredModel: Sendable {
         /// What is typed to steer it, without the steps.
         let command: String
         package var notes = RunNotes()
-        /// The page is one of the lab's, and links to the others. Otherwise the model is served alone, and checked as a whole.
+        /// The page is one of the lab's, and links to the others. Otherwise the model is served alone, and
+        /// checked as a whole.
         package var isInLab = false
 
         package init(name: String, title: String, command: String) {

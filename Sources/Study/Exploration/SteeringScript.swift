@@ -101,8 +101,9 @@ enum SteeringScript {
           const possible = all.filter(end => end.outlook === 'comes');
           return { all, possible, come: possible.filter(end => !end.steps.length) };
         }
-        // What a configuration is settled on: open where two ends can come about and none has. An end beside one that
-        // has come about is no open decision but a broken one, and the first two ends alone have a colour.
+        // What a configuration is settled on: open where two ends can come about and none has. An end beside
+        // one that has come about is no open decision but a broken one, and the first two ends alone have a
+        // colour.
         function valence(prospects) {
           const { all, possible, come } = ends(prospects.outcomes);
           if (possible.length > 1) return come.length ? null : 'open';

@@ -26,7 +26,8 @@ struct WholeCheck: Sendable {
     /// How much was looked at.
     let extent: String
 
-    /// A search ends at its first counterexample, so the model is searched again without each property that is refuted.
+    /// A search ends at its first counterexample, so the model is searched again without each property that
+    /// is refuted.
     init<M: Model>(_ model: M, _ options: CheckOptions) {
         let initial = model.initialStates()
         var (left, found) = (model.properties, [Finding]())
@@ -94,7 +95,8 @@ struct WholeCheck: Sendable {
 
     var lines: [String] { findings.map { "\($0.property): \($0.sentence)" } + [extent] }
 
-    /// An object: `extent`, and `findings` with `property`, `holds`, `sentence`, and `start` and `steps` or null.
+    /// An object: `extent`, and `findings` with `property`, `holds`, `sentence`, and `start` and `steps` or
+    /// null.
     var json: String {
         let findings = findings.map { finding in
             JSONText.object([

@@ -25,7 +25,8 @@ public struct FileText {
         text = Self.decoded(bytes)
     }
 
-    /// UTF-8, unless a mark of the order of bytes says UTF-16, which Windows PowerShell writes for `>`. The mark is left out.
+    /// UTF-8, unless a mark of the order of bytes says UTF-16, which Windows PowerShell writes for `>`. The
+    /// mark is left out.
     private static func decoded(_ bytes: [UInt8]) -> String {
         let isLowFirst = bytes.starts(with: [0xFF, 0xFE])
         guard isLowFirst || bytes.starts(with: [0xFE, 0xFF]) else {

@@ -50,8 +50,8 @@ struct HistoryCheck<Object: SequentialObject> {
     private let operations: [[Operation<Object>]]
     private let initial: [Object]
 
-    /// Throws what `operation` throws for one that is none of the object's. `part` says of which of several objects an operation
-    /// is, and `initial` how that begins.
+    /// Throws what `operation` throws for one that is none of the object's. `part` says of which of several
+    /// objects an operation is, and `initial` how that begins.
     init(
         _ history: History, _ limits: HistoryLimits, part: (RecordedOperation) -> String?,
         initial: (String?) -> Object, operation: (RecordedOperation) throws -> Operation<Object>

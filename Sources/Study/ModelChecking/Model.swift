@@ -43,7 +43,8 @@ public protocol Model: Sendable {
     /// state, where that is possible.
     func parts(of state: State) -> [StatePart]
 
-    /// For a trace: what a step has changed although all parts read as before. Nil where it has changed nothing.
+    /// For a trace: what a step has changed although all parts read as before. Nil where it has changed
+    /// nothing.
     func describeHiddenChange(from before: State, to after: State) -> String?
 
     /// Who takes the step, where somebody does: one of the actors.

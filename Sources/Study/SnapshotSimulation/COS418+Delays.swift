@@ -1,5 +1,6 @@
 extension COS418 {
-    /// The delays that the assignment's own tests draw, so that its topologies and events give the snapshots that it expects.
+    /// The delays that the assignment's own tests draw, so that its topologies and events give the snapshots
+    /// that it expects.
     ///
     /// They are the first 2,000 numbers of Go's `rand.Intn(5)` after `rand.Seed(8053172852482175524)`.
     public static var assignmentDelays: String {

@@ -1,8 +1,8 @@
 import TextForms
 
 extension SpaceTimeRun {
-    /// One object: `title`, `command`, `isKept`, `processes`, `events`, `messages`, `cuts`, `summary`, `notes`, and `lines`,
-    /// in which messages are drawn. They refer to each other by their places, from 0.
+    /// One object: `title`, `command`, `isKept`, `processes`, `events`, `messages`, `cuts`, `summary`,
+    /// `notes`, and `lines`, in which messages are drawn. They refer to each other by their places, from 0.
     public var json: String {
         let lines = MessageLines(self)
         return JSONText.object([

@@ -1,4 +1,5 @@
-/// How the messages of a run are told apart: a colour for each phase, solid for requests and dashed for answers.
+/// How the messages of a run are told apart: a colour for each phase, solid for requests and dashed for
+/// answers.
 struct MessageLines {
     struct Line: Hashable {
         /// For the legend.

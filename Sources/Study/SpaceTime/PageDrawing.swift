@@ -13,7 +13,8 @@ enum PageDrawing {
           const p = run.events[a].process;
           return run.events[a].clock[p] <= run.events[b].clock[p];
         };
-        // Without messages processes may share their state, and then nothing is known of what happened before what.
+        // Without messages processes may share their state, and then nothing is known of what happened before
+        // what.
         const isOrdered = () => run.messages.length > 0;
         const x = index => LEFT + column + index * column;
         const y = process => TOP + 34 + process * lane;

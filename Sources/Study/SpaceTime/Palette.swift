@@ -1,7 +1,7 @@
 /// The colours of pages and pictures. Each has one meaning, and the same hue in light and dark.
 ///
-/// Red is what is wrong, and nothing else. What says nothing special is grey: a step, a message, and the rings of
-/// happens-before, which differ by their form.
+/// Red is what is wrong, and nothing else. What says nothing special is grey: a step, a message, and the
+/// rings of happens-before, which differ by their form.
 enum Palette {
     typealias Colour = (name: String, light: String, dark: String)
 

@@ -1,7 +1,8 @@
 import TextForms
 
 extension SpaceTimeRun {
-    /// The diagram as a picture in SVG. Events are numbered, and below stand the legend and the sentence of each.
+    /// The diagram as a picture in SVG. Events are numbered, and below stand the legend and the sentence of
+    /// each.
     public var svg: String { Picture(self).text }
 }
 

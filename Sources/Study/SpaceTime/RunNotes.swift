@@ -5,7 +5,8 @@ public struct RunNotes: Hashable, Sendable {
     /// Messages that belong together and share a colour.
     public struct Phase: Hashable, Sendable {
         public let name: String
-        /// The words with which their labels begin. The first is drawn as a solid line, its answers are dashed.
+        /// The words with which their labels begin. The first is drawn as a solid line, its answers are
+        /// dashed.
         public let words: [String]
 
         public init(_ name: String, _ words: [String]) {
@@ -38,7 +39,8 @@ public struct RunNotes: Hashable, Sendable {
     /// Without any, the messages of a protocol are told apart by the first word of their labels.
     public var phases: [Phase] = []
     public internal(set) var marks: [Mark] = []
-    /// The protocol has timestamps of its own, so the page leaves out the vector clock that counts every event.
+    /// The protocol has timestamps of its own, so the page leaves out the vector clock that counts every
+    /// event.
     public var hasOwnTimestamps = false
 
     public init() {}

@@ -69,8 +69,8 @@ public struct SpaceTimeRun: Hashable, Sendable {
         public let name: String
         public let events: [Int]
         public let note: String
-        /// Messages, by index, that were sent before the cut and not received before it: the state of the channels.
-        /// Markers are no part of it.
+        /// Messages, by index, that were sent before the cut and not received before it: the state of the
+        /// channels. Markers are no part of it.
         public let underWay: [Int]
         /// Messages, by index, that were received before the cut and not sent before it: effects without their cause.
         public let uncaused: [Int]

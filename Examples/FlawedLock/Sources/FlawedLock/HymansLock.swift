@@ -54,7 +54,8 @@ struct HymansLock: Model {
     var fairness: [Fairness<Int>] { [0, 1].map { thread in .weak(actors[thread]) { $0 == thread } } }
 }
 
-// What follows is for the reader alone. Without it the diagram has one line, and Swift's own words for actions and states.
+// What follows is for the reader alone. Without it the diagram has one line, and Swift's own words for
+// actions and states.
 extension HymansLock {
     var actors: [String] { ["a", "b"] }
 

@@ -1,7 +1,8 @@
 import Automata
 
-/// An election in a one-way ring (Chang and Roberts, CACM 22(5), 1979). A candidate sends its name around. A higher candidate
-/// swallows it, everybody else passes it on, and the candidate whose name comes back is the leader.
+/// An election in a one-way ring (Chang and Roberts, CACM 22(5), 1979). A candidate sends its name around. A
+/// higher candidate swallows it, everybody else passes it on, and the candidate whose name comes back is the
+/// leader.
 struct ChangRoberts: Participant, Hashable {
     enum Message: Hashable, Sendable {
         case candidate(ProcessID)

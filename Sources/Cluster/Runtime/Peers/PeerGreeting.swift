@@ -14,6 +14,10 @@ import Replica
 /// A greeting names the formation of the sender's cluster, so that members of clusters that were started with
 /// the same flags and formed apart never take each other for their own. An inquiry asks how the cluster was
 /// formed instead, and its answer says so.
+///
+/// The sender's latest version stands where a greeting of version 2 has nothing, so no member refuses it. A
+/// member of version 2 gets checkpoints with a bare head and without tables that it may not know, and counts
+/// its keys again later: a cluster that is upgraded member by member exchanges checkpoints both ways.
 struct PeerGreeting: Hashable, Sendable {
     enum Purpose: UInt8, Sendable {
         /// Messages of the replica, requests and answers.

@@ -8,6 +8,10 @@ import Synchronization
 
 /// All of this process's connections with the other members: a `PeerLink` to each for what it says, and the
 /// listening side for what they say.
+///
+/// The command gives two closures that encrypt these connections, so `Runtime` and its tests need no TLS
+/// library. Entries stay off the clients' event loop too: there, large ranges at the leader double the p99 of
+/// a put at a follower.
 final class PeerNetwork: @unchecked Sendable {
     let clusterID: UInt64
     let own: ProcessID

@@ -8,6 +8,9 @@ import Synchronization
 /// A producer wakes the consumer only when it sleeps, so that under load nobody makes a system call. Where the consumer
 /// allows visits a producer may do the work of a single message itself while the consumer sleeps, which saves waking it
 /// and whoever waits for what comes of it.
+///
+/// The consumer sleeps on a futex of its own: a condition variable takes two to three system calls for each
+/// message when little is in flight. Visits that hold up other producers are tried less and less often.
 final class Mailbox<Message: Sendable>: @unchecked Sendable {
     /// Does a message's work in the consumer's place, and says until when the consumer may sleep after that.
     typealias Visit = @Sendable (Message) -> Instant

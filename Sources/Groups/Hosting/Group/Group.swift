@@ -15,10 +15,11 @@ import Synchronization
 /// }
 /// ```
 ///
-/// Members come, leave and crash; all see the same sequence of views, and those that go from one to the next together have delivered
-/// the same in between (virtual synchrony; see `GroupMember`). Where a network is cut in two the side with a majority goes on; the
-/// members on the other wait, are told that they were excluded once they hear of the others, and join again. Where most members have
-/// crashed and come back, a survivor founds the group again with its state. Two groups of one name that find each other become one.
+/// Members come, leave and crash; all see the same sequence of views, and those that go from one to the next
+/// together have delivered the same in between (virtual synchrony; see `GroupMember`). Where a network is cut
+/// in two the side with a majority goes on; the members on the other wait, are told that they were excluded
+/// once they hear of the others, and join again. Where most members have crashed and come back, a survivor
+/// founds the group again with its state. Two groups of one name that find each other become one.
 ///
 /// The process is a member for as long as the application holds the group, its `events` or its `news`.
 public final class Group: Sendable {
@@ -117,7 +118,8 @@ public final class Group: Sendable {
     /// is under way as may be, or the view changes for long. Throws `HostError`: `.hasStopped` after `leave` and `close`,
     /// `.tooLarge` for more than `HostSettings.payloadLimit`.
     ///
-    /// As long as this process lives the group delivers it once, behind those before it, or `GroupNews.lost` names it.
+    /// As long as this process lives the group delivers it once, behind those before it, or `GroupNews.lost`
+    /// names it.
     public func multicast(_ payload: Payload) async throws {
         if try !outgoing.add(payload).hasRoom { await outgoing.room() }
     }
@@ -129,16 +131,17 @@ public final class Group: Sendable {
         return number
     }
 
-    /// Sends it to one member, which hears it once as `GroupNews.message`, behind what was sent to it before and in no order with
-    /// multicasts. Returns when it has arrived there. Throws `GroupError`, and `HostError` as `multicast` does.
+    /// Sends it to one member, which hears it once as `GroupNews.message`, behind what was sent to it before
+    /// and in no order with multicasts. Returns when it has arrived there. Throws `GroupError`, and
+    /// `HostError` as `multicast` does.
     public func send(_ payload: Payload, to member: ProcessID, within limit: Duration = .seconds(30))
         async throws
     {
         _ = try await post(.message, payload, to: member, within: limit)
     }
 
-    /// The same for `GroupNews.call`, and returns what the member answers. The task that reads this member's news must not wait for it
-    /// where the other may call this one.
+    /// The same for `GroupNews.call`, and returns what the member answers. The task that reads this member's
+    /// news must not wait for it where the other may call this one.
     public func call(
         _ member: ProcessID, with payload: Payload, within limit: Duration = .seconds(30)
     ) async throws -> Payload {
@@ -159,11 +162,12 @@ public final class Group: Sendable {
         }
     }
 
-    /// Ends the wait for members that do not answer: the survivor with the latest state founds the group again, and the others
-    /// join it. Returns when this process is in a group that goes on, at once where it is; throws `HostError.notTakenIn` after half a
-    /// minute.
+    /// Ends the wait for members that do not answer: the survivor with the latest state founds the group
+    /// again, and the others join it. Returns when this process is in a group that goes on, at once where it
+    /// is; throws `HostError.notTakenIn` after half a minute.
     ///
-    /// Call it only if the others are gone. If they are only cut off there are two groups then, of which one yields later.
+    /// Call it only if the others are gone. If they are only cut off there are two groups then, of which one
+    /// yields later.
     public func goOn() async throws { try await on { $0.member.goOn() } }
 
     /// Leaves the group in order: what this process has multicast is delivered. Where that takes more than ten seconds, as when

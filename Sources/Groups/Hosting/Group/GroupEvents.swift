@@ -16,9 +16,9 @@ public enum GroupEvent: Hashable, Sendable {
     case state(Payload)
     /// So few members are heard that the group cannot go on without the others: it waits for them. Or it goes on again.
     case waits(Bool)
-    /// The others went on without this process, which they could not reach. It joins them again under another name. What was
-    /// delivered meanwhile it never hears; in a group that has a state it is given that. Its multicasts that the group lacks
-    /// go out again, so it may hear its own a second time.
+    /// The others went on without this process, which they could not reach. It joins them again under another
+    /// name. What was delivered meanwhile it never hears; in a group that has a state it is given that. Its
+    /// multicasts that the group lacks go out again, so it may hear its own a second time.
     case excluded
 }
 

@@ -1,14 +1,17 @@
 import Automata
 import Synchronization
 
-/// Everything that a member hears, in order: its events, what comes of failures, and what is meant for it alone.
+/// Everything that a member hears, in order: its events, what comes of failures, and what is meant for it
+/// alone.
 public enum GroupNews: Sendable {
     case event(GroupEvent)
-    /// This process has come into another group of the same name, or one that another survivor has founded again. That group may lack
-    /// what this process has delivered. The `.state` that follows replaces the application's.
+    /// This process has come into another group of the same name, or one that another survivor has founded
+    /// again. That group may lack what this process has delivered. The `.state` that follows replaces the
+    /// application's.
     case yielded(GroupMerge)
-    /// The group lacks these multicasts of this process, by the numbers that `Group.submit` returns, and they do not go out again:
-    /// they were delivered in a group that has yielded. After a `leave` that failed: those that the group may lack.
+    /// The group lacks these multicasts of this process, by the numbers that `Group.submit` returns, and they
+    /// do not go out again: they were delivered in a group that has yielded. After a `leave` that failed:
+    /// those that the group may lack.
     case lost(ClosedRange<UInt64>)
     /// This process has asked every other member for the state, and none has given it. It goes on asking.
     case lacksState
@@ -18,8 +21,8 @@ public enum GroupNews: Sendable {
     case call(GroupCall)
 }
 
-/// The chance to bring what a member's state holds into the group that it has yielded to. Every member that yields has it, so what they
-/// multicast must do no harm when it comes twice.
+/// The chance to bring what a member's state holds into the group that it has yielded to. Every member that
+/// yields has it, so what they multicast must do no harm when it comes twice.
 public struct GroupMerge: Sendable {
     /// The state of the group that stays; nil where groups have none.
     public let state: Payload?
@@ -53,7 +56,8 @@ public final class GroupCall: Sendable {
     }
 }
 
-/// The news of one member, for one reader at a time. It is the queue of `Group.events`, which passes over all but events.
+/// The news of one member, for one reader at a time. It is the queue of `Group.events`, which passes over all
+/// but events.
 public struct GroupNewsFeed: AsyncSequence, Sendable {
     public typealias Element = GroupNews
     let events: GroupEvents
@@ -77,7 +81,8 @@ public struct GroupError: Error, Hashable, Sendable, CustomStringConvertible {
     public struct Code: Hashable, Sendable, CustomStringConvertible {
         public let description: String
 
-        /// The receiver is no member, or one of the two has left the view meanwhile. It may have had what was sent.
+        /// The receiver is no member, or one of the two has left the view meanwhile. It may have had what was
+        /// sent.
         public static let gone = Code(description: "gone")
         /// The time is up. The payload may still arrive.
         public static let timedOut = Code(description: "timedOut")

@@ -24,7 +24,8 @@ public struct GroupNumbers: Hashable, Sendable {
     public internal(set) var departures: UInt64 = 0
     public internal(set) var yields: UInt64 = 0
     public internal(set) var foundings: UInt64 = 0
-    /// The member's own multicasts: how many it was handed, up to which it keeps none any more, and how many it was told are lost.
+    /// The member's own multicasts: how many it was handed, up to which it keeps none any more, and how many
+    /// it was told are lost.
     public internal(set) var accepted: UInt64 = 0
     public internal(set) var settled: UInt64 = 0
     public internal(set) var lost: UInt64 = 0

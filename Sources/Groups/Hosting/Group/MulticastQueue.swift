@@ -51,7 +51,8 @@ final class MulticastQueue: Sendable {
         self.wake = wake
     }
 
-    /// The number of the multicast, and whether there is room for more: otherwise the sender is to await `room`. Throws `HostError`.
+    /// The number of the multicast, and whether there is room for more: otherwise the sender is to await
+    /// `room`. Throws `HostError`.
     func add(_ payload: Payload) throws -> (number: UInt64, hasRoom: Bool) {
         try settings.check(payload)
         let (number, isFirst, isFull) = try state.withLock { state in

@@ -24,10 +24,12 @@ struct HostEntry: Hashable, Sendable, WireForm {
         var precedence: UInt64 = 0
     }
 
-    /// `about` travels behind the name and this byte, which no text has: an entry without it has the form that files hold.
+    /// `about` travels behind the name and this byte, which no text has: an entry without it has the form
+    /// that files hold.
     private static let aboutMark: UInt8 = 0xFF
 
-    /// Empty where it goes by its address, which processes that listen on every address of their machines may share.
+    /// Empty where it goes by its address, which processes that listen on every address of their machines may
+    /// share.
     var givenName: String { HostAddress(name) == nil ? name : "" }
     /// The name or the address, whichever tells the process from all others that run.
     var label: String { givenName.isEmpty ? "\(address)" : name }
@@ -146,7 +148,8 @@ struct HostHello: Hashable, Sendable, WireForm {
 enum HostWelcome: Hashable, Sendable, WireForm {
     /// Who is there, and whom it knows. `isIn`: it belongs to the others, and does not look for them itself.
     case taken(HostEntry, isIn: Bool, known: [HostEntry])
-    /// The same to an inquiry, from a process that `Reunion` brings among others; with the other members of its view.
+    /// The same to an inquiry, from a process that `Reunion` brings among others; with the other members of
+    /// its view.
     case stands(HostEntry, Standing, members: [HostEntry])
     /// The process that was called is not there any more.
     case gone

@@ -17,8 +17,8 @@ protocol Resident: AnyObject {
     var holding: (kept: KeptState?, isCurrent: Bool) { get }
 }
 
-/// Brings a process among the others of its name, and back whenever it is parted from them: asks who is where, and carries out what
-/// `Reunion` makes of it.
+/// Brings a process among the others of its name, and back whenever it is parted from them: asks who is
+/// where, and carries out what `Reunion` makes of it.
 ///
 /// Lives on the host's event loop.
 final class HostedMember {

@@ -4,7 +4,8 @@ import GroupCommunication
 import NIOCore
 import NIOPosix
 
-/// Asks several addresses at once who is there. A round waits a second at most; an answer that comes later counts in the next.
+/// Asks several addresses at once who is there. A round waits a second at most; an answer that comes later
+/// counts in the next.
 ///
 /// Lives on the host's event loop.
 final class Inquiries {

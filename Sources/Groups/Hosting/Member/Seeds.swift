@@ -2,8 +2,8 @@ import Glibc
 import NIOCore
 import NIOPosix
 
-/// Where a process looks for the others. A name stands for every address that it has, as that of a headless service in Kubernetes
-/// does for its pods, and is looked up again and again.
+/// Where a process looks for the others. A name stands for every address that it has, as that of a headless
+/// service in Kubernetes does for its pods, and is looked up again and again.
 ///
 /// Lives on the host's event loop.
 final class Seeds {
@@ -12,7 +12,8 @@ final class Seeds {
         var given: HostAddress
         var addresses: [HostAddress]
 
-        /// A machine that has an address of IPv4 and one of IPv6 is to count once: those of the kind at which a process answers.
+        /// A machine that has an address of IPv4 and one of IPv6 is to count once: those of the kind at which
+        /// a process answers.
         func addresses(ofWhichAnswer answering: Set<HostAddress>) -> [HostAddress] {
             let kinds = [
                 addresses.filter { !$0.host.contains(":") }, addresses.filter { $0.host.contains(":") },

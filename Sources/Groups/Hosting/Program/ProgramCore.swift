@@ -40,7 +40,8 @@ final class ProgramCore {
     private let settings: RecoverableProcess.Settings
     /// The last view that the process was in.
     private var kept: KeptState?
-    /// Whether it has installed a view under the name that it has, and whether the application was last told that it waits.
+    /// Whether it has installed a view under the name that it has, and whether the application was last told
+    /// that it waits.
     private var isIn = false
     private var isWaiting = false
 

@@ -2,8 +2,9 @@ import Automata
 import GlobalSnapshot
 import RollbackRecovery
 
-/// The events of a process, for one reader at a time: the next goes on where the last has stopped. One is done with when the next
-/// is asked for; as long as none is, others wait who send to this process. Holding them keeps the process in the program.
+/// The events of a process, for one reader at a time: the next goes on where the last has stopped. One is
+/// done with when the next is asked for; as long as none is, others wait who send to this process. Holding
+/// them keeps the process in the program.
 public struct ProgramEvents: AsyncSequence, Sendable {
     public enum Element: Sendable {
         /// Who takes part from here on, those that have been there longest first. What others had sent that are gone is lost.

@@ -22,7 +22,8 @@ package struct Letter: Hashable, Sendable {
 struct Correspondence: Hashable, Sendable {
     typealias Output = LastingMember.Output
 
-    /// Ticks without an acknowledgement before letters go out again, and one more for so many bytes that are on their way.
+    /// Ticks without an acknowledgement before letters go out again, and one more for so many bytes that are
+    /// on their way.
     private static let patience = (ticks: 2, bytesPerTick: 1 << 20)
 
     private struct Partner: Hashable, Sendable {

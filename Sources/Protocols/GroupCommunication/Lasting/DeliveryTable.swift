@@ -8,10 +8,11 @@ package struct LifeID: Hashable, Comparable, Sendable {
     package static func < (a: LifeID, b: LifeID) -> Bool { a.rawValue < b.rawValue }
 }
 
-/// The last multicast of each life that went into a state. It travels with the state, so that who comes back learns which of its
-/// own the group has.
+/// The last multicast of each life that went into a state. It travels with the state, so that who comes back
+/// learns which of its own the group has.
 struct DeliveryTable: Hashable, Sendable {
-    /// Past this the life goes that has been quiet for the most views. Should it come back, it takes all it has sent for lost.
+    /// Past this the life goes that has been quiet for the most views. Should it come back, it takes all it
+    /// has sent for lost.
     static let limit = 4096
 
     private struct Entry: Hashable, Sendable {

@@ -4,7 +4,8 @@ import Multicast
 // MARK: Between the application and the member below
 
 extension LastingMember {
-    /// After so many bytes a sender is told unasked, so that it need not keep what a tenth of a second brings.
+    /// After so many bytes a sender is told unasked, so that it need not keep what a tenth of a second
+    /// brings.
     private static let untoldLimit = 1 << 20
 
     mutating func pass(_ input: StatefulMember.Input, at now: Instant, _ outputs: inout [Output]) {
@@ -54,7 +55,8 @@ extension LastingMember {
         case .delivered(let id, let packed): deliver(packed, from: id.sender, &outputs)
         case .stateWanted(let receiver, let since):
             promises.removeAll { $0.receiver == receiver }
-            // Without a state nothing is left out of what the receiver hears, and the table must not be ahead of that.
+            // Without a state nothing is left out of what the receiver hears, and the table must not be ahead
+            // of that.
             promises.append(Promise(receiver: receiver, since: since, table: givesState ? table : opening))
             if givesState {
                 outputs.append(.report(.event(event)))
@@ -95,7 +97,8 @@ extension LastingMember {
         take(table, &outputs)
     }
 
-    /// No multicast of an earlier name is delivered behind the view that took this name in, so the table is final for them.
+    /// No multicast of an earlier name is delivered behind the view that took this name in, so the table is
+    /// final for them.
     mutating func take(_ table: DeliveryTable, _ outputs: inout [Output]) {
         (self.table, hasState) = (table, true)
         holding = lineage.map { KeptState($0, view: 0, multicasts: 0) }

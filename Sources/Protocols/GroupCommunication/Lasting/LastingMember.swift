@@ -1,8 +1,9 @@
 import Automata
 import Multicast
 
-/// An application's place in a group, through all the names that its process has there: what it multicasts is delivered once and in
-/// order although it is excluded in between, or it is told which multicasts the group lacks.
+/// An application's place in a group, through all the names that its process has there: what it multicasts is
+/// delivered once and in order although it is excluded in between, or it is told which multicasts the group
+/// lacks.
 ///
 /// ```
 ///   as p                                  the group                      as q, after it was excluded
@@ -13,10 +14,11 @@ import Multicast
 ///                                         ◀── 4 5 6 ──────────────────
 /// ```
 ///
-/// A sender keeps a multicast until every member has delivered it, so every later view of the lineage has what it does not keep. Only
-/// a group that takes the place of this one (`Reunion`) can lack that.
+/// A sender keeps a multicast until every member has delivered it, so every later view of the lineage has
+/// what it does not keep. Only a group that takes the place of this one (`Reunion`) can lack that.
 ///
-/// Each name has a `StatefulMember` of its own, also where the application has no state: the `DeliveryTable` is one.
+/// Each name has a `StatefulMember` of its own, also where the application has no state: the `DeliveryTable`
+/// is one.
 package struct LastingMember: Participant, Hashable {
     package typealias Message = LastingMessage
     package typealias Input = ParticipantInput<LastingMessage, Timer, Request>
@@ -49,13 +51,15 @@ package struct LastingMember: Participant, Hashable {
         case ready
         case holdsBack(Bool)
         case stopped(GroupMember.Reason)
-        /// The state of another lineage takes the place of this process's. Comes before `.state`; nil where the application has none.
+        /// The state of another lineage takes the place of this process's. Comes before `.state`; nil where
+        /// the application has none.
         case yielded(Payload?)
         /// The group lacks these multicasts of this life, and they do not go out again.
         case lost(ClosedRange<UInt64>)
         /// Every other member was asked for the state, and none has given it. They are asked again.
         case lacksState
-        /// No member has the state, and this one is the oldest. It takes part no more, so that a survivor can found the group again.
+        /// No member has the state, and this one is the oldest. It takes part no more, so that a survivor can
+        /// found the group again.
         case abandoned
         case received(Letter, from: ProcessID)
         /// The message with this ticket has reached its receiver.

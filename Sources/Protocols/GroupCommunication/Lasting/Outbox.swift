@@ -42,8 +42,9 @@ struct Outbox: Hashable, Sendable {
         }
     }
 
-    /// The process is back under another name, in a group that has its multicasts up to `known`: all behind that go out again. Returns
-    /// those that the group lacks and that are not here any more, unless they were returned before.
+    /// The process is back under another name, in a group that has its multicasts up to `known`: all behind
+    /// that go out again. Returns those that the group lacks and that are not here any more, unless they were
+    /// returned before.
     mutating func resume(behind known: UInt64) -> ClosedRange<UInt64>? {
         drop(through: known)
         sent = 0

@@ -2,8 +2,9 @@ import Automata
 
 /// Where a process has heard of others, and which of these addresses it asks next.
 ///
-/// It asks those that are news and those that answered the last time in every round, and a few of the rest in turn. So dead addresses
-/// cost little, and a group that was parted from this one is found although no seed names it.
+/// It asks those that are news and those that answered the last time in every round, and a few of the rest in
+/// turn. So dead addresses cost little, and a group that was parted from this one is found although no seed
+/// names it.
 struct AddressBook<Address: Hashable & Sendable>: Hashable, Sendable {
     private struct Entry: Hashable, Sendable {
         let address: Address

@@ -10,7 +10,8 @@ extension Reunion {
     /// How long a survivor waits for seeds that are silent and were no members.
     static var strangersPatience: TimeSpan { .seconds(10) }
 
-    /// Where no group is open to this process. Only one of those that answer founds, so they need no agreement.
+    /// Where no group is open to this process. Only one of those that answer founds, so they need no
+    /// agreement.
     mutating func foundIfDue(_ round: Round<Address>, at now: Instant, today: UInt64) -> Step {
         // A joining process has seen a group go on a moment ago, unless it is the one that waits here.
         let busy = round.others.filter {
@@ -29,8 +30,8 @@ extension Reunion {
         return isTold || isDue ? founding(today: today) : .stay
     }
 
-    /// Where a survivor meets a group that was founded later, in ignorance of it, and has less in its state: it founds its own again,
-    /// and the other yields to that.
+    /// Where a survivor meets a group that was founded later, in ignorance of it, and has less in its state:
+    /// it founds its own again, and the other yields to that.
     func outweigh(_ round: Round<Address>, _ other: Standing?, at now: Instant, today: UInt64) -> Step? {
         guard own.stage != .going, let other, let kept = own.kept, let theirs = other.kept,
             kept.lineage.origin < theirs.lineage.origin, kept.multicasts > theirs.multicasts,
@@ -50,7 +51,8 @@ extension Reunion {
         return .found(lineage, view: (own.view?.number ?? 0) + 1)
     }
 
-    /// The latest state of the oldest group first; then who has been a member, the first of the seeds, and the lesser name.
+    /// The latest state of the oldest group first; then who has been a member, the first of the seeds, and
+    /// the lesser name.
     private static func foundsSooner(_ one: Standing, than other: Standing) -> Bool {
         func rank(_ standing: Standing) -> [UInt64] {
             let state = standing.kept.map {
@@ -81,9 +83,9 @@ extension Reunion {
 
     /// For a survivor: whether the last view that it knows can have no successor that goes on.
     ///
-    /// A majority of it is not enough. Those who have started again have forgotten what they decided, and a member that is silent may
-    /// have gone on with them, and then alone. So each member must answer, itself or the process that has its address or its name now,
-    /// or its machine must refuse the connection.
+    /// A majority of it is not enough. Those who have started again have forgotten what they decided, and a
+    /// member that is silent may have gone on with them, and then alone. So each member must answer, itself
+    /// or the process that has its address or its name now, or its machine must refuse the connection.
     private func hasEnded(_ round: Round<Address>, at now: Instant) -> Bool {
         guard let view = own.view else { return false }
         let absent = absentSeats(round)

@@ -1,7 +1,7 @@
 import Automata
 
-/// Brings the processes of one name into one group, whatever has happened to them: it says where to ask, which members to join, and when to
-/// found a group.
+/// Brings the processes of one name into one group, whatever has happened to them: it says where to ask,
+/// which members to join, and when to found a group.
 ///
 /// ```
 ///                 another's group goes on                 taken in
@@ -11,11 +11,13 @@ import Automata
 ///      └─────── no group can go on, and it is the best to found one ◀──────────────┘
 /// ```
 ///
-/// The host asks in rounds, for as long as the process lives: `addresses`, then `consider` with what it has found. Views within one
-/// lineage are safe by consensus (`GroupMember`). Founding is safe only as far as silence can be told from absence, so two groups
-/// may come to be; then the members of one find the other and join it (`MergeRule`).
+/// The host asks in rounds, for as long as the process lives: `addresses`, then `consider` with what it has
+/// found. Views within one lineage are safe by consensus (`GroupMember`). Founding is safe only as far as
+/// silence can be told from absence, so two groups may come to be; then the members of one find the other and
+/// join it (`MergeRule`).
 package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
-    /// The host's next step. Each but `stay` ends the membership that the process has or asks for, and it takes a new name.
+    /// The host's next step. Each but `stay` ends the membership that the process has or asks for, and it
+    /// takes a new name.
     package enum Step: Hashable, Sendable {
         case stay
         case join([ProcessID], Lineage)
@@ -89,7 +91,8 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
         (own.kept, own.hasState, own.precedence) = (kept, isCurrent, precedence)
     }
 
-    /// The application says that the silent members are gone. The survivor with the latest state founds the group.
+    /// The application says that the silent members are gone. The survivor with the latest state founds the
+    /// group.
     package mutating func goOn() { own.isImpatient = own.stage != .going }
 
     /// That process has asked who is here: it may know this group, and this group not its own.

@@ -1,9 +1,10 @@
 import Automata
 
-/// One founding of a group. Its views follow each other, and those of two lineages have nothing to do with each other.
+/// One founding of a group. Its views follow each other, and those of two lineages have nothing to do with
+/// each other.
 package struct Lineage: Hashable, Sendable {
-    /// When the group was founded with nothing, in nanoseconds of its founder's calendar. A wrong clock changes which of two groups
-    /// yields, and nothing else.
+    /// When the group was founded with nothing, in nanoseconds of its founder's calendar. A wrong clock
+    /// changes which of two groups yields, and nothing else.
     package var origin: UInt64
     /// How often it was founded again since, with a survivor's state.
     package var generation: UInt64

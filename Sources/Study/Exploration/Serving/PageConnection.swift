@@ -39,7 +39,8 @@ struct PageConnection: Sendable {
         close(socket)
     }
 
-    /// Up to the empty line, or more than `longestHead` bytes. Nil where the other side goes or falls silent before.
+    /// Up to the empty line, or more than `longestHead` bytes. Nil where the other side goes or falls silent
+    /// before.
     private func readHead() -> [UInt8]? {
         var (head, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 4096))
         var breaks = 0

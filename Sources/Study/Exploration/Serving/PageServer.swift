@@ -1,11 +1,11 @@
 import Glibc
 import Synchronization
 
-/// Serves pages to the browsers of a person or a class, with nothing but the C library, so that who explores a model
-/// needs no package of others.
+/// Serves pages to the browsers of a person or a class, with nothing but the C library, so that who explores
+/// a model needs no package of others.
 ///
-/// Each connection has a thread and one request. Browsers open connections before they need them, so a silent one must not
-/// hold up another.
+/// Each connection has a thread and one request. Browsers open connections before they need them, so a silent
+/// one must not hold up another.
 package final class PageServer: Sendable {
     package typealias Pages = @Sendable (PageRequest) -> PageAnswer
 

@@ -13,8 +13,9 @@ import TextForms
 ///     yields, lost FIRST LAST      it has come into another group, which lacks these of its multicasts
 ///     ends                         it is there when the run ends
 ///
-/// A group that is founded again, or beside another, has views of its own, and so a history of its own. A member that comes back under another
-/// name multicasts again what the group lacks, so a text is delivered as one multicast under each name at most.
+/// A group that is founded again, or beside another, has views of its own, and so a history of its own. A
+/// member that comes back under another name multicasts again what the group lacks, so a text is delivered as
+/// one multicast under each name at most.
 package struct RecordedGroup {
     package struct Fault: Error, CustomStringConvertible {
         package let description: String

@@ -1,8 +1,8 @@
 import Automata
 import GroupCommunication
 
-/// The application of a simulated member: it multicasts numbers, keeps a list of all that is delivered, and notes what it is told of
-/// its own.
+/// The application of a simulated member: it multicasts numbers, keeps a list of all that is delivered, and
+/// notes what it is told of its own.
 struct ListKeeper {
     struct Entry: Hashable, Comparable {
         let life: UInt64

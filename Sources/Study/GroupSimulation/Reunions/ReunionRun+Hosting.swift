@@ -85,7 +85,8 @@ extension ReunionRun {
         }
     }
 
-    /// The simulator knows a name as an incarnation: the member goes down, and comes up again with all that it had.
+    /// The simulator knows a name as an incarnation: the member goes down, and comes up again with all that
+    /// it had.
     private mutating func rename(_ index: Int) {
         guard var member = cluster[machines[index]]?.process, var host = hosts[index] else { return }
         cluster.stop(machines[index])

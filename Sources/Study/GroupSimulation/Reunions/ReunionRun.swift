@@ -3,14 +3,16 @@ import GroupCommunication
 import Multicast
 import Simulation
 
-/// Processes that know each other's addresses and nothing else. Any number of them crash and start again, stand still, or are cut off.
+/// Processes that know each other's addresses and nothing else. Any number of them crash and start again,
+/// stand still, or are cut off.
 ///
-/// In the end they are one group with one list, in which no multicast is twice or out of its sender's order, and each that an
-/// application has handed in is there or was reported lost. Where the network was never cut and no process stood still, two groups never
-/// go on at once, and a state that a process has held all the time is never replaced by none.
+/// In the end they are one group with one list, in which no multicast is twice or out of its sender's order,
+/// and each that an application has handed in is there or was reported lost. Where the network was never cut
+/// and no process stood still, two groups never go on at once, and a state that a process has held all the
+/// time is never replaced by none.
 ///
-/// Multicasts go over the simulated network. The rounds of `Reunion` are played by the run: it looks at each address at a moment of the
-/// round, and lets the answer be lost where the network is cut.
+/// Multicasts go over the simulated network. The rounds of `Reunion` are played by the run: it looks at each
+/// address at a moment of the round, and lets the answer be lost where the network is cut.
 struct ReunionRun {
     /// A duty that a host may leave undone, for the tests that show that it is needed.
     enum Neglect: CaseIterable {
@@ -47,7 +49,8 @@ struct ReunionRun {
     private static let settling = TimeSpan.seconds(90)
 
     var tally = RunTally()
-    /// How often a process took the state of another lineage, was told of lost multicasts, and founded a group again.
+    /// How often a process took the state of another lineage, was told of lost multicasts, and founded a
+    /// group again.
     var counts = (yields: 0, losses: 0, refoundings: 0)
     var cluster: SimulatedCluster<Hosted>
     var random: SeededRandom

@@ -1,7 +1,8 @@
 import Automata
 import Multicast
 
-/// The timestamps of a group's multicasts and what each process holds back, read off the messages and reports of its cores.
+/// The timestamps of a group's multicasts and what each process holds back, read off the messages and reports
+/// of its cores.
 struct HoldBackQueues {
     private struct Multicast {
         let text: String
@@ -26,8 +27,8 @@ struct HoldBackQueues {
 
     private func place(_ id: MulticastID) -> Int { names.firstIndex(of: id.sender) ?? 0 }
 
-    /// Returns the timestamp of a new multicast, in words. A message carries only the entries that have changed since
-    /// its sender's last one.
+    /// Returns the timestamp of a new multicast, in words. A message carries only the entries that have
+    /// changed since its sender's last one.
     mutating func send(_ message: MulticastMessage) -> String? {
         guard case .data(let id, var payload) = message else { return nil }
         let previous = MulticastID(sender: id.sender, number: id.number - 1)

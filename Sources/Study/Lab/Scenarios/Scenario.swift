@@ -67,7 +67,8 @@ public struct Scenario: Sendable {
         self.body = body
     }
 
-    /// The same with what its pages say of a run: the verdict either way, where it is explained, and its phases.
+    /// The same with what its pages say of a run: the verdict either way, where it is explained, and its
+    /// phases.
     func saying(
         _ kept: String, or broken: String, see concepts: [RunNotes.Concept], phases: [RunNotes.Phase] = []
     ) -> Scenario {

@@ -3,13 +3,14 @@ import Glibc
 import SpaceTime
 import TextForms
 
-/// The pages of `docs/concepts` within the lab. They are read from the manual that came with the program, so that there is
-/// one text.
+/// The pages of `docs/concepts` within the lab. They are read from the manual that came with the program, so
+/// that there is one text.
 struct ConceptPages: Sendable {
     /// Nil where the program was copied away without its manual.
     let folder: String?
 
-    /// The manual lies beside the program in the tarball, in `share/doc` in Debian's package, and above the build in the tree.
+    /// The manual lies beside the program in the tarball, in `share/doc` in Debian's package, and above the
+    /// build in the tree.
     static var installed: ConceptPages {
         guard let program = realpath("/proc/self/exe", nil) else { return ConceptPages(folder: nil) }
         defer { free(program) }

@@ -1,7 +1,7 @@
 import TextForms
 
-/// As much of Markdown as the concept pages use: headings, paragraphs, flat lists, tables and blocks of code; within them
-/// emphasis, code and links. Everything else stays text.
+/// As much of Markdown as the concept pages use: headings, paragraphs, flat lists, tables and blocks of code;
+/// within them emphasis, code and links. Everything else stays text.
 struct Markdown {
     /// Where a link leads; nil leaves its words without one.
     let address: (String) -> String?

@@ -30,8 +30,8 @@ extension HistoryModel {
         self.init(name, [initial], rules, keys, partition, validate)
     }
 
-    /// The same for an object that is not deterministic: it begins in any of several states, and `steps` gives all in which it
-    /// may be after an operation, none where that cannot have given its answer.
+    /// The same for an object that is not deterministic: it begins in any of several states, and `steps`
+    /// gives all in which it may be after an operation, none where that cannot have given its answer.
     public init<State: Hashable & Sendable>(
         name: String, anyOf initial: [State], changes: [String], reads: [String] = [],
         keys: HistoryReader.Keys = .recognized,

@@ -1,4 +1,5 @@
-/// What a recorded history is held against: an object of this library with the value that it begins with, or one of your own.
+/// What a recorded history is held against: an object of this library with the value that it begins with, or
+/// one of your own.
 public struct HistoryModel: Sendable {
     typealias Check =
         @Sendable (History, HistoryLimits, (HistoryVerdict) throws -> Void) throws -> HistoryVerdict
@@ -31,8 +32,9 @@ extension HistoryModel {
     /// Registers begin with nil, all else empty or free.
     public init(_ model: ObjectModel) { self.init(model, InitialValue()) }
 
-    /// A register or a key-value store that begins with a value, written as a history writes it: `0`, `"a b"`, `[1 2]`. Where
-    /// operations have keys every key begins with it, or a map such as `{:x 1 :y 2}` gives each its own.
+    /// A register or a key-value store that begins with a value, written as a history writes it: `0`, `"a
+    /// b"`, `[1 2]`. Where operations have keys every key begins with it, or a map such as `{:x 1 :y 2}`
+    /// gives each its own.
     ///
     /// Throws `HistoryError` for a text that is not one value, and for a queue or a lock.
     public init(_ model: ObjectModel, initial: String) throws {
@@ -43,8 +45,8 @@ extension HistoryModel {
         self.init(model, try InitialValue(initial))
     }
 
-    /// Transactions on several registers: see ``MultiRegister``. A map such as `{:x 1 :y 2}` gives each register the value that it
-    /// begins with; any other value is that of all.
+    /// Transactions on several registers: see ``MultiRegister``. A map such as `{:x 1 :y 2}` gives each
+    /// register the value that it begins with; any other value is that of all.
     ///
     /// Throws `HistoryError` for a text that is not one value.
     public static func multiRegister(initial: String = "nil") throws -> HistoryModel {

@@ -1,6 +1,7 @@
 import TextForms
 
-/// What objects hold before the first operation. It is read as the values of a history are, so that `[1, 2]` is `[1 2]`.
+/// What objects hold before the first operation. It is read as the values of a history are, so that `[1, 2]`
+/// is `[1 2]`.
 struct InitialValue {
     private var form = Form.none
 

@@ -1,5 +1,5 @@
-/// The objects that a recorded history can be held against, as they begin when nothing else is said. `HistoryModel` has
-/// these and all others.
+/// The objects that a recorded history can be held against, as they begin when nothing else is said.
+/// `HistoryModel` has these and all others.
 public enum ObjectModel: String, CaseIterable, Sendable {
     case register
     case compareAndSetRegister = "cas-register"

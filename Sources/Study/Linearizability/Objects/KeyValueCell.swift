@@ -1,4 +1,5 @@
-/// What a key-value store holds under one key: `get`, `put V`, `append V`; empty at first unless it is given a value.
+/// What a key-value store holds under one key: `get`, `put V`, `append V`; empty at first unless it is given
+/// a value.
 ///
 /// Keys do not touch each other, so that a history is linearizable when it is for each key by itself (Herlihy and
 /// Wing 1990, theorem 1: locality). A put of a value that is no part of any answer, in a history without appends, can

@@ -1,9 +1,10 @@
 /// A lock with `acquire` and `release`, which the process that is recorded holds. An `ok` says that it got the lock,
 /// or gave it back; who did not is recorded as `fail`.
 ///
-/// Where a process does not take the lock, the others find it free whenever they did before. So a whole time in which one
-/// process holds it can be left out: an acquire with the release that follows it, an acquire with all that the process does
-/// later, and all that a process does. What has no known end need not take effect, and so is never in the way.
+/// Where a process does not take the lock, the others find it free whenever they did before. So a whole time
+/// in which one process holds it can be left out: an acquire with the release that follows it, an acquire
+/// with all that the process does later, and all that a process does. What has no known end need not take
+/// effect, and so is never in the way.
 public struct Lock: RecordedObject {
     public enum Call: Hashable, Sendable {
         case acquire(process: Int)

@@ -1,7 +1,7 @@
 import TextForms
 
-/// Transactions as Jepsen's tests write them: steps such as `[:r :x 1]` and `[:write :y 2]` under `txn`, `read` or `write`, or
-/// a map of registers and values under `read` or `write`.
+/// Transactions as Jepsen's tests write them: steps such as `[:r :x 1]` and `[:write :y 2]` under `txn`,
+/// `read` or `write`, or a map of registers and values under `read` or `write`.
 extension MultiRegister: RecordedObject {
     /// As a model is named in reports and on a command line.
     public static var name: String { "multi-register" }

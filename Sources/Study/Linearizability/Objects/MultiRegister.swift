@@ -1,7 +1,8 @@
-/// Several registers, of which a transaction reads and writes any at one moment: `txn [[read x nil] [write y 2]]`.
+/// Several registers, of which a transaction reads and writes any at one moment: `txn [[read x nil] [write y
+/// 2]]`.
 ///
-/// A transaction of whose writes no other has read any can be left out: in a linearization nobody reads such a register before
-/// it is written again.
+/// A transaction of whose writes no other has read any can be left out: in a linearization nobody reads such
+/// a register before it is written again.
 public struct MultiRegister: SequentialObject {
     /// One step of a transaction.
     public enum Access: Hashable, Sendable {

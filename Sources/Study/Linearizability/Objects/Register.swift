@@ -1,7 +1,7 @@
 import TextForms
 
-/// A register with `read`, `write V` and `cas [OLD NEW]`; nil at first unless it is given a value. A `cas` that is
-/// recorded as `ok` found the old value.
+/// A register with `read`, `write V` and `cas [OLD NEW]`; nil at first unless it is given a value. A `cas`
+/// that is recorded as `ok` found the old value.
 ///
 /// A write of a value that nothing else names can be left out: in a linearization nothing that depends on the
 /// value stands between it and the next write.

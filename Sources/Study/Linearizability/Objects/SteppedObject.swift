@@ -1,7 +1,8 @@
-/// An object that somebody has given as a function from a state and an operation, with its answer, to the next states.
+/// An object that somebody has given as a function from a state and an operation, with its answer, to the
+/// next states.
 ///
-/// It is all the states that it may be in, so that a choice of the object is no choice of the search. A call holds the answer
-/// that was recorded, and is answered with whether that is possible.
+/// It is all the states that it may be in, so that a choice of the object is no choice of the search. A call
+/// holds the answer that was recorded, and is answered with whether that is possible.
 struct SteppedObject<State: Hashable & Sendable>: SequentialObject {
     final class Rules: Sendable {
         let changes: [String]

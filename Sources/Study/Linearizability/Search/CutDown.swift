@@ -86,8 +86,8 @@ struct CutDown<Object: SequentialObject> {
 }
 
 extension [[Int]] {
-    /// Of sets that can be left out together as well as each by itself: the halves, then the quarters, down to each. Tried in
-    /// this order, a long history becomes short in a few attempts.
+    /// Of sets that can be left out together as well as each by itself: the halves, then the quarters, down
+    /// to each. Tried in this order, a long history becomes short in a few attempts.
     var unionsByHalving: [[Int]] {
         var unions: [[Int]] = []
         var width = count / 2

@@ -1,4 +1,5 @@
-/// The stored properties in which two values differ, by their names in the code: for a trace whose own words leave them out.
+/// The stored properties in which two values differ, by their names in the code: for a trace whose own words
+/// leave them out.
 struct FieldChanges {
     private static let shownFields = 3
     private static let shownCharacters = 40

@@ -2,6 +2,9 @@ import ModelChecking
 import TextForms
 
 /// The models that can be checked by name, with their parameters.
+///
+/// A model that is no `Participant` stands here for one of two reasons: others have published its number of
+/// states, or the production core would have too many.
 public enum ModelCatalogue {
     /// A model family: a name, its parameters, and how they make a model.
     public struct Entry: Sendable {

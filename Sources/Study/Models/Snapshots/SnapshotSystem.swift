@@ -12,7 +12,8 @@ struct SnapshotSystem: Sendable {
         case ring
     }
 
-    /// The name of the property that a complete snapshot holds as many tokens as there are. A cut can be consistent without that.
+    /// The name of the property that a complete snapshot holds as many tokens as there are. A cut can be
+    /// consistent without that.
     static let rightSum = "the recorded sum is right"
 
     var topology = Topology.complete

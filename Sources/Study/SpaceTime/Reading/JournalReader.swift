@@ -2,7 +2,8 @@ import TextForms
 
 /// Reads what processes write down of themselves, or people for them: an object of JSON on each line.
 ///
-/// What cannot be meant is refused with its line. What a process that was killed may leave is passed over, with a remark.
+/// What cannot be meant is refused with its line. What a process that was killed may leave is passed over,
+/// with a remark.
 struct JournalReader {
     let title: String
     /// By the names of processes, in the order of the files.

@@ -1,5 +1,5 @@
-/// A regular expression with named groups, read as a browser reads it for ShiViz: `^` and `$` are the ends of lines, and `\w` and
-/// `\d` are of ASCII.
+/// A regular expression with named groups, read as a browser reads it for ShiViz: `^` and `$` are the ends of
+/// lines, and `\w` and `\d` are of ASCII.
 struct LogExpression {
     private typealias Pattern = Regex<AnyRegexOutput>
 

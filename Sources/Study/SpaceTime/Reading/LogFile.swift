@@ -1,7 +1,7 @@
 /// One log for ShiViz: how it is read, and the executions in it.
 ///
-/// A file may say how it is read: its first line is then the expression for an event, and its second that for what stands between
-/// executions, or empty.
+/// A file may say how it is read: its first line is then the expression for an event, and its second that for
+/// what stands between executions, or empty.
 struct LogFile {
     struct Execution {
         /// Empty where it has none.
@@ -62,7 +62,8 @@ struct LogFile {
         return String(trimming: line.trimmed.utf8.dropFirst(3).dropLast(3))
     }
 
-    /// Whether what looks like delimiters are the texts of events: each belongs to a timestamp, and nobody counts from 1 twice.
+    /// Whether what looks like delimiters are the texts of events: each belongs to a timestamp, and nobody
+    /// counts from 1 twice.
     private func isOneExecution(_ lines: ArraySlice<SavedText.Line>) -> Bool {
         guard !TLCTrace.isOne(lines), let found = try? events(in: lines), found.passedOver.isEmpty else {
             return false

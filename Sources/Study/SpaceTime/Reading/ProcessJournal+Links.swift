@@ -1,9 +1,10 @@
 import TextForms
 
-/// What journals say of each other. None of it can be refused: a process that is killed loses its last lines, and whoever looks may
-/// have the journals of some only.
+/// What journals say of each other. None of it can be refused: a process that is killed loses its last lines,
+/// and whoever looks may have the journals of some only.
 extension [ProcessJournal] {
-    /// Lets a message be sent to the name of a process as well, and remarks on every end of a message that has no other.
+    /// Lets a message be sent to the name of a process as well, and remarks on every end of a message that
+    /// has no other.
     mutating func linkMessages(_ remarks: inout Remarks) {
         var lanes: [String: Int] = [:]
         for (lane, journal) in enumerated() { for alias in journal.aliases { lanes[alias] = lane } }

@@ -1,5 +1,5 @@
-/// What was read and is not in the diagram, or not as it was written. Each kind is said of its first few lines and counted for the
-/// rest, so that a process without a journal does not fill the screen.
+/// What was read and is not in the diagram, or not as it was written. Each kind is said of its first few
+/// lines and counted for the rest, so that a process without a journal does not fill the screen.
 struct Remarks {
     enum Kind: CaseIterable {
         case passedOver, unknownMember, unknownReceiver, unknownMessage, notAddressed, snapshot, missingEvents

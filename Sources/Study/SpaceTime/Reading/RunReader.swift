@@ -1,9 +1,11 @@
-/// Reads what is there of one run: the journals of its processes, logs for ShiViz, or the run as the laboratory's JSON.
+/// Reads what is there of one run: the journals of its processes, logs for ShiViz, or the run as the
+/// laboratory's JSON.
 public struct RunReader: Sendable {
-    /// For logs: a regular expression with the groups `host`, `clock` and `event`, as ShiViz takes it. Nil: that of a file's first
-    /// line, or the layout that its lines show.
+    /// For logs: a regular expression with the groups `host`, `clock` and `event`, as ShiViz takes it. Nil:
+    /// that of a file's first line, or the layout that its lines show.
     public var expression: String?
-    /// For logs: a regular expression for what stands between two executions, whose group `trace` names the next.
+    /// For logs: a regular expression for what stands between two executions, whose group `trace` names the
+    /// next.
     public var delimiter: String?
     /// For logs: the name of an execution, or its number from 1. Nil: the first.
     public var execution: String?
@@ -14,8 +16,8 @@ public struct RunReader: Sendable {
         self.execution = execution
     }
 
-    /// The run, and a sentence for what the files hold and it does not; these also end its summary. Throws `RunFault` with the file
-    /// and the line that do not belong.
+    /// The run, and a sentence for what the files hold and it does not; these also end its summary. Throws
+    /// `RunFault` with the file and the line that do not belong.
     ///
     /// - Parameter files: with the names by which people know them.
     public func read(_ files: [(name: String, text: String)]) throws(RunFault) -> (

@@ -1,4 +1,5 @@
-/// Reads one execution out of logs for ShiViz, as GoVector, JVector and others write them: one log for each process, or one for all.
+/// Reads one execution out of logs for ShiViz, as GoVector, JVector and others write them: one log for each
+/// process, or one for all.
 struct ShiVizReader {
     let title: String
     let journals: [ProcessJournal]
@@ -12,7 +13,8 @@ struct ShiVizReader {
         var remarks = Remarks()
         var said = names.count > 1 ? ["this is execution \(chosen + 1) of \(Self.list(names))"] : []
         for file in files {
-            // Each process names an execution by its own clock, so that names decide only where places cannot.
+            // Each process names an execution by its own clock, so that names decide only where places
+            // cannot.
             let execution =
                 file.executions.count == names.count
                 ? file.executions[chosen] : file.executions.first { $0.name == names[chosen] }

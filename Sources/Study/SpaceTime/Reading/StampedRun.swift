@@ -1,5 +1,6 @@
-/// Events with vector timestamps, and the messages that these imply: where an event knows something new of another process, it has
-/// heard of it. The order of lines says nothing, as threads of one process write in any order.
+/// Events with vector timestamps, and the messages that these imply: where an event knows something new of
+/// another process, it has heard of it. The order of lines says nothing, as threads of one process write in
+/// any order.
 struct StampedRun {
     private struct Entry {
         let logged: LoggedEvent

@@ -142,7 +142,8 @@ struct TimedCheck {
 }
 
 extension TimedCheck {
-    /// By which programs know a property, as JSON. They compare it, so it stays when the name for people becomes a better one.
+    /// By which programs know a property, as JSON. They compare it, so it stays when the name for people
+    /// becomes a better one.
     fileprivate static func identifier(_ property: String) -> String {
         SpacedJSON.string(property == ModelCatalogue.rightSum ? "consistent" : property)
     }

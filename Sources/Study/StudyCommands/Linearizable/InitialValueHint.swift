@@ -2,8 +2,8 @@ import Linearizability
 import TextForms
 
 extension HistoryVerdict {
-    /// A sentence for who has not said what registers begin with, where the first answer that nothing explains is a value that
-    /// nothing writes.
+    /// A sentence for who has not said what registers begin with, where the first answer that nothing
+    /// explains is a value that nothing writes.
     func hintAtInitialValue(_ model: HistoryModel) -> String? {
         let registers = [ObjectModel.register, .compareAndSetRegister].map(\.rawValue) + [MultiRegister.name]
         guard registers.contains(model.name), let part = clearestViolation, part.isLongestExplained,

@@ -1,6 +1,7 @@
 import Glibc
 
-/// A program that is started, is told lines on its standard input, and answers with lines on its standard output.
+/// A program that is started, is told lines on its standard input, and answers with lines on its standard
+/// output.
 final class LineDialogue {
     struct Fault: Error, CustomStringConvertible {
         let description: String

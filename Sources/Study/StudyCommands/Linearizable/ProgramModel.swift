@@ -32,7 +32,8 @@ final class ProgramModel: Sendable {
     private let isDeterministic: Bool
     private let isPartitioned: Bool
 
-    /// Starts the program, which ends with this value. Throws when its first line does not say what the model is.
+    /// Starts the program, which ends with this value. Throws when its first line does not say what the model
+    /// is.
     init(_ command: String, patience: Duration) throws(Fault) {
         let line: String
         do {
@@ -60,7 +61,8 @@ final class ProgramModel: Sendable {
             step: { self.states(after: $1, in: $0).first })
     }
 
-    /// Throws when the program has failed. From then on it has allowed no step, so that a search ends soon and says nothing true.
+    /// Throws when the program has failed. From then on it has allowed no step, so that a search ends soon
+    /// and says nothing true.
     func vouch() throws(Fault) {
         if let fault = state.withLock({ $0.fault }) { throw fault }
     }
