@@ -10,7 +10,6 @@ import Testing
     private final class World {
         let channel = EmbeddedChannel()
         var waiting: [EventLoopPromise<Page>] = []
-        var client: Pages.Client?
         var isHeldBack = false
 
         init(_ rules: HTTPConnection.Rules = .init()) throws {
@@ -18,8 +17,7 @@ import Testing
             try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
             try pipeline.addHandler(
                 HTTPConnection(rules) { connection in
-                    Pages(on: connection) { [unowned self] head, client in
-                        self.client = client
+                    Pages(on: connection) { [unowned self] head in
                         let promise = channel.eventLoop.makePromise(of: Page.self)
                         if isHeldBack {
                             waiting.append(promise)
@@ -85,7 +83,7 @@ import Testing
         #expect(!waiting.channel.isActive)
     }
 
-    @Test("whoever makes a page learns that its client has gone, and a page that cannot be made is an answer")
+    @Test("a page that cannot be made is an answer, and one that comes after its client has gone is dropped")
     func gone() throws {
         let world = try World()
         world.isHeldBack = true
@@ -93,10 +91,9 @@ import Testing
         world.waiting[0].fail(ChannelError.eof)
         #expect(try world.answer().hasPrefix("HTTP/1.1 500 "))
         try world.ask("GET /b HTTP/1.1\nHost: x")
-        #expect(world.client?.isGone == false)
         try world.channel.close().wait()
-        #expect(world.client?.isGone == true)
         world.waiting[1].succeed(Page(text: "late"))
+        #expect(try world.channel.readOutbound(as: ByteBuffer.self) == nil)
     }
 
     @Test(

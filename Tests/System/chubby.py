@@ -3,7 +3,7 @@
 
     chubby.py [--gap SECONDS]
 
-A name that begins with C and a number shows that statement of Tests/chubby-statements.md. `--gap` is how long the cell is
+A name that begins with C and a number shows that statement of Tests/Conformance/chubby-statements.md. `--gap` is how long the cell is
 without a quorum while a client waits; with 40 the members have their standard lease.
 """
 

@@ -1,6 +1,5 @@
 import NIOCore
 import NIOHTTP1
-import Synchronization
 
 /// The answer to a request that is answered as a whole.
 package struct Page: Sendable {
@@ -19,18 +18,10 @@ package struct Page: Sendable {
 
 /// Answers each request by a page that a function makes, on whatever thread it likes. Bodies of requests are not read.
 package final class Pages: HTTPRequests {
-    /// Whoever makes the page can ask whether anybody still waits for it.
-    package final class Client: Sendable {
-        private let hasLeft = Atomic(false)
-        package var isGone: Bool { hasLeft.load(ordering: .relaxed) }
-        fileprivate func leave() { hasLeft.store(true, ordering: .relaxed) }
-    }
-
-    package typealias Answer = (HTTPRequestHead, Client) -> EventLoopFuture<Page>
+    package typealias Answer = (HTTPRequestHead) -> EventLoopFuture<Page>
 
     private let connection: HTTPConnection
     private let answer: Answer
-    private let client = Client()
 
     package init(on connection: HTTPConnection, _ answer: @escaping Answer) {
         self.connection = connection
@@ -40,11 +31,9 @@ package final class Pages: HTTPRequests {
     package func onHead(_ head: HTTPRequestHead) { connection.askForBody() }
 
     package func onEnd(of head: HTTPRequestHead) {
-        answer(head, client).assumeIsolated().whenComplete { [connection] result in
+        answer(head).assumeIsolated().whenComplete { [connection] result in
             let page = (try? result.get()) ?? Page(.internalServerError, text: "The page cannot be made.\n")
             connection.respond(page.status, page.body, type: page.type, extra: page.headers)
         }
     }
-
-    package func onAbandon() { client.leave() }
 }

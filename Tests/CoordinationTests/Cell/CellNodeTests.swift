@@ -4,7 +4,7 @@ import Testing
 
 @testable import Coordination
 
-// A name that begins with C and a number shows that statement of Tests/chubby-statements.md.
+// A name that begins with C and a number shows that statement of Tests/Conformance/chubby-statements.md.
 @Suite("Nodes of a cell") struct CellNodeTests {
     let cell: TestCell
     let anna: TestCell.Client

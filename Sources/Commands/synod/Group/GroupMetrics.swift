@@ -17,7 +17,7 @@ enum GroupMetrics {
                     let loop = channel.eventLoop
                     try channel.pipeline.syncOperations.addHandler(
                         HTTPConnection {
-                            Pages(on: $0) { head, _ in
+                            Pages(on: $0) { head in
                                 loop.makeFutureWithTask { await page(head.uri, server) }
                             }
                         })

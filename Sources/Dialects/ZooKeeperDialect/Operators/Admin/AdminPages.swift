@@ -21,7 +21,7 @@ extension ZooKeeperServer {
         try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
         try pipeline.addHandler(
             HTTPConnection(.init(patience: Self.patience, servesOne: true, background: reads)) {
-                Pages(on: $0) { head, _ in self.page(for: head, offer, on: eventLoop) }
+                Pages(on: $0) { head in self.page(for: head, offer, on: eventLoop) }
             })
     }
 
