@@ -15,7 +15,8 @@ final class SocketHost: LinkHost {
     private var formerNames: [ProcessID] = []
     /// Given the bytes of a message. What it throws ends the connection.
     var onMessage: (ByteBuffer, ProcessID) throws -> Void = { _, _ in }
-    /// Says how a process stands that `Reunion` brings among others, to the one that asks. Nil for other processes.
+    /// Says how a process stands that `Reunion` brings among others, to the one that asks. Nil for other
+    /// processes.
     var onInquiry: ((HostEntry) -> Standing?)?
 
     private struct Way: Hashable {
@@ -221,7 +222,7 @@ final class SocketHost: LinkHost {
         [.urgent, .bulk, .freight].map { Way(receiver: process, lane: $0) }
     }
 
-    /// What a process says of itself, once that is known. Fails when it is forgotten before.
+    /// A process's description, once the host knows it. Fails when it is forgotten before.
     func findEntry(of process: ProcessID) -> EventLoopFuture<HostEntry> {
         if let entry = entry(of: process) { return loop.makeSucceededFuture(entry) }
         let promise = loop.makePromise(of: HostEntry.self)

@@ -20,6 +20,10 @@ import Paxos
 ///
 /// Within a view multicasts go by `ReliableMulticast` and are delivered in the promised order (`ViewOrder`). Suspicions
 /// come from outside, as from `FailureDetector`; `MonitoredGroupMember` joins the two.
+///
+/// The decision on a view carries the multicasts that some member may lack, at most a window for each sender.
+/// So a member that learns the decision can end the view, whichever process crashes. Views stand here and not
+/// in `Multicast`, because the multicasts need no consensus.
 public struct GroupMember: Participant, Hashable {
     public typealias Message = GroupMessage
     public typealias Input = ParticipantInput<GroupMessage, Timer, Request>
@@ -202,7 +206,7 @@ public struct GroupMember: Participant, Hashable {
         stage = .member(membership(of: View(founders: founders)))
     }
 
-    /// One that founds a group, or founds it anew, in a view of its own.
+    /// One that founds a group, or founds it again, in a view of its own.
     init(process: ProcessID, alone view: View, settings: Settings) {
         self.init(process: process, contacts: [], settings: settings, speaksAtOnce: false)
         stage = .member(membership(of: view))
@@ -271,7 +275,8 @@ public struct GroupMember: Participant, Hashable {
                 process: process, group: view.members, guarantee: settings.guarantee,
                 // The order's own words need room beside the user's.
                 window: isOrdered ? 2 * settings.window : settings.window,
-                // A uniform stream delivers what most have said they have, so they cannot wait for the delivery to say it.
+                // A uniform stream delivers what most have said they have, so they cannot wait for the
+                // delivery to say it.
                 waitsForUser: settings.order == .causal && settings.guarantee == .reliable,
                 digestInterval: settings.interval),
             order: ViewOrder(

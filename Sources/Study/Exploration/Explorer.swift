@@ -9,8 +9,13 @@ import SpaceTime
 /// try Explorer(model).serve()
 /// ```
 ///
-/// A plain `Model` needs nothing more. With `actors` and `actor(of:)` its steps have a line for each actor, and with
-/// `messages(in:)` and `messages(takenBy:in:)` there are messages between the lines. A `ProcessSystem` has all of these.
+/// A plain `Model` needs nothing more. With `actors` and `actor(of:)` its steps have a line for each actor,
+/// and with `messages(in:)` and `messages(takenBy:in:)` there are messages between the lines. A
+/// `ProcessSystem` has all of these.
+///
+/// The lab explores models and not simulated runs: the checker then looks at the very states that the reader
+/// sees, and a run is a list of numbers. Its server uses the C library alone, so a package that explores its
+/// own model resolves no network stack.
 public struct Explorer: Sendable {
     /// The states at which each search ends, so that a page answers also for a model without an end.
     public var statesLimit = 100_000
@@ -23,7 +28,11 @@ public struct Explorer: Sendable {
     private let begin: @Sendable (_ start: Int) -> any Steering
     private let checkWhole: @Sendable (CheckOptions) -> WholeCheck
 
-    /// - Parameter title: stands above its pages and pictures; by default the name of the model's type.
+    /// Explores a model from each of its initial states.
+    ///
+    /// - Parameters:
+    ///   - model: the states, steps and properties to explore.
+    ///   - title: stands above its pages and pictures; by default the name of the model's type.
     public init<M: Model>(_ model: M, title: String? = nil) {
         let initial = model.initialStates()
         self.title = title ?? "\(M.self)"
@@ -38,8 +47,13 @@ public struct Explorer: Sendable {
     ///
     /// - Parameters:
     ///   - count: from 1 to 64.
+    ///   - make: makes the process for one place.
     ///   - options: the network and the faults; by default channels keep their order and nothing fails.
-    ///   - wishes: what a process may be asked for in a state. Each is a choice of whoever steers.
+    ///   - wishes: the requests that a process may get in a state. The user chooses among them.
+    ///   - properties: the properties that the checker holds the system against.
+    ///   - outcomes: the results that the checker looks for while the user steers.
+    ///   - fairness: the steps that an infinite run must not put off for ever.
+    ///   - title: stands above its pages and pictures; by default the name of the processes' type.
     public init<Process: Participant & Hashable>(
         processes count: Int, _ make: (Place) -> Process, options: SystemOptions = SystemOptions(),
         wishes: @escaping CheckedParticipant<Process>.Wishes = { _ in [] },
@@ -59,16 +73,20 @@ public struct Explorer: Sendable {
 
     /// The run that these choices make, as the page's address has them.
     ///
-    /// - Parameter start: the place of its initial state, from 0.
+    /// - Parameters:
+    ///   - steps: the number of the choice at each step.
+    ///   - start: the place of its initial state, from 0.
     public func diagram(steps: [Int], start: Int = 0) throws(ExplorationError) -> SpaceTimeRun {
         try steered(start: "\(start)", steps: SteeredModel.words(steps)).diagram
     }
 
-    /// The run that says most about the model: the counterexample of its first property that has one, or else the longest example
-    /// of a `sometimes`, or else one that takes its choices in turn. Its summary says what holds.
+    /// The run that says most about the model: the counterexample of its first property that has one, or else
+    /// the longest example of a `sometimes`, or else one that takes its choices in turn. Its summary says
+    /// what holds.
     public func diagram() throws(ExplorationError) -> SpaceTimeRun { try diagram(of: check { false }) }
 
-    /// Writes ``diagram()`` to a file, in the form that its name ends with: `.svg`, `.html`, `.json`, `.txt`, or `.log` for ShiViz.
+    /// Writes ``diagram()`` to a file, in the form that its name ends with: `.svg`, `.html`, `.json`, `.txt`,
+    /// or `.log` for ShiViz.
     public func draw(to path: String) throws(ExplorationError) {
         let file = try DiagramFile(path)
         try file.write(diagram())

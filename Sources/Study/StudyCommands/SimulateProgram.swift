@@ -1,5 +1,4 @@
 import ClusterSimulation
-import MulticastSimulation
 import TextForms
 
 /// `simulate --seeds 2000 --processes 3`, or one seed with its trace: `simulate --seed 7 --processes 3 --trace`.

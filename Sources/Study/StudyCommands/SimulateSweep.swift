@@ -1,5 +1,4 @@
 import ClusterSimulation
-import LongWork
 import TextForms
 
 /// A sweep of simulated clusters as a command line asks for it, for `simulate` and `simulate members`.

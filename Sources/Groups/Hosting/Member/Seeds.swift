@@ -2,8 +2,8 @@ import Glibc
 import NIOCore
 import NIOPosix
 
-/// Where a process looks for the others. A name stands for every address that it has, as that of a headless service in Kubernetes
-/// does for its pods, and is looked up again and again.
+/// Where a process looks for the others. A name stands for every address that it has, as that of a headless
+/// service in Kubernetes does for its pods, and is looked up again and again.
 ///
 /// Lives on the host's event loop.
 final class Seeds {
@@ -12,7 +12,8 @@ final class Seeds {
         var given: HostAddress
         var addresses: [HostAddress]
 
-        /// A machine that has an address of IPv4 and one of IPv6 is to count once: those of the kind at which somebody answers.
+        /// A machine that has an address of IPv4 and one of IPv6 is to count once: those of the kind at which
+        /// a process answers.
         func addresses(ofWhichAnswer answering: Set<HostAddress>) -> [HostAddress] {
             let kinds = [
                 addresses.filter { !$0.host.contains(":") }, addresses.filter { $0.host.contains(":") },
@@ -21,9 +22,9 @@ final class Seeds {
         }
     }
 
-    /// So long a round waits for a name server, and goes by the last answer then.
+    /// How long a round waits for a name server before it uses the last answer.
     private static let patience = TimeAmount.seconds(1)
-    /// So long an answer serves a member whose group goes on.
+    /// How long an answer serves a member whose group goes on.
     private static let calmLifetime = TimeAmount.seconds(5)
 
     private let loop: any EventLoop

@@ -1,6 +1,6 @@
 import Automata
 
-/// What one member says to one other.
+/// A payload from one member to one other.
 package struct Letter: Hashable, Sendable {
     package enum Kind: UInt8, Sendable {
         case message, call, answer
@@ -22,7 +22,8 @@ package struct Letter: Hashable, Sendable {
 struct Correspondence: Hashable, Sendable {
     typealias Output = LastingMember.Output
 
-    /// Ticks without an acknowledgement before letters go out again, and one more for so many bytes that are on their way.
+    /// Ticks without an acknowledgement before letters go out again, and one more for so many bytes that are
+    /// on their way.
     private static let patience = (ticks: 2, bytesPerTick: 1 << 20)
 
     private struct Partner: Hashable, Sendable {
@@ -36,7 +37,7 @@ struct Correspondence: Hashable, Sendable {
 
     private var partners: [Partner] = []
 
-    /// Of letters that are on their way.
+    /// Bytes of letters that are on their way.
     var bytes: Int { partners.reduce(0) { $0 + $1.bytes } }
 
     private mutating func place(of process: ProcessID) -> Int {

@@ -2,6 +2,9 @@ import ModelChecking
 import TextForms
 
 /// The models that can be checked by name, with their parameters.
+///
+/// A model that is no `Participant` stands here for one of two reasons: others have published its number of
+/// states, or the production core would have too many.
 public enum ModelCatalogue {
     /// A model family: a name, its parameters, and how they make a model.
     public struct Entry: Sendable {
@@ -43,7 +46,7 @@ public enum ModelCatalogue {
     }
 
     /// The entry of that name. Throws with the name that was probably meant.
-    @discardableResult static func check(name: String) throws(CatalogueError) -> Entry {
+    @discardableResult package static func check(name: String) throws(CatalogueError) -> Entry {
         if let entry = Self[name] { return entry }
         let names = entries.map(\.name)
         if let meant = NearestName.of(name, in: names + ["counts"]) {

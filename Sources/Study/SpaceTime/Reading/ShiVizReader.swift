@@ -1,7 +1,8 @@
-/// Reads one execution out of logs for ShiViz, as GoVector, JVector and others write them: one log for each process, or one for all.
+/// Reads one execution out of logs for ShiViz, as GoVector, JVector and others write them: one log for each
+/// process, or one for all.
 struct ShiVizReader {
     let title: String
-    let accounts: [Account]
+    let journals: [ProcessJournal]
     let remarks: [String]
 
     init(_ texts: [SavedText], _ asked: RunReader) throws(RunFault) {
@@ -12,7 +13,8 @@ struct ShiVizReader {
         var remarks = Remarks()
         var said = names.count > 1 ? ["this is execution \(chosen + 1) of \(Self.list(names))"] : []
         for file in files {
-            // Each process names an execution by its own clock, so that names decide only where places cannot.
+            // Each process names an execution by its own clock, so that names decide only where places
+            // cannot.
             let execution =
                 file.executions.count == names.count
                 ? file.executions[chosen] : file.executions.first { $0.name == names[chosen] }
@@ -26,7 +28,7 @@ struct ShiVizReader {
                 remarks.add(.passedOver, at: line.origin, "passed over, as it is of no event: \(line.quoted)")
             }
         }
-        accounts = try StampedRun(events).accounts(&remarks)
+        journals = try StampedRun(events).journals(&remarks)
         title =
             files.map(\.name).joined(separator: ", ") + (names[chosen].isEmpty ? "" : ": \(names[chosen])")
         self.remarks = said + remarks.sentences
