@@ -7,7 +7,7 @@ import Replica
 /// removed. It also says when an operator is to hear of missing members and lost votes.
 ///
 /// ```
-///   start, beat, formation ─► Founding ─► send, record ─► recorded ─► begin
+///   start, timer, formation ► Founding ─► send, record ─► recorded ─► begin
 ///   membersChanged, roster ─────────────► publish, link
 ///   beat without a leader ──────────────► askForRoster ─► roster
 ///   retired, or a roster without it ────► endAsRemoved
@@ -33,6 +33,8 @@ package struct MembershipWatch: Sendable {
         case start
         /// Every 100 ms.
         case beat
+        /// The next round of questions about the formation is due.
+        case timerFired
         case formation(FormationMessage, from: ProcessID)
         /// The formation of `Output.record` is durable.
         case recorded
@@ -44,6 +46,7 @@ package struct MembershipWatch: Sendable {
 
     package enum Output: Equatable, Sendable {
         case send(FormationMessage, to: ProcessID)
+        case setTimer(after: ClosedRange<TimeSpan>)
         case record(Formation)
         /// The member is to be told that the cluster is formed.
         case begin(Formation, isFounder: Bool)
@@ -100,15 +103,13 @@ package struct MembershipWatch: Sendable {
         switch input {
         case .start: found(.start, at: now, &outputs)
         case .formation(let message, let sender): found(.received(message, from: sender), at: now, &outputs)
+        case .timerFired: found(.timerFired, at: now, &outputs)
         case .recorded: found(.recorded, at: now, &outputs)
         case .membersChanged: follow(member, at: now, &outputs)
         case .retired: removedAt = removedAt ?? now
         case .roster(let roster): onRoster(roster, member, at: now, &outputs)
         case .beat:
-            if founding.formation == nil {
-                found(.timerFired, at: now, &outputs)
-                reportMissing(at: now, &outputs)
-            }
+            if founding.formation == nil { reportMissing(at: now, &outputs) }
             reportLostVotes(member, at: now, &outputs)
             if let removedAt, removedAt + Self.farewell < now { outputs.append(.endAsRemoved) }
             lookForOthers(member, at: now, &outputs)
@@ -121,8 +122,7 @@ package struct MembershipWatch: Sendable {
         for output in wanted {
             switch output {
             case .send(let message, let receiver): outputs.append(.send(message, to: receiver))
-            // Every beat is a round of questions.
-            case .setTimer: break
+            case .setTimer(let range): outputs.append(.setTimer(after: range))
             case .record(let formation): outputs.append(.record(formation))
             case .begin(let formation):
                 outputs.append(

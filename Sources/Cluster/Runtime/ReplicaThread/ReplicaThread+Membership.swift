@@ -24,6 +24,8 @@ extension ReplicaThread {
             if let member = identity.members.first(where: { $0.id == receiver }) { network.ask(member) }
         // The connection on which a question comes answers it, from `ownFormation`.
         case .send: break
+        // Every beat is a round of questions.
+        case .setTimer: break
         case .record(let formation): record(formation)
         case .begin(let formation, let isFounder):
             report(

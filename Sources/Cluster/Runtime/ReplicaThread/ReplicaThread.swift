@@ -214,6 +214,7 @@ final class ReplicaThread {
         readClock()
         log.relieve()
         tell(.beat(storeReading))
+        watch(.timerFired)
         watch(.beat)
         measureLinks()
         publishState()

@@ -68,7 +68,9 @@ extension MemberHost {
             for request in requests { whileNamed(.requested(request), &outputs) }
         case .requested(.capacity(let bytes)): store.leave(bytes)
         case .requested(.stop): outputs.append(.end)
-        case .start, .received, .timerFired, .durable, .filesTurn, .absent, .requested(.watchers): break
+        case .start, .received, .timerFired, .durable, .filesTurn, .absent, .requested(.watchers),
+            .requested(.roster):
+            break
         }
     }
 
@@ -85,9 +87,9 @@ extension MemberHost {
         if let formed = identity.forming, formed <= number {
             identity.forming = nil
             identity.isFormed = true
-            identity.formation = founding?.automaton.formation
-            if founding == nil { tell(.formed(settings.first), &outputs) }
-            stepFounding(.recorded, &outputs)
+            guard settings.founds else { return tell(.formed(settings.first), &outputs) }
+            identity.formation = place.watch.founding.formation
+            watchPlace(.recorded, &outputs)
         }
     }
 
@@ -97,8 +99,8 @@ extension MemberHost {
             return
         }
         var bytes = identity.bytes + [1]
-        if let founding {
-            guard let formation = founding.automaton.formation else { return }
+        if settings.founds {
+            guard let formation = place.watch.founding.formation else { return }
             formation.encode(into: &bytes)
         }
         identity.stores += 1

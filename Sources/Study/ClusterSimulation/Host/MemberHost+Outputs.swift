@@ -70,7 +70,8 @@ extension MemberHost {
         case .report(.storeHasRoom): pass(.storeHasRoom, &outputs)
         case .report(.raisesNoSpace): pass(.noSpaceRaised, &outputs)
         case .report(.leaseRenewed): pass(.leaseRenewed, &outputs)
-        case .report, .tellLeaderLost, .membersChanged: break
+        case .membersChanged: watchPlace(.membersChanged, &outputs)
+        case .report, .tellLeaderLost: break
         case .handedOver: pass(.handedOver, &outputs)
         case .stopped:
             // It ends at its next turn with the files, of which there may be none for want of something to write.

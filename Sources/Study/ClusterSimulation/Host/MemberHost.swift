@@ -51,8 +51,7 @@ struct MemberHost: SimulatedProcess {
     var log: SimulatedLog<MemberMessage>?
     let files: SimulatedFiles
     var identity: MemberIdentity
-    /// Nil unless `settings.founds`.
-    var founding: MemberFounding?
+    var place: MemberPlace
     var isRetired = false
     /// It does nothing more, and ends.
     var hasFailed = false
@@ -90,7 +89,7 @@ struct MemberHost: SimulatedProcess {
         keeper = SimulatedKeeper(settings.keeper, seed: seed)
         let times = LinkTimes(electionTimeout: settings.replica.electionTimeout)
         transfers = Transfers(settings: settings.transfers ?? TransferSettings(times: times))
-        if settings.founds { founding = MemberFounding(identity, settings, nonce: seed | 1) }
+        place = MemberPlace(identity, settings, nonce: seed | 1)
         do {
             let hasLog = SimulatedLog<MemberMessage>.isPresent(on: disk)
             if settings.flaw != .startsWithoutLog { try identity.judge(disk, hasLog: hasLog) }
@@ -135,6 +134,8 @@ struct MemberHost: SimulatedProcess {
         now = time
         // On a thread of their own.
         if case .requested(.watchers(let request)) = input { return onWatchers(request, &outputs) }
+        // No turn follows, so that a roster changes nothing else in a run.
+        if case .requested(.roster(let roster)) = input { return watchPlace(.roster(roster), &outputs) }
         guard !identity.isBeingNamed else { return whileNamed(input, &outputs) }
         switch input {
         case .start: onStart(&outputs)
@@ -174,7 +175,8 @@ struct MemberHost: SimulatedProcess {
         let others = settings.processes.filter { $0 != settings.replica.process }
         tell(.understood(others.map { MemberVersions($0, CommandVersions()) }), &outputs)
         tell(.reached(others), &outputs)
-        stepFounding(.start, &outputs)
+        watchPlace(.membersChanged, &outputs)
+        watchPlace(.start, &outputs)
     }
 
     private mutating func onTimer(_ timer: MemberTimer, _ outputs: inout [Output]) {
@@ -188,6 +190,7 @@ struct MemberHost: SimulatedProcess {
                     .init(
                         bytesInUse: layers.size.inUse, bytesWrittenSincePoint: layers.bytesWrittenSincePoint,
                         isSpaceLow: layers.isSpaceLow, isBehind: layers.isBehind)), &outputs)
+            watchPlace(.beat, &outputs)
         case .apply:
             isWriteAsked = false
             write(&outputs)
@@ -195,7 +198,7 @@ struct MemberHost: SimulatedProcess {
         case .keeper: onKeeper(&outputs)
         case .sending(let process): onSendingTick(process, into: &outputs)
         case .receiving: onReceivingTick(into: &outputs)
-        case .founding: stepFounding(.timerFired, &outputs)
+        case .founding: watchPlace(.timerFired, &outputs)
         case .checkpointWritten: onCheckpointWritten(&outputs)
         case .checkpoint(let process):
             sending.removeAll { $0.to == process }
@@ -219,7 +222,7 @@ struct MemberHost: SimulatedProcess {
             if member!.glance.leader == nil { pass(.heldForLeader, &outputs) }
             tell(.changeRequested(change, by: client), &outputs)
         case .together(let requests): for request in requests { onRequest(request, &outputs) }
-        case .watchers: break
+        case .watchers, .roster: break
         case .capacity(let bytes): store.leave(bytes)
         case .stop: tell(.stop, &outputs)
         }

@@ -125,6 +125,8 @@ enum MemberRequest: TraceValue {
     /// Requests that reach the member in one turn, so that it proposes them as one batch.
     case together([MemberRequest])
     case watchers(WatchersRequest)
+    /// Another member's answer to `MemberNews.asksForRoster`.
+    case roster(Roster)
     /// The store takes no more than so many bytes; nil: any number.
     case capacity(Int?)
     /// The member hands over and ends, to be started again.
@@ -154,6 +156,7 @@ enum MemberRequest: TraceValue {
         case .change(let change, let token): "\(token.token): changeMembers(\(change))"
         case .watchers(let request): request.traceText
         case .capacity(let bytes): "capacity \(bytes.map { "\($0)" } ?? "unbounded")"
+        case .roster(let roster): "roster of epoch \(roster.epoch)"
         case .stop: "stop"
         }
     }
@@ -186,6 +189,10 @@ enum MemberNews: TraceValue {
     /// A message was let go although it rests on something that is not durable.
     case letGo(String)
     case retired
+    /// The member knows no leader, and would ask one of these processes.
+    case asksForRoster([ProcessID])
+    /// A roster names the member as removed.
+    case toldRemoved
     /// It ends because others hold something else.
     case differs
 

@@ -39,6 +39,7 @@ public enum MemberPoint: String, Hashable, Sendable, CaseIterable {
     case memberReplaced = "member replaced by another"
     case leaderRemoved = "leader removed"
     case retired = "removed member left"
+    case toldRemoved = "removed member found itself in a roster"
     case newMemberCaughtUp = "new member caught up from an empty disk"
     case readAtLearner = "linearizable read answered at a learner"
     case votelessReplaced = "member without a vote replaced"

@@ -80,6 +80,15 @@ extension MemberRun {
 
     private mutating func drawnSpare() -> ProcessID? { roster.takeSpare() }
 
+    /// The linked processes that are up answer in turn, by the second, whatever the network does.
+    mutating func answerWithRoster(_ process: ProcessID, from links: [ProcessID]) {
+        let asked = links.filter { cluster.processes.contains($0) && cluster.isUp($0) }
+        guard !asked.isEmpty else { return }
+        let other = asked[Int(cluster.now.since(.zero).wholeSeconds) % asked.count]
+        guard let roster = cluster.inspect(other, { $0.place.roster }) else { return }
+        _ = cluster.submit(.roster(roster), to: process)
+    }
+
     // MARK: what is worth coming by
 
     /// Who began on an empty disk as a member to be has applied what the cluster had.

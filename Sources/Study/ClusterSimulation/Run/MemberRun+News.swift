@@ -75,6 +75,12 @@ extension MemberRun {
                 try trees.onDelivered(process, port, deliveries, judge)
                 try places.onDelivered(process, port, deliveries, judge)
             case .letGo(let complaint): throw Violation(.durability, "\(process) sent \(complaint)")
+            case .asksForRoster(let links): answerWithRoster(process, from: links)
+            case .toldRemoved:
+                guard judge.membership.wasRemoved(process) else {
+                    throw Violation(.invariant, "a roster names \(process) as removed, and it was not")
+                }
+                statistics.note(.toldRemoved)
             case .retired: leaving.append(process)
             case .differs:
                 throw Violation(
