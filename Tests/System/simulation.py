@@ -95,15 +95,16 @@ def interrupted():
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--seeds", type=int, default=120, help="of members; half as many of three voters, a quarter of five")
+    parser.add_argument("--seeds", type=int, default=120, help="of members and of three voters; half as many of five")
     options = parser.parse_args()
     report = Report("simulation")
     report.check_together([
         ("whole members with faults tell clients nothing wrong", members, options.seeds),
-        ("three processes with faults keep every promise", sweep, 3, max(1, options.seeds // 2)),
-        ("five processes with faults keep every promise", sweep, 5, max(1, options.seeds // 4)),
+        ("three processes with faults keep every promise", sweep, 3, options.seeds),
+        ("five processes with faults keep every promise", sweep, 5, max(1, options.seeds // 2)),
         ("multicasts of every kind keep their promises", multicasts, 40),
         ("a removed member that was elected unawares gives up the lead when it learns more", rare_run, 12250026),
+        ("a repeated write to the cell is not refused for want of room once it took effect", rare_run, 929),
         ("a first member that restarts between a checkpoint and its forming does not leave", rare_run, 12287208),
         ("a seed has the same trace twice", replay, 5, 7),
         ("what was found is there for programs", as_json),

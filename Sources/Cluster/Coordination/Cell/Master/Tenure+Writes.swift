@@ -81,7 +81,7 @@ extension Tenure {
     }
 
     mutating func onWritten(_ pending: PendingWrite, _ outcome: CellOutcome, _ reader: CellReader) throws {
-        let path = pending.write.path
+        let (path, outcome) = (pending.write.path, try earlierOutcome(of: pending.write, outcome, reader))
         table.finish(pending.touched)
         if case .written = outcome { try tellEvents(of: pending.write, reader) }
         var isSettled = true
@@ -101,6 +101,17 @@ extension Tenure {
             isSettled = outcome == .written(nil)
         }
         if isSettled { unused += [path] + (path.parent.map { [$0] } ?? []) }
+    }
+
+    /// The ledger refuses a write for want of room before the cell sees that it repeats one that took effect.
+    private func earlierOutcome(of write: NodeWrite, _ outcome: CellOutcome, _ reader: CellReader) throws
+        -> CellOutcome
+    {
+        guard case .refused = outcome, write.session != 0 else { return outcome }
+        let creates = if case .create = write.change { true } else { false }
+        let earlier = try reader.session(write.session)?.outcome(of: write.number, creates: creates)
+        if let earlier, case .repeated = earlier { return earlier }
+        return outcome
     }
 
     /// Events follow the change, so a client that reads on hearing one sees the change or a later one (Burrows 2006, 2.5).
