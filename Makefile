@@ -25,7 +25,11 @@ run: release
 # Without debug information, which takes a third of the time; a backtrace has names all the same. That no variable is
 # changed by two at once is checked wherever tests run; here the checks would take a twentieth of the processor's time.
 # Swift's own libraries are a part of the program, which runs where there is no Swift, and calls them without a detour.
-RELEASE_FLAGS = --static-swift-stdlib -Xswiftc -gnone -Xswiftc -enforce-exclusivity=unchecked
+# Toolchains for Linux check their own intermediate code after every pass. The checks change no instruction and take
+# three tenths of the time; the builds of the tests and of `make simulate` keep them.
+UNVERIFIED = $(foreach flag,-sil-verify-none -disable-sil-ownership-verifier -disable-ast-verifier -disable-llvm-verify,\
+	-Xswiftc -Xfrontend -Xswiftc $(flag))
+RELEASE_FLAGS = --static-swift-stdlib -Xswiftc -gnone -Xswiftc -enforce-exclusivity=unchecked $(UNVERIFIED)
 release: bootstrap
 	$(SWIFT_BUILD) -c release --product synod $(RELEASE_FLAGS)
 
