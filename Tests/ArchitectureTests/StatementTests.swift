@@ -4,9 +4,10 @@ import Testing
     @Test("they are numbered without a gap, and each stands in the name of a test")
     func eachHasTest() {
         let tree = SourceTree.package
-        let stated = tree.text("Tests/Conformance/chubby-statements.md").matches(of: /\n\| C(\d+) \|/).compactMap {
-            Int($0.1)
-        }
+        let stated = tree.text("Tests/Conformance/chubby-statements.md").matches(of: /\n\| C(\d+) \|/)
+            .compactMap {
+                Int($0.1)
+            }
         #expect(stated.count > 60 && stated == Array(1...stated.count))
         let lines =
             tree.tests.flatMap(\.lines)
