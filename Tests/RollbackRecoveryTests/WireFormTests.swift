@@ -173,7 +173,7 @@ import Testing
         #expect(name(Self.group) == "c47f8170c62955bc2dabc09728deb2e9")
         #expect(StatefulMember.protocolVersion == 3)
         #expect(name(Self.stateful) == "773baf4a2cd799b705361b4d8180bd53")
-        #expect(RecoverableProcess.protocolVersion == 1)
+        #expect(RecoverableProcess.protocolVersion == 2)
         #expect(
             name(Self.program) + name(Self.parcels)
                 == "1ade194814156e4f19f05085a446a1cfde1b8185d4b6a6b06ab33db07a18ea57")
