@@ -15,6 +15,9 @@ import Testing
         #expect(ReunionRun(seed: seed).tally.violation == nil)
     }
 
+    @Test("survivors do not wait for ever for a member that has missed their view")
+    func missedView() { #expect(ReunionRun(seed: 593).tally.violation == nil) }
+
     @Test("runs come by groups that yield, reported losses and groups that are founded again")
     func reach() {
         let counts = [10, 27].map { ReunionRun(seed: $0).counts }

@@ -7,7 +7,7 @@ extension Reunion {
     static var firstPatience: TimeSpan { .seconds(2) }
     /// How long another seed waits for the first.
     static var othersPatience: TimeSpan { .seconds(4) }
-    /// How long a survivor waits for seeds that are silent and were no members.
+    /// How long a survivor waits for silent seeds that were no members, and for members in another view.
     static var strangersPatience: TimeSpan { .seconds(10) }
 
     /// Where no group is open to this process. Only one of those that answer founds, so they need no
@@ -94,8 +94,11 @@ extension Reunion {
         }
         let quorums = view.configuration
         let answering = view.members.filter { member in !absent.contains { $0.process == member } }
+        // A member that has missed this view never learns of it if all its peers of the view before are gone.
+        let isPatient = now.since(since) < Self.strangersPatience
         let unchanged = view.members.filter { member in
-            member == own.process || round.others.contains { $0.process == member }
+            member == own.process
+                || round.others.contains { $0.process == member && (isPatient || $0.view == view) }
         }
         // Where enough are still there under their names they will go on by themselves.
         let mayRecover = own.stage == .waiting && quorums.isPhase1Quorum(unchanged)
