@@ -13,7 +13,8 @@ FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift 
 SHIPPED = SYNOD_BINARY="$${SYNOD_BINARY:-$(CURDIR)/.build/release/synod}"
 
 # The C and C++ of other people's libraries, some ten minutes of one core, is compiled once for the tests and the release.
-SWIFT_BUILD = CC="$(CURDIR)/scripts/clang" swift build
+# The compilers take a tenth less time with jemalloc, which the server needs anyway.
+SWIFT_BUILD = LD_PRELOAD=libjemalloc.so.2 CC="$(CURDIR)/scripts/clang" swift build
 
 # A module is compiled as a whole, which from cold takes a quarter less time than file by file.
 DEBUG_FLAGS = -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 1 -Xswiftc -disable-batch-mode

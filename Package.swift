@@ -449,6 +449,15 @@ let settings: [SwiftSetting] =
     [.swiftLanguageMode(.v6)]
     + (Context.environment["SYNOD_STRICT"] != nil ? [.unsafeFlags(["-warnings-as-errors"])] : [])
 
+/// The server's release does not optimise these targets. They read flags, connect the parts and print, and the build
+/// ends with them: optimised, they keep one core busy for a minute while the others wait. Loops over data belong below.
+let unoptimised = part == .server ? ["synod", "StudyCommands", "Lab"] : []
+
+func swiftSettings(of floor: Floor) -> [SwiftSetting] {
+    guard unoptimised.contains(floor.name) else { return settings }
+    return settings + [.unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))]
+}
+
 func path(_ floor: Floor) -> String { "Sources/\(floor.in!.rawValue)/\(floor.name)" }
 
 func target(_ floor: Floor) -> Target {
@@ -458,7 +467,7 @@ func target(_ floor: Floor) -> Target {
         path: path(floor),
         exclude: floor.name.hasSuffix("Protobuf")
             ? ["proto", "README.md"] : floor.name == "ChubbyProtocol" ? ["proto"] : [],
-        swiftSettings: settings)
+        swiftSettings: swiftSettings(of: floor))
 }
 
 /// What tests read as text.
@@ -483,7 +492,7 @@ func executableTarget(_ floor: Floor) -> Target {
     check(floor)
     return .executableTarget(
         name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: path(floor), swiftSettings: settings)
+        path: path(floor), swiftSettings: swiftSettings(of: floor))
 }
 
 let systemLibraries: [Target] = [
