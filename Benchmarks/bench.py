@@ -20,6 +20,9 @@ from their middle.
 
 Between the two come the puts of one client beside another's endless ranges (`reads.py`).
 
+tail, crowd, catch-up: beside the newest etcd alone. The slowest puts with up to ten million keys (`long_runs.py`), 10,000
+watchers and connections at one process (`crowds.py`), and a member of three that catches up (`catching_up.py`).
+
 ZooKeeper's clients, by our own generator:
 
 create, set, get, exists, children: on servers that hold 100,000 znodes of 100 bytes times --scale; what is created is
@@ -112,7 +115,7 @@ def parsed():
     parser.add_argument("--rounds", type=number, default=2, help="alternations between the servers")
     parser.add_argument("--no-spread", dest="spread", action="store_false", help="leave out the rows marked *")
     parser.add_argument("--no-reads", dest="reads", action="store_false", help="leave out puts beside large ranges")
-    parser.add_argument("--no-random", dest="random", action="store_false", help="leave out random-put, mix, count and page")
+    parser.add_argument("--no-random", dest="random", action="store_false", help="leave out all of etcd's loads on many keys")
     parser.add_argument("--tls", action="store_true", help="encrypt clients' connections and those between members")
     parser.add_argument("--json", help="also write the figures to this file")
     options = parser.parse_args()

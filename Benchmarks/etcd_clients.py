@@ -4,6 +4,9 @@ import os
 import shutil
 import tempfile
 
+import catching_up
+import crowds
+import long_runs
 import one_key
 import random_keys
 import reads
@@ -13,7 +16,8 @@ from harness.servers import KINDS as SERVERS
 from harness.servers import program
 from load import GENERATOR
 
-OPERATIONS = [*one_key.H2LOAD, *random_keys.OPERATIONS]
+GENERATED = [*random_keys.OPERATIONS, *long_runs.OPERATIONS, *crowds.OPERATIONS, *catching_up.OPERATIONS]
+OPERATIONS = [*one_key.H2LOAD, *GENERATED]
 
 
 def find(kind):
@@ -29,7 +33,7 @@ def is_asked(operations, options):
 
 def unmet(options):
     """What is not on this machine and is needed, or None."""
-    if options.random and is_asked(random_keys.OPERATIONS, options) and not os.access(GENERATOR, os.X_OK):
+    if options.random and is_asked(GENERATED, options) and not os.access(GENERATOR, os.X_OK):
         return "the load generator is not built: `make load`, or leave it out with --no-random"
     if (options.reads or is_asked(one_key.H2LOAD, options)) and not shutil.which("h2load"):
         return "h2load is not on this machine; Debian's nghttp2-client has it"
@@ -55,4 +59,12 @@ def measure(kinds, size, options):
             cells.update(random_keys.measure(clusters, options))
             figures["peak MiB of many keys"] = memory(clusters)
         print_memory(figures["peak MiB of many keys"])
+    # Beside the newest etcd alone: each takes minutes.
+    newest = [kind for kind in kinds if kind == "synod"] + [kind for kind in kinds if kind != "synod"][-1:]
+    if options.random and is_asked(long_runs.OPERATIONS, options):
+        figures["long runs"] = long_runs.measure(newest, size, options)
+    if options.random and is_asked(crowds.OPERATIONS, options) and size == 1:
+        figures["crowds"] = crowds.measure(newest, size, options)
+    if options.random and is_asked(catching_up.OPERATIONS, options) and size == 3:
+        figures["catching up"] = catching_up.measure(newest, options)
     return {"cells": {" ".join(key): row for key, row in cells.items()}, **figures}

@@ -74,8 +74,9 @@ def print_own(cpu):
 
 
 def revision(cluster):
-    return int(cluster.members[0].gateway.range("bench/key")["header"]["revision"])
+    asked = next(member for member in cluster.members if member.running)
+    return int(asked.gateway.range("bench/key")["header"]["revision"])
 
 
 def cpu_seconds(cluster):
-    return sum(member.cpu_seconds() for member in cluster.members)
+    return sum(member.cpu_seconds() for member in cluster.members if member.running)

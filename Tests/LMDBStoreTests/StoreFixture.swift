@@ -39,7 +39,7 @@ extension LayeredStore {
     /// What a durable point begins with.
     func writeOut(_ layers: [MemoryLayer]) throws {
         var writer = LayerWriter(layers, options)
-        while try writer.writePiece(to: file) {}
+        while try writer.writePiece(ofBytes: 2 << 20, to: file) {}
     }
 }
 

@@ -73,13 +73,21 @@ struct StoreCopyTests {
         #expect(try TestClient(server).get("k750") == value)
     }
 
-    @Test("what is written to a store while it is copied is brought to the disk by the thread that copies")
-    func relievesStore() throws {
+    @Test(
+        "what is written to a store while it is copied is brought to the disk, and a failure of that is told",
+        arguments: [false, true])
+    func relievesStore(fails: Bool) throws {
         let directory = try DataDirectory.open(NSTemporaryDirectory() + "synod-keeper-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(atPath: directory.path) }
         let folders = try StoreFolders(directory) { path in
             var options = LMDBStore.Options()
             options.layers.memoryBytes = 1 << 20
+            if fails {
+                options.writeBack = { _ in
+                    errno = EIO
+                    return -1
+                }
+            }
             return try LMDBStore.open(path, options: options)
         }
         let store = try folders.open(folders.current)
@@ -99,7 +107,8 @@ struct StoreCopyTests {
         host.take(into: &told, until: nil)
         keeper.stop()
         thread.join()
-        guard case .storeCopied(.success(let copy))? = told.first else {
+        if fails, case .storeFailed? = told.first { return #expect(store.syncFailure != nil) }
+        guard !fails, case .storeCopied(.success(let copy))? = told.first else {
             Issue.record("\(told)")
             return
         }

@@ -2,6 +2,7 @@ import Automata
 import Coordination
 import Foundation
 import Glibc
+import LayeredStore
 import Synchronization
 
 @testable import Runtime
@@ -196,5 +197,6 @@ extension MemoryStore: ServerStore {
     public var isBehind: Bool { false }
     public var isFull: Bool { false }
     public var syncFailure: StoreError? { nil }
+    public func synchronize(at pace: PointPace) throws { try synchronize() }
     public func openPoint() throws -> any OrderedView { try openView() }
 }

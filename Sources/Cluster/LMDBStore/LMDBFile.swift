@@ -31,7 +31,7 @@ final class LMDBFile: DataFile {
 
     func makeView() -> any DataFileView { ReadView(environment) }
 
-    func write(_ body: (any OrderedTransaction) throws -> Void) throws {
+    func write(_ body: (any DataFileTransaction) throws -> Void) throws {
         let transaction = WriteTransaction(environment)
         try transaction.begin()
         do { try body(transaction) } catch {
@@ -48,6 +48,12 @@ final class LMDBFile: DataFile {
             }
         }
         changes.add(1, ordering: .releasing)
+    }
+
+    func writeBack() throws {
+        if options.synchronises, options.writeBack(environment.descriptor) != 0 {
+            throw StoreError(system: "writing back", StoreDirectory.dataName)
+        }
     }
 
     // MARK: Points

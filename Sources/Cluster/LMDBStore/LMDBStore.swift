@@ -1,3 +1,4 @@
+import CLinux
 import Coordination
 import Glibc
 import LayeredStore
@@ -13,6 +14,8 @@ public enum LMDBStore {
         /// Makes what was written to a file durable; returns 0, or -1 with `errno` set. Tests bring one that fails,
         /// or that notes what it was asked for.
         public var sync: @Sendable (_ descriptor: Int32) -> Int32 = { fdatasync($0) }
+        /// Hands a file's changed pages to the disk; returns like `sync`.
+        public var writeBack: @Sendable (_ descriptor: Int32) -> Int32 = { linux_write_back($0) }
         /// How large the data file may become. nil: as large as the process has addresses for, up to 1 TiB.
         public var mapBytes: Int?
         public var layers = LayeredStore.Options()

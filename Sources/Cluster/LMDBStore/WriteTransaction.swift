@@ -1,9 +1,13 @@
 import CLMDB
 import Coordination
 import Glibc
+import LayeredStore
 
 /// A transaction of the data file that writes. There is one at a time.
-final class WriteTransaction: TableView, OrderedTransaction {
+final class WriteTransaction: TableView, DataFileTransaction {
+    private(set) var changedBytes = 0
+    private var lastPage = 0
+
     init(_ environment: Environment) { super.init(environment, isWriting: true) }
 
     func begin() throws {
@@ -29,32 +33,58 @@ final class WriteTransaction: TableView, OrderedTransaction {
     }
 
     func put(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable) throws {
-        precondition(!key.isEmpty, "a key is never empty")
-        releaseCursors(of: table)
-        if LongKeys.isLong(key) { return try longKeys(in: table).put(value, for: key) }
-        var raw = MDB_val(key)
-        var stored = MDB_val(value)
-        try check(mdb_put(transaction, database(of: table), &raw, &stored, 0), "writing")
+        try write(value, for: key, in: table, flags: 0)
     }
 
     func append(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable) throws
     {
-        if LongKeys.isLong(key) { return try put(value, for: key, in: table) }
+        try write(value, for: key, in: table, flags: MDB_APPEND)
+    }
+
+    private func write(
+        _ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable, flags: Int32
+    ) throws {
         precondition(!key.isEmpty, "a key is never empty")
         releaseCursors(of: table)
+        if LongKeys.isLong(key) {
+            changedBytes += environment.pageBytes + key.count + value.count
+            return try longKeys(in: table).put(value, for: key)
+        }
         var raw = MDB_val(key)
         var stored = MDB_val(value)
-        let code = mdb_put(transaction, database(of: table), &raw, &stored, UInt32(MDB_APPEND))
+        // The library only makes room for the value, and so tells on which page it lies.
+        let code = mdb_put(transaction, database(of: table), &raw, &stored, UInt32(flags | MDB_RESERVE))
         // The caller was wrong about the order: the entry belongs elsewhere.
         if code == MDB_KEYEXIST { return try put(value, for: key, in: table) }
-        try check(code, "appending")
+        try check(code, flags == MDB_APPEND ? "appending" : "writing")
+        if let start = value.baseAddress { stored.mv_data.copyMemory(from: start, byteCount: value.count) }
+        count(stored)
     }
 
     func remove(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws -> Bool {
         guard !key.isEmpty else { return false }
         releaseCursors(of: table)
-        if LongKeys.isLong(key) { return try longKeys(in: table).remove(key) }
+        if LongKeys.isLong(key) {
+            changedBytes += environment.pageBytes
+            return try longKeys(in: table).remove(key)
+        }
+        var cursor: OpaquePointer?
+        try check(mdb_cursor_open(transaction, database(of: table), &cursor), "removing")
+        defer { mdb_cursor_close(cursor) }
         var raw = MDB_val(key)
-        return try found(mdb_del(transaction, database(of: table), &raw, nil), "removing")
+        var stored = MDB_val()
+        guard try found(mdb_cursor_get(cursor, &raw, &stored, MDB_SET_KEY), "removing") else { return false }
+        try check(mdb_cursor_del(cursor, 0), "removing")
+        count(raw)
+        return true
+    }
+
+    /// Rows come in order, so a row on another page than the row before has changed one more page.
+    private func count(_ stored: MDB_val) {
+        let pageBytes = environment.pageBytes
+        // An empty value stands at the end of its row, which may be the end of the page.
+        let page = (Int(bitPattern: stored.mv_data) - 1) / pageBytes
+        if page != lastPage { changedBytes += (1 + stored.mv_size / pageBytes) * pageBytes }
+        lastPage = page
     }
 }

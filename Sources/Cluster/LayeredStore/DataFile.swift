@@ -10,7 +10,10 @@ public protocol DataFile: AnyObject, Sendable {
     func makeView() -> any DataFileView
     /// Commits what `body` writes; nobody else writes meanwhile. Nothing of it is there when this throws, with `.full`
     /// where the disk has no room. Committed is not durable.
-    func write(_ body: (any OrderedTransaction) throws -> Void) throws
+    func write(_ body: (any DataFileTransaction) throws -> Void) throws
+    /// Hands what is committed to the disk and waits until the disk has taken it, so that `synchronize` finds
+    /// little to do. It makes nothing durable. Throws like `synchronize`, with the same consequences.
+    func writeBack() throws
 
     // MARK: points
 
@@ -33,6 +36,11 @@ public protocol DataFile: AnyObject, Sendable {
     /// Whether the disk refused that when it was asked last.
     var isSpaceLow: Bool { get }
     var size: DataFileSize { get }
+}
+
+public protocol DataFileTransaction: OrderedTransaction {
+    /// About how many bytes of the file it has changed so far, when it writes in the order of the keys.
+    var changedBytes: Int { get }
 }
 
 public struct DataFileSize: Hashable, Sendable {

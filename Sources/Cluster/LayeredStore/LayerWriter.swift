@@ -33,12 +33,11 @@ struct LayerWriter {
 
     /// One transaction of the file, which has its pages in memory until it is committed. Each leads to the pages above
     /// those that it changes once more. False when nothing was left to write.
-    mutating func writePiece(to file: any DataFile) throws -> Bool {
+    mutating func writePiece(ofBytes limit: Int, to file: any DataFile) throws -> Bool {
         guard findRow() != nil else { return false }
         try file.write { transaction in
             var rows = 0
-            var bytes = 0
-            while rows < options.pieceRows, bytes < options.pieceBytes, let node = findRow() {
+            while rows < options.pieceRows, transaction.changedBytes < limit, let node = findRow() {
                 if node.isRemoval {
                     _ = try transaction.remove(node.key, in: table)
                 } else if table == .history {
@@ -47,7 +46,6 @@ struct LayerWriter {
                     try transaction.put(node.value, for: node.key, in: table)
                 }
                 rows += 1
-                bytes += node.key.count + node.value.count
                 cursor.next()
             }
         }

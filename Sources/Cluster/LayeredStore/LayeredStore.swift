@@ -17,9 +17,8 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         /// What is kept in memory at most before a write waits until it is in the data file. A host that synchronises
         /// while `isBehind` says so never comes to that.
         public var memoryBytes = 256 << 20
-        /// What goes to the data file at once.
-        public var pieceRows = 2_000
-        public var pieceBytes = 2 << 20
+        /// The most rows that go to the data file at once; `PointPace` bounds their bytes.
+        public var pieceRows = 10_000
         public init() {}
     }
 
@@ -155,17 +154,19 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
     /// Throws `.full` where the disk has no room; `syncFailure` is nil then, nothing is lost and a later call may
     /// pass. After a sync has failed every further call does, and so does every write, as what is read may be wrong: the
     /// system takes what it could not write for written. Only `openPoint` can be relied on then.
-    public func synchronize() throws {
+    public func synchronize() throws { try synchronize(at: .brisk) }
+
+    public func synchronize(at pace: PointPace) throws {
         try pointLock.withLock { _ in
-            var steps = try beginPoint()
+            var steps = try beginPoint(at: pace)
             while try steps.next() {}
         }
     }
 
     /// What `synchronize` does, for a host that lets others write between its steps. Only one such thing at a time.
-    package func beginPoint() throws -> PointSteps {
+    package func beginPoint(at pace: PointPace = .gentle) throws -> PointSteps {
         if let syncFailure { throw syncFailure }
-        return PointSteps(self, sealed: seal())
+        return PointSteps(self, sealed: seal(), pace: pace)
     }
 
     /// What a sync has failed with: what is read may be wrong since, and no later `synchronize` passes.
@@ -214,7 +215,9 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
 
     /// Whether so much has been written since the last `synchronize` that the caller should let it come to an end
     /// before writing more.
-    public var isBehind: Bool { bytesWrittenSincePoint >= options.memoryBytes / 2 }
+    public var isBehind: Bool { bytesWrittenSincePoint >= bytesBehind }
+
+    var bytesBehind: Int { options.memoryBytes / 2 }
 
     /// Whether the next write synchronises before it begins.
     public var isFull: Bool { bytesWrittenSincePoint >= options.memoryBytes }

@@ -2,7 +2,7 @@ import Coordination
 
 /// The steps by which what is committed becomes the point, which a restart finds:
 ///
-///     sealed layers ─► data file, a piece a step ─► they go ─► what the file has is held ─► sync ─► point ─► that before goes
+///     sealed layers ─► file and disk, a piece a step ─► they go ─► what the file has is held ─► sync ─► point ─► that before goes
 ///
 /// A server takes one step after the other on a thread of its own; a simulation lets others write between them, and crashes
 /// there. Whoever begins again after a step has thrown begins from the start.
@@ -16,10 +16,12 @@ public struct PointSteps {
     }
 
     private let store: LayeredStore
+    private let pace: PointPace
     private var stage: Stage
 
-    init(_ store: LayeredStore, sealed: [MemoryLayer]) {
+    init(_ store: LayeredStore, sealed: [MemoryLayer], pace: PointPace) {
         self.store = store
+        self.pace = pace
         stage = sealed.isEmpty ? .holding : .writingOut(LayerWriter(sealed, store.options))
     }
 
@@ -27,7 +29,10 @@ public struct PointSteps {
     public mutating func next() throws -> Bool {
         switch stage {
         case .writingOut(var writer):
-            if try store.room.whileWritingOut({ try writer.writePiece(to: store.file) }) {
+            let bytes = pace.pieceBytes(
+                withBytesInMemory: store.bytesWrittenSincePoint, behindAt: store.bytesBehind)
+            if try store.room.whileWritingOut({ try writer.writePiece(ofBytes: bytes, to: store.file) }) {
+                try store.notingSyncFailure { try store.file.writeBack() }
                 stage = .writingOut(writer)
             } else {
                 store.dropSealed()

@@ -128,6 +128,7 @@ public struct MemberCore: Automaton, Sendable {
             lookAround()
         case .timerFired(let timer): step(.timerFired(timer), &outputs)
         case .beat(let reading):
+            replica.freeTrimmed()
             onBeat(reading, &outputs)
             lookAround()
         case .reached(let processes): onReached(processes, &outputs)

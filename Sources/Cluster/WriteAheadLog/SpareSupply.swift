@@ -27,7 +27,7 @@ final class SpareSupply: @unchecked Sendable {
 
     /// How many spares are kept; what exceeds them is deleted.
     private static let spareCount = 2
-    private static let stepBytes = 1 << 20
+    private static let stepBytes = 256 << 10
     private static let secondsBetweenTries = 1
 
     init(directory: String, options: WriteAheadLog.Options, spares: [String]) {

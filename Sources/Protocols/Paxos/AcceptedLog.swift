@@ -20,17 +20,23 @@ public struct AcceptedLog: Hashable, Sendable {
 
     /// The slot before the first that is kept. Everything up to it is chosen and was trimmed.
     public private(set) var floor: Slot
-    /// `entries[i]` is that of slot floor + 1 + i.
+    /// `entries[trimmed + i]` is that of slot floor + 1 + i.
     private var entries: [Entry] = []
+    /// So many entries at the front are trimmed, and so many of those are freed. Freeing 100,000 at once
+    /// would hold up every request for some 10 ms, so each write frees a few.
+    private var trimmed = 0
+    private var freed = 0
     /// Ascending; neighbours differ in their ballot; the first begins at floor + 1 when there are entries.
     public private(set) var runs: [Run] = []
 
     public init(floor: Slot = .zero) { self.floor = floor }
 
     /// The highest accepted slot; the floor when there is none.
-    public var last: Slot { floor.advanced(by: entries.count) }
-    public var count: Int { entries.count }
-    public var isEmpty: Bool { entries.isEmpty }
+    public var last: Slot { floor.advanced(by: count) }
+    public var count: Int { entries.count - trimmed }
+    public var isEmpty: Bool { count == 0 }
+    /// Trimmed entries that still take memory.
+    package var unfreedCount: Int { trimmed - freed }
 
     /// The entry at a slot above the floor and not above `last`.
     public subscript(slot: Slot) -> Entry { entries[index(slot)] }
@@ -89,6 +95,7 @@ public struct AcceptedLog: Hashable, Sendable {
     mutating func write(_ new: [Entry], at first: Slot, ballot: Ballot) {
         precondition(first > floor && first <= last.next, "\(first) leaves a hole after \(last)")
         guard !new.isEmpty else { return }
+        freeTrimmed(atMost: 64 + 4 * new.count)
         if first == last.next {
             entries.append(contentsOf: new)
             if runs.last?.ballot != ballot { runs.append(Run(first: first, ballot: ballot)) }
@@ -114,17 +121,41 @@ public struct AcceptedLog: Hashable, Sendable {
     mutating func raiseFloor(to newFloor: Slot) {
         guard newFloor > floor else { return }
         if newFloor >= last {
-            self = AcceptedLog(floor: newFloor)
-            return
+            runs = []
+            trimmed = entries.count
+        } else {
+            let first = Run(first: newFloor.next, ballot: ballot(at: newFloor.next))
+            runs.removeAll { $0.first <= newFloor.next }
+            runs.insert(first, at: 0)
+            trimmed = index(newFloor.next)
         }
-        let first = Run(first: newFloor.next, ballot: ballot(at: newFloor.next))
-        runs.removeAll { $0.first <= newFloor.next }
-        runs.insert(first, at: 0)
-        entries.removeFirst(Int(newFloor.rawValue - floor.rawValue))
         floor = newFloor
+        freeTrimmed()
     }
 
-    private func index(_ slot: Slot) -> Int { Int(slot.rawValue - floor.rawValue) - 1 }
+    /// Changes nothing that can be read.
+    mutating func freeTrimmed(atMost limit: Int = 2_048) {
+        guard trimmed > 0 else { return }
+        let end = min(trimmed, freed + limit)
+        for index in freed..<end { entries[index] = .noop }
+        freed = end
+        guard freed == trimmed else { return }
+        entries.removeFirst(trimmed)
+        (trimmed, freed) = (0, 0)
+    }
+
+    private func index(_ slot: Slot) -> Int { trimmed + Int(slot.rawValue - floor.rawValue) - 1 }
+
+    public static func == (one: AcceptedLog, other: AcceptedLog) -> Bool {
+        one.floor == other.floor && one.runs == other.runs
+            && one.entries[one.trimmed...] == other.entries[other.trimmed...]
+    }
+
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(floor)
+        hasher.combine(entries[trimmed...])
+        hasher.combine(runs)
+    }
 }
 
 /// A stretch of what an acceptor has accepted, as a promise carries it.

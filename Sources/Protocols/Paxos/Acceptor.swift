@@ -62,4 +62,7 @@ public struct Acceptor: Hashable, Sendable {
 
     /// Forgets every slot up to `slot`. They must be chosen and held by a state machine.
     public mutating func trim(upTo slot: Slot) { accepted.raiseFloor(to: slot) }
+
+    /// Frees some trimmed entries. Accepting does that too; an idle acceptor needs this call.
+    package mutating func freeTrimmed() { accepted.freeTrimmed() }
 }

@@ -54,6 +54,14 @@ static inline int linux_pass_by_cache(int descriptor, int passes) {
     return flags >= 0 && fcntl(descriptor, F_SETFL, passes ? flags | __O_DIRECT : flags & ~__O_DIRECT) == 0;
 }
 
+/// Writes a file's changed pages and waits for the disk, which may keep them in its cache (sync_file_range(2)). An error is
+/// told once, and so not by the next fdatasync(2). A system without the call leaves all to that, and this returns 0.
+static inline int linux_write_back(int descriptor) {
+    const unsigned write_and_wait = 1 | 2 | 4;
+    if (syscall(SYS_sync_file_range, descriptor, (off_t)0, (off_t)0, write_and_wait) == 0) return 0;
+    return errno == ENOSYS || errno == EOPNOTSUPP || errno == EINVAL || errno == ESPIPE || errno == EPERM ? 0 : -1;
+}
+
 /// Takes the pages of a file that are on the disk out of the system's cache.
 static inline void linux_forget_pages(int descriptor) { posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED); }
 

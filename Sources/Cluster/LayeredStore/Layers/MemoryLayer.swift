@@ -4,7 +4,6 @@ import Synchronization
 /// What transactions have written since the layer was begun, in memory. The one in use takes what is written; a sealed
 /// one is on its way to the data file and does not change.
 final class MemoryLayer: @unchecked Sendable {
-    private let arena = Arena()
     private let lists: [SkipList]
 
     // The writer's, while the layer is in use.
@@ -14,7 +13,7 @@ final class MemoryLayer: @unchecked Sendable {
     private let publishedSize = Atomic<Int>(0)
 
     init() {
-        lists = StoreTable.allCases.map { [arena] _ in SkipList(arena) }
+        lists = StoreTable.allCases.map { _ in SkipList() }
     }
 
     /// About what it takes in memory, without what has room for more; any thread.

@@ -7,7 +7,10 @@ import Coordination
 /// A copy-on-write tree would copy a path for every transaction while a reader is open. Here a view is a
 /// transaction's number, and a transaction that fails is unlinked.
 final class SkipList: @unchecked Sendable {
-    private let arena: Arena
+    /// A search passes mostly versions with several links. They lie together, apart from the others and from
+    /// other tables, so that they stay in the processor's cache.
+    private let tall = Arena()
+    private let flat = Arena()
     private let head: RowNode
 
     // The writer's.
@@ -18,11 +21,10 @@ final class SkipList: @unchecked Sendable {
     private var before: [RowNode]
     private var random: UInt64 = 0x9E37_79B9_7F4A_7C15
 
-    init(_ arena: Arena) {
-        self.arena = arena
+    init() {
         let empty = UnsafeRawBufferPointer(start: nil, count: 0)
         head = RowNode(
-            at: arena.allocate(RowNode.byteCount(height: RowNode.highest, key: 0, value: 0)),
+            at: tall.allocate(RowNode.byteCount(height: RowNode.highest, key: 0, value: 0)),
             height: RowNode.highest, key: empty, value: empty, transaction: 0)
         tails = Array(repeating: head, count: RowNode.highest)
         before = tails
@@ -103,6 +105,7 @@ final class SkipList: @unchecked Sendable {
         }
         let height = drawHeight()
         let bytes = RowNode.byteCount(height: height, key: key.count, value: value?.count ?? 0)
+        let arena = height > 1 ? tall : flat
         let node = RowNode(
             at: arena.allocate(bytes), height: height, key: key, value: value, transaction: transaction)
         for level in 0..<height {

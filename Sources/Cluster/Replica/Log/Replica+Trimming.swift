@@ -15,23 +15,31 @@ extension Replica {
         trim(&outputs)
     }
 
+    /// To be called from time to time, so that an idle replica gives back the memory of trimmed entries.
+    package mutating func freeTrimmed() { acceptor.freeTrimmed() }
+
     /// Drops what lies further behind the stored slot than members may lag, a quarter of that at a time.
     private mutating func trim(_ outputs: inout [ReplicaOutput]) {
-        let log = acceptor.accepted
-        guard storedUpTo > log.floor else { return }
-        var count = Int(storedUpTo.rawValue - log.floor.rawValue)
-        var bytes = log.sizeHint(after: log.floor, through: storedUpTo)
-        guard
-            count > settings.catchUpEntries + settings.catchUpEntries / 4
-                || bytes > settings.catchUpBytes + settings.catchUpBytes / 4
-        else { return }
-        var floor = log.floor
-        while floor < storedUpTo, count > settings.catchUpEntries || bytes > settings.catchUpBytes {
-            floor = floor.next
-            count -= 1
-            bytes -= log[floor].sizeHint
-        }
+        guard let floor = dueFloor(of: acceptor.accepted) else { return }
         acceptor.trim(upTo: floor)
         outputs.append(.trim(before: floor.next))
+    }
+
+    /// Looks only at about as many entries as stay: twenty times as many may go.
+    private func dueFloor(of log: AcceptedLog) -> Slot? {
+        guard storedUpTo > log.floor else { return nil }
+        let count = Int(storedUpTo.rawValue - log.floor.rawValue)
+        guard
+            count > settings.catchUpEntries + settings.catchUpEntries / 4
+                || log.sizeHint(after: log.floor, through: storedUpTo)
+                    > settings.catchUpBytes + settings.catchUpBytes / 4
+        else { return nil }
+        var floor = log.floor.advanced(by: max(0, count - settings.catchUpEntries))
+        var bytes = log.sizeHint(after: floor, through: storedUpTo)
+        while floor < storedUpTo, bytes > settings.catchUpBytes {
+            floor = floor.next
+            bytes -= log[floor].sizeHint
+        }
+        return floor
     }
 }

@@ -70,7 +70,7 @@ final class StoreMaintenance: Sendable {
         case .synchronize(let slot):
             do {
                 let begun = MonotonicClock.now()
-                try store.store.synchronize()
+                try store.store.synchronize(at: .gentle)
                 instruments.storeSync.record(MonotonicClock.now().since(begun))
                 host.send(.stored(upTo: slot))
             } catch {

@@ -67,7 +67,7 @@ final class SimulatedDataFile: DataFile, @unchecked Sendable {
 
     // MARK: transactions
 
-    func write(_ body: (any OrderedTransaction) throws -> Void) throws {
+    func write(_ body: (any DataFileTransaction) throws -> Void) throws {
         guard !lacksRoom else {
             lacksRoom = false
             throw Self.noRoom
@@ -79,6 +79,11 @@ final class SimulatedDataFile: DataFile, @unchecked Sendable {
             try append(rows.framed)
         }
         number += 1
+    }
+
+    /// The page cache may write any page at any time. New here is only that a sync's failure may come early.
+    func writeBack() throws {
+        if failingSync?.after == 0, number.isMultiple(of: 3) { try synchronize() }
     }
 
     private func append(_ bytes: [UInt8]) throws {

@@ -1,13 +1,16 @@
 import Automata
 import Coordination
+import LayeredStore
 
 /// A transaction that notes what is written, for a restart to write again. Each row has its table (1), 1 where it was put and
 /// 0 where it was removed, its key, and what was put.
-final class WrittenRows: OrderedTransaction {
+final class WrittenRows: DataFileTransaction {
     private let transaction: any OrderedTransaction
     private var bytes: [UInt8] = []
 
     init(_ transaction: any OrderedTransaction) { self.transaction = transaction }
+
+    var changedBytes: Int { bytes.count }
 
     /// With length (4) and check (4) in front.
     var framed: [UInt8] {

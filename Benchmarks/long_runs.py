@@ -1,0 +1,77 @@
+"""The slowest puts, in runs that are long enough to meet several of the store's durable points, and what a large store costs.
+
+tail: a fresh cluster for each number of keys and each server, one after the other, so that no server's work in the
+background delays another's. Values have 100 bytes. One process holds 100,000, a million and ten million keys, three hold
+100,000; --scale multiplies keys and requests. Memory of the process is RssAnon, that of files' pages RssFile.
+The row `bare` is the machine's floor (`bare_write.py`).
+"""
+
+import argparse
+from typing import Any
+
+import bare_write
+from figures import PERCENTILES, Cell, cpu_seconds, processes, revision
+from harness.report import expect
+from harness.servers import Cluster, Member
+from load import generate
+
+OPERATIONS = ["tail"]
+KEYS = {1: (100_000, 1_000_000, 10_000_000), 3: (100_000,)}
+# In flight: connections and streams on each, and requests.
+SHAPES = {1: (1, 50_000), 256: (16, 1_000_000)}
+FLAGS = [f"--quota-backend-bytes={16 << 30}"]
+PREFIX = "bench/random/"
+HEAD = (f"{'keys':>10}{'in flight':>10}  {'server':<9}{'ops/s':>9}"
+        + "".join(f"{name + ' ms':>10}" for name in [*PERCENTILES, "worst"]) + f"{'CPU µs':>8}")
+
+Figures = dict[str, float]
+
+
+def scaled(count: int, options: argparse.Namespace) -> int:
+    return max(1_000, int(count * options.scale))
+
+
+def put(cluster: Cluster, count: int, keys: int, in_flight: int, **options: Any) -> Figures:
+    """Puts at the leader, to keys that are drawn evenly unless they are asked for `in_order`."""
+    width = SHAPES[in_flight][0]
+    before, cpu, cell = revision(cluster), cpu_seconds(cluster), Cell()
+    said, times = generate(
+        cluster.leader().client_port, count, width, width, keys=keys, key=PREFIX, value_bytes=100, patience=120, **options)
+    cell.add(said["seconds"], cpu_seconds(cluster) - cpu, times)
+    expect(revision(cluster) - before == count, f"the revision did not grow by {count}")
+    return {**cell.figures(), "worst": said["worst"] / 1000}
+
+
+def fill(cluster: Cluster, keys: int) -> Figures:
+    return put(cluster, keys, keys, 256, in_order=True)
+
+
+def mebibytes(member: Member) -> Figures:
+    names = {"peak": "VmHWM", "process": "RssAnon", "files' pages": "RssFile"}
+    return {name: member.reading(field) / 1024 for name, field in names.items()}
+
+
+def print_load(keys: int, in_flight: int, kind: str, figures: Figures) -> None:
+    waits = "".join(f"{figures[name]:>10.2f}" for name in [*PERCENTILES, "worst"])
+    print(f"{keys:>10,}{in_flight:>10}  {kind:<9}{figures['rate']:>9.0f}{waits}{figures['cpu']:>8.1f}", flush=True)
+
+
+def measure_one(kind: str, size: int, keys: int, options: argparse.Namespace) -> dict[str, Figures]:
+    rows = {}
+    with Cluster(kind, size, FLAGS) as cluster:
+        fill(cluster, keys)
+        for in_flight in (flight for flight in SHAPES if flight in options.in_flight):
+            rows[str(in_flight)] = put(cluster, scaled(SHAPES[in_flight][1], options), keys, in_flight, seed=in_flight)
+            print_load(keys, in_flight, kind, rows[str(in_flight)])
+        rows["MiB"] = mebibytes(cluster.leader())
+    print(f"{'':>22}{kind:<9}MiB: " + ", ".join(f"{name} {value:.0f}" for name, value in rows["MiB"].items()), flush=True)
+    return rows
+
+
+def measure(kinds: list[str], size: int, options: argparse.Namespace) -> dict[int, dict[str, dict[str, Figures]]]:
+    """{keys: {server: {in flight or "MiB": figures}}}"""
+    print(f"{processes(size)}, long runs of puts\n{HEAD}", flush=True)
+    if size == 1 and 1 in options.in_flight:
+        print_load(0, 1, "bare", bare_write.measure(scaled(SHAPES[1][1], options)))
+    counts = dict.fromkeys(scaled(count, options) for count in KEYS.get(size, KEYS[3]))
+    return {keys: {kind: measure_one(kind, size, keys, options) for kind in kinds} for keys in counts}

@@ -1,0 +1,104 @@
+import Coordination
+import Glibc
+import Synchronization
+import Testing
+
+@testable import LMDBStore
+@testable import LayeredStore
+
+/// Counts the pieces that are handed to the disk, and fails them when told to.
+private final class Disk: Sendable {
+    let pieces = Atomic<Int>(0)
+    let failure = Atomic<Int32>(0)
+
+    var options: LMDBStore.Options {
+        var options = LMDBStore.Options()
+        options.writeBack = { [self] _ in
+            pieces.add(1, ordering: .relaxed)
+            errno = failure.load(ordering: .relaxed)
+            return errno == 0 ? 0 : -1
+        }
+        return options
+    }
+
+    func pieces(of store: LayeredStore, at pace: PointPace) throws -> Int {
+        pieces.store(0, ordering: .relaxed)
+        try store.synchronize(at: pace)
+        return pieces.load(ordering: .relaxed)
+    }
+}
+
+@Suite("A point in pieces") struct PieceTests {
+    let directory = TestDirectory()
+    private let disk = Disk()
+    private let value = [UInt8](repeating: 7, count: 100)
+
+    private func key(_ number: Int) -> [UInt8] { bytes("key\(100_000 + number)") }
+
+    /// 24,000 rows, about 34 on each page.
+    private func filled() throws -> LayeredStore {
+        let store = try LMDBStore.open(directory.store, options: disk.options)
+        try store.write { for number in 0..<24_000 { try $0.append(value, for: key(number), in: .history) } }
+        try store.synchronize()
+        return store
+    }
+
+    @Test("a piece is measured in pages, not in rows", arguments: [false, true])
+    func pages(removes: Bool) throws {
+        let store = try filled()
+        func change(_ numbers: StrideTo<Int>) throws -> Int {
+            try store.write { transaction in
+                for number in numbers {
+                    if removes {
+                        try transaction.remove(key(number), in: .history)
+                    } else {
+                        try transaction.put(value.reversed() + [1], for: key(number), in: .history)
+                    }
+                }
+            }
+            return try disk.pieces(of: store, at: .gentle)
+        }
+        // 240 rows each time, and a piece has 48 KiB.
+        let pagesOfPiece = (48 << 10) / Int(getpagesize())
+        #expect(try change(stride(from: 0, to: 24_000, by: 100)) >= 200 / pagesOfPiece)
+        #expect(try change(stride(from: 1_001, to: 1_241, by: 1)) <= 5)
+        #expect(
+            try store.read { try $0.value(of: key(1_240), in: .history) } == (removes ? nil : value + [1]))
+    }
+
+    @Test("a caller that waits for the point gets large pieces")
+    func brisk() throws {
+        let store = try filled()
+        try store.write {
+            for number in stride(from: 0, to: 24_000, by: 100) {
+                try $0.put([], for: key(number), in: .history)
+            }
+        }
+        #expect(try disk.pieces(of: store, at: .brisk) == 1)
+    }
+
+    @Test("gentle pieces grow with the bytes in memory, and are largest before writes have to stop")
+    func growing() {
+        let sizes = [0, 8, 16, 64, 96].map {
+            PointPace.gentle.pieceBytes(withBytesInMemory: $0 << 20, behindAt: 128 << 20) >> 10
+        }
+        #expect(sizes == [48, 48, 304, 512, 2_048])
+    }
+
+    @Test("a piece that the disk does not take is a failed sync", arguments: [EIO, ENOSPC])
+    func failed(code: Int32) throws {
+        do {
+            let store = try filled()
+            try store.write { try $0.put([1], for: key(0), in: .history) }
+            disk.failure.store(code, ordering: .relaxed)
+            #expect(throws: StoreError.self) { try store.synchronize(at: .gentle) }
+            disk.failure.store(0, ordering: .relaxed)
+            #expect(store.syncFailure?.code == (code == EIO ? .failed : .full))
+            #expect(throws: StoreError.self, "the system tells of the error only once") {
+                try store.synchronize()
+            }
+        }
+        let store = try LMDBStore.open(directory.store, options: disk.options)
+        #expect(try store.read { try $0.value(of: key(0), in: .history) } == value)
+    }
+}
