@@ -31,6 +31,8 @@ struct AcceptanceWitness {
     private var chosenAt: [Ballot] = []
     /// In force after what is chosen.
     private(set) var configuration: Configuration
+    /// Former members. Their removal is chosen, though no process may have had room to apply it yet.
+    private(set) var removed: [ProcessID] = []
     /// What is durably accepted in slots after those.
     private var votes: [Slot: [Vote]] = [:]
     /// What the owner of each ballot has proposed.
@@ -171,7 +173,9 @@ struct AcceptanceWitness {
             votes[lastChosen.next] = nil
             chosen.append(quorum.entry)
             chosenAt.append(quorum.ballot)
-            if case .configuration(_, let next) = quorum.entry { configuration = next }
+            guard case .configuration(_, let next) = quorum.entry else { continue }
+            removed = (removed + configuration.voters + configuration.learners).filter { !next.isMember($0) }
+            configuration = next
         }
     }
 

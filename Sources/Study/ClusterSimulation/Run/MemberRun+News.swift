@@ -77,7 +77,7 @@ extension MemberRun {
             case .letGo(let complaint): throw Violation(.durability, "\(process) sent \(complaint)")
             case .asksForRoster(let links): answerWithRoster(process, from: links)
             case .toldRemoved:
-                guard judge.membership.wasRemoved(process) else {
+                guard witness.removed.contains(process) else {
                     throw Violation(.invariant, "a roster names \(process) as removed, and it was not")
                 }
                 statistics.note(.toldRemoved)
