@@ -47,12 +47,12 @@ private final class Disk: Sendable {
     func pages(removes: Bool) throws {
         let store = try filled()
         func change(_ numbers: StrideTo<Int>) throws -> Int {
-            try store.write { transaction in
-                for number in numbers {
+            for number in numbers {
+                try store.write { transaction in
                     if removes {
-                        try transaction.remove(key(number), in: .history)
+                        _ = try transaction.remove(key(number), in: .history)
                     } else {
-                        try transaction.put(value.reversed() + [1], for: key(number), in: .history)
+                        try transaction.put(value + [1], for: key(number), in: .history)
                     }
                 }
             }
@@ -62,27 +62,29 @@ private final class Disk: Sendable {
         let pagesOfPiece = (48 << 10) / Int(getpagesize())
         #expect(try change(stride(from: 0, to: 24_000, by: 100)) >= 200 / pagesOfPiece)
         #expect(try change(stride(from: 1_001, to: 1_241, by: 1)) <= 5)
-        #expect(
-            try store.read { try $0.value(of: key(1_240), in: .history) } == (removes ? nil : value + [1]))
+        let found = try store.read { try $0.value(of: key(1_240), in: .history) }
+        #expect(found == (removes ? nil : value + [1]))
     }
 
-    @Test("a caller that waits for the point gets large pieces")
-    func brisk() throws {
-        let store = try filled()
-        try store.write {
-            for number in stride(from: 0, to: 24_000, by: 100) {
-                try $0.put([], for: key(number), in: .history)
+    @Test(
+        "pieces are larger after large batches, and largest when the caller waits or memory runs out",
+        arguments: [
+            (PointPace.gentle, 1, 256 << 20, 16...30), (.gentle, 240, 256 << 20, 2...3),
+            (.brisk, 1, 256 << 20, 1...1), (.gentle, 1, 64 << 10, 1...1),
+        ])
+    func paces(pace: PointPace, batch: Int, memoryBytes: Int, expected: ClosedRange<Int>) throws {
+        _ = try filled()
+        var options = disk.options
+        options.layers.memoryBytes = memoryBytes
+        let store = try LMDBStore.open(directory.store, options: options)
+        for first in stride(from: 0, to: 240, by: batch) {
+            try store.write { transaction in
+                for row in first..<first + batch {
+                    try transaction.put(value, for: key(row * 100), in: .history)
+                }
             }
         }
-        #expect(try disk.pieces(of: store, at: .brisk) == 1)
-    }
-
-    @Test("gentle pieces grow with the bytes in memory, and are largest before writes have to stop")
-    func growing() {
-        let sizes = [0, 8, 16, 64, 96].map {
-            PointPace.gentle.pieceBytes(withBytesInMemory: $0 << 20, behindAt: 128 << 20) >> 10
-        }
-        #expect(sizes == [48, 48, 304, 512, 2_048])
+        #expect(expected ~= (try disk.pieces(of: store, at: pace)))
     }
 
     @Test("a piece that the disk does not take is a failed sync", arguments: [EIO, ENOSPC])

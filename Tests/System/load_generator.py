@@ -8,11 +8,16 @@ what no server should.
 """
 
 import argparse
+import json
+import os
+import subprocess
+import sys
+import tempfile
 
 from generator import etcd_server, scripted_http2, scripted_sessions, znodes
 from generator.command import build, refused
-from harness import zookeeper
-from harness.report import Report
+from harness import places, zookeeper
+from harness.report import Report, expect
 from harness.servers import KINDS, Cluster
 
 
@@ -31,6 +36,21 @@ def command_lines():
         refused("from 1 to 65535", port, "--count", 1, code=2)
     refused("IPv4", 1, "--count", 1, "--host", "nowhere")
     refused("No such file", 1, "--count", 1, "--latencies", "/nowhere/file")
+
+
+def long_benches():
+    """The benches that take minutes run through at a thousandth of their size, and each has its figures."""
+    with tempfile.NamedTemporaryFile() as file:
+        done = subprocess.run(
+            [sys.executable, os.path.join(places.ROOT, "Benchmarks", "bench.py"), "--servers", "synod", "--no-reads",
+             "--operations", "tail,crowd,catch-up", "--scale", "0.001", "--json", file.name],
+            capture_output=True, text=True, timeout=600)
+        expect(done.returncode == 0, done.stdout + done.stderr)
+        one, three = json.load(file)["etcd"].values()
+    expect(list(one["long runs"]) == ["1000", "10000"], f"long runs: {list(one['long runs'])}")
+    expect(list(one["crowds"]) == ["watchers", "connections"], f"crowds: {list(one['crowds'])}")
+    rows = [row["synod"] for row in three["catching up"].values()]
+    expect(len(rows) == 2 and all(0 < row["p50"] <= row["worst"] for row in rows), f"catching up: {rows}")
 
 
 def against_etcd(kind, report):
@@ -61,6 +81,8 @@ def main():
     report.check("it builds", build)
     if kind in KINDS:
         against_etcd(kind, report)
+    if kind == "synod":
+        report.check("the long benches run", long_benches)
     if kind in zookeeper.KINDS:
         against_zookeeper(kind, report)
     report.check("an answer that is no success is loud", scripted_http2.scripted_answers)

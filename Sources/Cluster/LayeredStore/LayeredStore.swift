@@ -131,6 +131,7 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         do {
             let result = try body(transaction)
             try room.admit(layers, grows: transaction.grows)
+            layers[0].countTransaction()
             layers[0].publishSize()
             try state.withLock { state in
                 // It rests on what was read, which nobody can rely on any more.
@@ -215,9 +216,9 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
 
     /// Whether so much has been written since the last `synchronize` that the caller should let it come to an end
     /// before writing more.
-    public var isBehind: Bool { bytesWrittenSincePoint >= bytesBehind }
+    public var isBehind: Bool { bytesWrittenSincePoint >= options.memoryBytes / 2 }
 
-    var bytesBehind: Int { options.memoryBytes / 2 }
+    var isNearlyBehind: Bool { bytesWrittenSincePoint >= options.memoryBytes * 3 / 8 }
 
     /// Whether the next write synchronises before it begins.
     public var isFull: Bool { bytesWrittenSincePoint >= options.memoryBytes }

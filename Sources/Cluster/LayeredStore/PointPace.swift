@@ -5,20 +5,19 @@
 public enum PointPace: Sendable {
     /// The caller waits for the point, or the file should come out compact.
     case brisk
-    /// Requests go on meanwhile. Pieces are small while few requests come, and grow as writes pile up in
-    /// memory: requests wait for each other then, and small pieces would not keep up with them.
+    /// Requests go on meanwhile, and a piece takes about as long as a batch of them does. Large batches
+    /// mean a heavy load, with which small pieces would not keep up.
     case gentle
 
-    private static let smallest = 48 << 10
-    /// Takes a core for about as long as a full batch of requests does.
-    private static let busy = 512 << 10
-    private static let largest = 2 << 20
-    /// A lone client with small values writes about so much between two points.
-    private static let lightLoad = 8 << 20
+    private static let gentleBytes = (48 << 10)...(512 << 10)
+    private static let briskBytes = 2 << 20
+    /// The file takes so many bytes in the time in which a request with one byte is served.
+    private static let speedOfFile = 32
 
-    /// Bytes of the file that the next piece may change. Writes stop at `behindAt` bytes in memory.
-    func pieceBytes(withBytesInMemory bytes: Int, behindAt limit: Int) -> Int {
-        guard self == .gentle, bytes < limit / 4 * 3 else { return Self.largest }
-        return min(Self.smallest + max(0, bytes - Self.lightLoad) / 32, Self.busy)
+    /// Bytes of the file that a piece may change, after transactions of `batchBytes` on average.
+    func pieceBytes(afterBatchesOf batchBytes: Int) -> Int {
+        guard self == .gentle else { return Self.briskBytes }
+        let bytes = batchBytes * Self.speedOfFile
+        return min(max(bytes, Self.gentleBytes.lowerBound), Self.gentleBytes.upperBound)
     }
 }

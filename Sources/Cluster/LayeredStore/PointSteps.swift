@@ -17,11 +17,13 @@ public struct PointSteps {
 
     private let store: LayeredStore
     private let pace: PointPace
+    private let batchBytes: Int
     private var stage: Stage
 
     init(_ store: LayeredStore, sealed: [MemoryLayer], pace: PointPace) {
         self.store = store
         self.pace = pace
+        batchBytes = sealed.first.map { $0.size / max($0.transactions, 1) } ?? 0
         stage = sealed.isEmpty ? .holding : .writingOut(LayerWriter(sealed, store.options))
     }
 
@@ -29,8 +31,7 @@ public struct PointSteps {
     public mutating func next() throws -> Bool {
         switch stage {
         case .writingOut(var writer):
-            let bytes = pace.pieceBytes(
-                withBytesInMemory: store.bytesWrittenSincePoint, behindAt: store.bytesBehind)
+            let bytes = (store.isNearlyBehind ? .brisk : pace).pieceBytes(afterBatchesOf: batchBytes)
             if try store.room.whileWritingOut({ try writer.writePiece(ofBytes: bytes, to: store.file) }) {
                 try store.notingSyncFailure { try store.file.writeBack() }
                 stage = .writingOut(writer)

@@ -10,6 +10,7 @@ final class MemoryLayer: @unchecked Sendable {
     /// Versions that were written, and the bytes of their keys and values.
     private(set) var versions = 0
     private(set) var contentBytes = 0
+    private(set) var transactions = 0
     private let publishedSize = Atomic<Int>(0)
 
     init() {
@@ -22,6 +23,8 @@ final class MemoryLayer: @unchecked Sendable {
     func publishSize() {
         publishedSize.store(contentBytes + versions * RowNode.overhead, ordering: .relaxed)
     }
+
+    func countTransaction() { transactions += 1 }
 
     var isEmpty: Bool { versions == 0 }
 
