@@ -92,6 +92,18 @@ import Testing
         session.close()
     }
 
+    @Test("a large field that goes into the table empties it, though the field is left out")
+    func emptiedTable() {
+        let log = EchoService.Log()
+        let session = Self.session(log)
+        Self.feed(session, Self.preface + Self.call(1, Self.literal("before", 10, first: 0x40)))
+        Self.feed(session, Self.call(3, Self.literal("x-large", 1_000_000, first: 0x40)))
+        // The table has no first entry any more, so this call is an error of the client.
+        Self.feed(session, Self.call(5, [0x80 | 62]))
+        #expect(log.messages == 2)
+        session.close()
+    }
+
     @Test("padding, a priority and many small fields are read as if the block were one frame")
     func manyFields() {
         let log = EchoService.Log()

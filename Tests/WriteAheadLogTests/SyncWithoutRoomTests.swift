@@ -62,6 +62,17 @@ import Testing
         #expect(try open().found == (1...40).map(record))
     }
 
+    @Test("ends the log when it is that of a new segment's name, as a restart may find either segment last")
+    func name() throws {
+        let log = try open().log
+        try log.append(record(1))
+        try log.synchronize()
+        // The segment's file is synced first, then its directory.
+        files.failSync(.noRoom, after: 1)
+        #expect { try log.cut(preamble: []) } throws: { ($0 as? WriteAheadLogError)?.code == .failed }
+        #expect(throws: WriteAheadLogError.self) { try log.append(record(2)) }
+    }
+
     @Test("leaves the log open to be cut once there is room")
     func cut() throws {
         let log = try open().log
