@@ -116,6 +116,32 @@ struct StoreCopyTests {
         #expect(try copy.store.read { try $0.value(of: Array("k29".utf8), in: .family) } == Array(value.utf8))
     }
 
+    @Test("a copy of the point has nothing that came after the point")
+    func copyOfPoint() throws {
+        let directory = try DataDirectory.open(NSTemporaryDirectory() + "synod-keeper-\(UUID().uuidString)")
+        defer { try? FileManager.default.removeItem(atPath: directory.path) }
+        let folders = try StoreFolders(directory) { try LMDBStore.open($0) }
+        let store = try folders.open(folders.current)
+        try store.write { try $0.put([1], for: [1], in: .family) }
+        try store.synchronize()
+        try store.write { try $0.put([2], for: [1], in: .family) }
+
+        let host = Mailbox<HostInput>(capacity: .max)
+        let keeper = StoreMaintenance(
+            store: CurrentStore(store), folders: folders, host: host, instruments: Instruments())
+        let thread = DedicatedThread(name: "keeper") { keeper.run() }
+        keeper.copy(.point)
+        var told: [HostInput] = []
+        host.take(into: &told, until: nil)
+        keeper.stop()
+        thread.join()
+        guard case .storeCopied(.success(let copy))? = told.first else {
+            Issue.record("\(told)")
+            return
+        }
+        #expect(try copy.store.read { try $0.value(of: [1], in: .family) } == [1])
+    }
+
     @Test("a member keeps its lead while it defragments a large store, and while it deletes very many keys")
     func keepsLead() throws {
         // How long the deletion takes is the machine's matter, and what others do on it.
