@@ -50,7 +50,7 @@ have, which a gRPC error, having none, would miss. The generator judges each by 
 length of its value. And the revision grows by the number of puts, the versions of znodes by that of sets.
 
 Each round of h2load has fresh servers. Latency runs from handing a request to the kernel to the end of its answer; a row
-at 1 in flight has 3,000 requests, so its p99.9 is the third slowest. The kernel counts CPU in ticks of 10 ms, which is
+at 1 in flight, tail's apart, has 3,000 requests, so its p99.9 is the third slowest. The kernel counts CPU in ticks of 10 ms, which is
 within 10 µs for each answer at 1 in flight and within 1 µs at 256. The first line of the output says how busy the machine was.
 
 Both ZooKeeper servers start from one zoo.cfg with a tick of 2 s, Apache's with a heap of 1 GB, which it fills before it
