@@ -39,6 +39,22 @@ private final class FailingSync: Sendable {
 struct StoreCopyTests {
     private let value = String(repeating: "x", count: 20_000)
 
+    /// What the store's thread tells first when it is asked for a copy.
+    private func firstNews(
+        copying source: StoreCopySource, of store: any ServerStore, in folders: StoreFolders
+    ) -> [HostInput] {
+        let host = Mailbox<HostInput>(capacity: .max)
+        let keeper = StoreMaintenance(
+            store: CurrentStore(store), folders: folders, host: host, instruments: Instruments())
+        let thread = DedicatedThread(name: "keeper") { keeper.run() }
+        keeper.copy(source)
+        var told: [HostInput] = []
+        host.take(into: &told, until: nil)
+        keeper.stop()
+        thread.join()
+        return told
+    }
+
     @Test("defragmenting gives room back while puts go on, and nothing is lost, nor after a restart")
     func defragment() throws {
         let cluster = TestCluster()
@@ -98,15 +114,7 @@ struct StoreCopyTests {
         }
         #expect(store.isBehind && !store.isFull)
 
-        let host = Mailbox<HostInput>(capacity: .max)
-        let keeper = StoreMaintenance(
-            store: CurrentStore(store), folders: folders, host: host, instruments: Instruments())
-        let thread = DedicatedThread(name: "keeper") { keeper.run() }
-        keeper.copy(.latest)
-        var told: [HostInput] = []
-        host.take(into: &told, until: nil)
-        keeper.stop()
-        thread.join()
+        let told = firstNews(copying: .latest, of: store, in: folders)
         if fails, case .storeFailed? = told.first { return #expect(store.syncFailure != nil) }
         guard !fails, case .storeCopied(.success(let copy))? = told.first else {
             Issue.record("\(told)")
@@ -126,15 +134,7 @@ struct StoreCopyTests {
         try store.synchronize()
         try store.write { try $0.put([2], for: [1], in: .family) }
 
-        let host = Mailbox<HostInput>(capacity: .max)
-        let keeper = StoreMaintenance(
-            store: CurrentStore(store), folders: folders, host: host, instruments: Instruments())
-        let thread = DedicatedThread(name: "keeper") { keeper.run() }
-        keeper.copy(.point)
-        var told: [HostInput] = []
-        host.take(into: &told, until: nil)
-        keeper.stop()
-        thread.join()
+        let told = firstNews(copying: .point, of: store, in: folders)
         guard case .storeCopied(.success(let copy))? = told.first else {
             Issue.record("\(told)")
             return
