@@ -58,6 +58,8 @@ struct ComparisonTests {
         try cluster.startAll()
         _ = try #require(cluster.leader())
         let first = TestClient(cluster.servers["n1"]!)
+        // n1 may need a checkpoint, which has no answer for a put that it contains. A read waits for it.
+        #expect(try first.get("k0") == nil)
         for number in 0..<20 { try first.call(put("k\(number)", "v\(number)")) }
         let (clusterID, revision) = (first.server.status.clusterID, first.server.status.revision)
         cluster.stopAll()
