@@ -304,7 +304,8 @@ let tests: [Floor] = [
         level: 10, name: "ClientSessionsTests",
         uses: ["ClientSessions", "ChubbyProtocol", "ProtobufWire", "Automata"], part: .core),
     Floor(
-        level: 10, name: "WriteAheadLogTests", uses: ["WriteAheadLog", "Automata", "Simulation"], part: .core),
+        level: 10, name: "WriteAheadLogTests", uses: ["WriteAheadLog", "Automata", "Simulation", "CLinux"],
+        part: .core),
     Floor(
         level: 10, name: "SimulationTests",
         uses: [

@@ -77,12 +77,15 @@ final class SystemFile: OpenFile {
     private let heedsDurableWrites: Bool
     private var passesByCache = false
     private var canPassByCache: Bool
-    /// What writes are begun with; made for the first.
+    private let contexts: WriteContexts
+    /// What writes are begun with; taken for the first.
     private var writing: UInt64?
     /// The length of the write that was begun.
     private var begun = 0
+    private var isUnderWay = false
 
-    init(_ path: String, _ flags: Int32) throws(FileError) {
+    init(_ path: String, _ flags: Int32, contexts: WriteContexts = .shared) throws(FileError) {
+        self.contexts = contexts
         descriptor = Glibc.open(path, O_RDWR | O_CLOEXEC | flags, 0o600)
         self.path = path
         var status = stat()
@@ -94,7 +97,9 @@ final class SystemFile: OpenFile {
     }
 
     deinit {
-        if let writing, writing != 0 { linux_writing_close(writing) }
+        if let writing, writing != 0 {
+            if isUnderWay { linux_writing_close(writing) } else { contexts.giveBack(writing) }
+        }
         if descriptor >= 0 { close(descriptor) }
     }
 
@@ -149,10 +154,12 @@ final class SystemFile: OpenFile {
     func beginWriting(_ bytes: UnsafeRawBufferPointer, at offset: Int, ringing bell: Int32) -> Bool {
         // The first write to pass by the cache may have to empty it, and waits for that.
         guard passesByCache, Self.mayPassByCache(bytes, at: offset) else { return false }
-        if writing == nil { writing = linux_writing_open() }
+        if writing == nil { writing = contexts.take() }
         guard let writing, writing != 0 else { return false }
         begun = bytes.count
-        return linux_writing_begin(writing, descriptor, bytes.baseAddress, begun, off_t(offset), bell) == 0
+        let failure = linux_writing_begin(writing, descriptor, bytes.baseAddress, begun, off_t(offset), bell)
+        if failure == 0 { isUnderWay = true }
+        return failure == 0
     }
 
     func endWriting(waits: Bool) throws(FileError) -> WriteProgress {
@@ -160,7 +167,7 @@ final class SystemFile: OpenFile {
         var outcome: Int64 = 0
         switch linux_writing_ended(writing, waits ? 1 : 0, &outcome) {
         case 0: return .underWay
-        case 1: break
+        case 1: isUnderWay = false
         default:
             // The system does not say what became of the write. It is over when this returns, and none is begun any more.
             linux_writing_close(writing)
