@@ -30,9 +30,12 @@ run: release
 # three tenths of the time; the builds of the tests and of `make simulate` keep them.
 UNVERIFIED = $(foreach flag,-sil-verify-none -disable-sil-ownership-verifier -disable-ast-verifier -disable-llvm-verify,\
 	-Xswiftc -Xfrontend -Xswiftc $(flag))
-RELEASE_FLAGS = --static-swift-stdlib -Xswiftc -gnone -Xswiftc -enforce-exclusivity=unchecked $(UNVERIFIED)
+# The program exports no symbols: their table would take 4 MB of the file and 2 MB of memory.
+RELEASE_FLAGS = --static-swift-stdlib -Xswiftc -gnone -Xswiftc -enforce-exclusivity=unchecked $(UNVERIFIED) \
+	-Xlinker --no-export-dynamic
+# With one job for each core, the last large modules would be compiled one after the other.
 release: bootstrap
-	$(SWIFT_BUILD) -c release --product synod $(RELEASE_FLAGS)
+	$(SWIFT_BUILD) -c release --product synod --jobs $$(($$(nproc) + 1)) $(RELEASE_FLAGS)
 
 # What people install, in .build-package: a Debian package and a tarball.
 package: release
