@@ -87,6 +87,31 @@ private final class Disk: Sendable {
         #expect(expected ~= (try disk.pieces(of: store, at: pace)))
     }
 
+    @Test("history leaves memory before the point ends, and every row can be read at every step")
+    func historyFirst() throws {
+        let store = try LMDBStore.open(directory.store, options: disk.options)
+        for number in 0..<3_000 {
+            try store.write { transaction in
+                try transaction.append(value + value + value, for: key(number), in: .history)
+                try transaction.put(value, for: key(number), in: .index)
+            }
+        }
+        let earlier = try store.openView()
+        var sizes = [store.bytesWrittenSincePoint]
+        var steps = try store.beginPoint()
+        while try steps.next() {
+            if sizes.last != store.bytesWrittenSincePoint { sizes.append(store.bytesWrittenSincePoint) }
+            for view in [earlier, try store.openView()] {
+                for number in [0, 1_500, 2_999] {
+                    #expect(try view.value(of: key(number), in: .history) == value + value + value)
+                    #expect(try view.value(of: key(number), in: .index) == value)
+                }
+            }
+        }
+        let row = key(0).count + RowNode.overhead
+        #expect(sizes == [3_000 * (2 * row + 400), 3_000 * (row + 100), 0])
+    }
+
     @Test("a piece that the disk does not take is a failed sync", arguments: [EIO, ENOSPC])
     func failed(code: Int32) throws {
         do {

@@ -18,7 +18,7 @@ final class Environment: @unchecked Sendable {
     private static let dataBytesInMemory = 1 << 40
     private static let fewestDataBytesInMemory = 64 << 20
     private static let readers: UInt32 = 4096
-    private static let longName = "long"
+    static let longName = "long"
 
     /// Opens the store in `directory` at its point, which is to be held before anything is written.
     init(_ directory: String, _ options: LMDBStore.Options) throws {
@@ -177,6 +177,12 @@ final class Environment: @unchecked Sendable {
     func giveBack(_ view: ReadView) {
         view.end()
         pool.withLock { $0.append(view) }
+    }
+
+    func mappedPages() -> MappedPages? {
+        guard let view = try? takeView() else { return nil }
+        defer { giveBack(view) }
+        return MappedPages(of: view)
     }
 
     // MARK: The point

@@ -7,6 +7,7 @@ import Synchronization
 final class LMDBFile: DataFile {
     let environment: Environment
     private let options: LMDBStore.Options
+    private let mapped: MappedPages?
     /// Held while a transaction is committed, and by others for a few microseconds.
     private let reserve: Mutex<SpaceReserve>
     private let lowMark = Atomic<Bool>(false)
@@ -22,6 +23,7 @@ final class LMDBFile: DataFile {
     init(_ environment: Environment, _ options: LMDBStore.Options) {
         self.environment = environment
         self.options = options
+        mapped = environment.mappedPages()
         var reserve = SpaceReserve(descriptor: environment.descriptor)
         reserve.keep(behind: environment.usedBytes)
         lowMark.store(reserve.isLow, ordering: .relaxed)
@@ -65,6 +67,7 @@ final class LMDBFile: DataFile {
     func makePoint(_ state: any HeldState) throws {
         guard let view = state as? HeldView else { preconditionFailure("a state of another file: \(state)") }
         try environment.pointFile.write(view.meta, dataBytes: view.dataBytes, options)
+        mapped?.unmap(usedBytes: usedBytes)
         changes.add(1, ordering: .releasing)
     }
 

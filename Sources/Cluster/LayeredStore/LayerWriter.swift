@@ -2,17 +2,20 @@ import Coordination
 
 /// Brings what sealed layers hold to the data file, in pieces and in the order of the keys. A piece that fails leaves those
 /// before it, which does no harm: a view sees the layers before the file, and a restart the point.
+///
+/// History goes first. It has the values, so most of the memory, and is quickly appended; its memory is free while the
+/// other tables take their time.
 struct LayerWriter {
-    private let layers: [MemoryLayer]
+    private var layers: [MemoryLayer]
     private let options: LayeredStore.Options
     private var cursor = LayersCursor()
-    private var table: StoreTable
-    private var laterTables = StoreTable.allCases.dropFirst()
+    private var table = StoreTable.history
+    private var laterTables = StoreTable.allCases.filter { $0 != .history }[...]
+    private var hasHistory = true
 
     init(_ layers: [MemoryLayer], _ options: LayeredStore.Options) {
         self.layers = layers
         self.options = options
-        table = StoreTable.allCases[0]
         enterTable()
     }
 
@@ -29,6 +32,14 @@ struct LayerWriter {
             table = next
             enterTable()
         }
+    }
+
+    /// Once, after the piece with the last row of history: the layers without it, with which this goes on.
+    mutating func dropWrittenHistory() -> [MemoryLayer]? {
+        guard hasHistory, table != .history else { return nil }
+        hasHistory = false
+        layers = layers.map(MemoryLayer.init(withoutHistory:))
+        return layers
     }
 
     /// One transaction of the file, which has its pages in memory until it is committed. Each leads to the pages above

@@ -17,6 +17,8 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         /// What is kept in memory at most before a write waits until it is in the data file. A host that synchronises
         /// while `isBehind` says so never comes to that.
         public var memoryBytes = 256 << 20
+        /// A data file of this size may have twice as much, since its points are further apart.
+        public var largeFileBytes = 512 << 20
         /// The most rows that go to the data file at once; `PointPace` bounds their bytes.
         public var pieceRows = 10_000
         public init() {}
@@ -193,8 +195,11 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         }
     }
 
-    /// The file has what sealed layers hold.
-    func dropSealed() { state.withLock { $0.layers.removeLast($0.layers.count - 1) } }
+    /// The file has all that the sealed layers hold but `rest`.
+    func replaceSealed(by rest: [MemoryLayer]) {
+        state.withLock { $0.layers.replaceSubrange(1..., with: rest) }
+        room.noteWrittenOut()
+    }
 
     func isPoint(_ held: any HeldState) -> Bool { state.withLock { $0.point.number == held.number } }
 
@@ -214,14 +219,19 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         state.withLock { $0.layers.reduce(0) { $0 + $1.size } }
     }
 
+    private var memoryLimit: Int {
+        guard file.usedBytes >= options.largeFileBytes else { return options.memoryBytes }
+        return 2 * min(options.memoryBytes, .max / 2)
+    }
+
     /// Whether so much has been written since the last `synchronize` that the caller should let it come to an end
     /// before writing more.
-    public var isBehind: Bool { bytesWrittenSincePoint >= options.memoryBytes / 2 }
+    public var isBehind: Bool { bytesWrittenSincePoint >= memoryLimit / 2 }
 
-    var isNearlyBehind: Bool { bytesWrittenSincePoint >= options.memoryBytes * 3 / 8 }
+    var isNearlyBehind: Bool { bytesWrittenSincePoint >= memoryLimit / 8 * 3 }
 
     /// Whether the next write synchronises before it begins.
-    public var isFull: Bool { bytesWrittenSincePoint >= options.memoryBytes }
+    public var isFull: Bool { bytesWrittenSincePoint >= memoryLimit }
 
     /// Whether the disk refused room that the store wanted to set aside. The caller should refuse what makes
     /// the store grow and go on with what makes it shrink. It ends by itself with a write or a `synchronize`

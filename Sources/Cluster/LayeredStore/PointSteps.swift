@@ -34,9 +34,10 @@ public struct PointSteps {
             let bytes = (store.isNearlyBehind ? .brisk : pace).pieceBytes(afterBatchesOf: batchBytes)
             if try store.room.whileWritingOut({ try writer.writePiece(ofBytes: bytes, to: store.file) }) {
                 try store.notingSyncFailure { try store.file.writeBack() }
+                if let rest = writer.dropWrittenHistory() { store.replaceSealed(by: rest) }
                 stage = .writingOut(writer)
             } else {
-                store.dropSealed()
+                store.replaceSealed(by: [])
                 stage = .holding
             }
         case .holding:

@@ -29,7 +29,7 @@ final class RoomKeeper: Sendable {
         let used = file.usedBytes
         var wanted = 0
         for layer in layers {
-            wanted += 2 * layer.contentBytes + min(layer.versions * Self.pageBytes, used)
+            wanted += 2 * layer.amount.contentBytes + min(layer.amount.versions * Self.pageBytes, used)
         }
         if let limit = file.byteLimit, grows, used + wanted > limit {
             throw StoreError(.full, "writing: the store has reached the size that it may have in memory")
@@ -48,7 +48,9 @@ final class RoomKeeper: Sendable {
             throw error
         }
         lackMark.store(false, ordering: .relaxed)
-        promised.store(0, ordering: .relaxed)
         return false
     }
+
+    /// The file has taken some of the room that was set aside, so the next write asks again.
+    func noteWrittenOut() { promised.store(0, ordering: .relaxed) }
 }

@@ -57,7 +57,7 @@ public struct ServerOptions: Sendable {
 
     public var heartbeatInterval = TimeSpan.milliseconds(100)
     public var electionTimeout = TimeSpan.milliseconds(1000)
-    /// A durable point of the store is taken at the latest after this many applied entries.
+    /// A durable point of the store is due after this many applied entries; a large store multiplies them.
     public var checkpointEntries = 100_000
     /// The member takes back its own alarm NOSPACE once there is room again; otherwise an operator does.
     public var disarmsNoSpace = false

@@ -4,12 +4,22 @@ import Synchronization
 /// What transactions have written since the layer was begun, in memory. The one in use takes what is written; a sealed
 /// one is on its way to the data file and does not change.
 final class MemoryLayer: @unchecked Sendable {
+    /// Versions that were written, and the bytes of their keys and values.
+    struct Amount {
+        var versions = 0
+        var contentBytes = 0
+
+        fileprivate mutating func add(versions: Int, bytes: Int) {
+            self.versions += versions
+            contentBytes += bytes
+        }
+    }
+
     private let lists: [SkipList]
 
     // The writer's, while the layer is in use.
-    /// Versions that were written, and the bytes of their keys and values.
-    private(set) var versions = 0
-    private(set) var contentBytes = 0
+    private(set) var amount = Amount()
+    private var history = Amount()
     private(set) var transactions = 0
     private let publishedSize = Atomic<Int>(0)
 
@@ -17,16 +27,25 @@ final class MemoryLayer: @unchecked Sendable {
         lists = StoreTable.allCases.map { _ in SkipList() }
     }
 
+    /// A sealed layer without its history. The other tables are shared.
+    init(withoutHistory sealed: MemoryLayer) {
+        lists = StoreTable.allCases.map { $0 == .history ? SkipList() : sealed.list(of: $0) }
+        amount = sealed.amount
+        amount.add(versions: -sealed.history.versions, bytes: -sealed.history.contentBytes)
+        transactions = sealed.transactions
+        publishSize()
+    }
+
     /// About what it takes in memory, without what has room for more; any thread.
     var size: Int { publishedSize.load(ordering: .relaxed) }
 
     func publishSize() {
-        publishedSize.store(contentBytes + versions * RowNode.overhead, ordering: .relaxed)
+        publishedSize.store(amount.contentBytes + amount.versions * RowNode.overhead, ordering: .relaxed)
     }
 
     func countTransaction() { transactions += 1 }
 
-    var isEmpty: Bool { versions == 0 }
+    var isEmpty: Bool { amount.versions == 0 }
 
     @inline(__always)
     func list(of table: StoreTable) -> SkipList { lists[Int(table.rawValue)] }
@@ -37,16 +56,17 @@ final class MemoryLayer: @unchecked Sendable {
         by transaction: UInt64, isLikelyLast: Bool = false
     ) -> RowNode? {
         let node = list(of: table).insert(value, for: key, by: transaction, isLikelyLast: isLikelyLast)
-        if node != nil {
-            versions += 1
-            contentBytes += key.count + (value?.count ?? 0)
-        }
+        if node != nil { count(versions: 1, bytes: key.count + (value?.count ?? 0), in: table) }
         return node
     }
 
     func remove(_ node: RowNode, in table: StoreTable) {
         list(of: table).remove(node)
-        versions -= 1
-        contentBytes -= node.key.count + node.value.count
+        count(versions: -1, bytes: -node.key.count - node.value.count, in: table)
+    }
+
+    private func count(versions: Int, bytes: Int, in table: StoreTable) {
+        amount.add(versions: versions, bytes: bytes)
+        if table == .history { history.add(versions: versions, bytes: bytes) }
     }
 }

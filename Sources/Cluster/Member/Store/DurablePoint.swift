@@ -2,13 +2,17 @@ import Automata
 
 /// When the store is to be made durable: a restart replays the log from the last such point, and the log is
 /// trimmed up to it.
+///
+/// Writes to scattered keys change one page of the index each, until a point has so many that they share pages. So a
+/// large store waits longer: ten million keys cost half the pages, for more memory and a longer replay after a crash.
 public struct DurablePoint: Sendable {
-    /// What the store may hold in memory before it is due. A large store has more of it, as every point writes most pages
-    /// of its index, whatever there is to be written.
-    public static func bytesLimit(storeBytes: Int) -> Int { max(16 << 20, min(storeBytes / 8, 64 << 20)) }
+    /// What the store may hold in memory before it is due.
+    public static func bytesLimit(storeBytes: Int) -> Int { max(8 << 20, min(storeBytes / 8, 160 << 20)) }
+    /// Multiplies `interval` and the limit of entries.
+    static func stretch(storeBytes: Int) -> Int { max(1, min(storeBytes / (256 << 20), 6)) }
     public static let interval = TimeSpan.seconds(5)
     /// However fast entries come, the disk is not kept busy with the store alone.
-    public static let shortestInterval = TimeSpan.milliseconds(200)
+    public static let shortestInterval = TimeSpan.milliseconds(100)
 
     private var entries = 0
     private var last: Instant
@@ -26,8 +30,9 @@ public struct DurablePoint: Sendable {
             store.isBehind
             || store.bytesWrittenSincePoint >= DurablePoint.bytesLimit(storeBytes: store.bytesInUse)
         guard !isUnderWay, entries > 0 || isLarge else { return false }
-        let isLong = isLarge || entries >= entryLimit
-        return last + (isLong ? DurablePoint.shortestInterval : DurablePoint.interval) < now
+        let stretch = DurablePoint.stretch(storeBytes: store.bytesInUse)
+        if isLarge || entries / stretch >= entryLimit { return last + DurablePoint.shortestInterval < now }
+        return last + DurablePoint.interval * UInt64(stretch) < now
     }
 
     public mutating func begin(at now: Instant) {

@@ -15,7 +15,8 @@ let memberFlags: [ServerFlag] = [
         help: "Path to a directory of its own for the write-ahead log."),
     ServerFlag(
         name: "snapshot-count", section: .member, kind: .unsigned, standard: "100000",
-        help: "Number of chosen entries between two checkpoints, after which the log is trimmed."),
+        help: "Number of chosen entries between two checkpoints, after which the log is trimmed. "
+            + "A store over 512 MiB takes it once for each 256 MiB, at most six times."),
     ServerFlag(
         name: "heartbeat-interval", section: .member, kind: .unsigned, standard: "100",
         help: "Time (in milliseconds) of a heartbeat interval."),
