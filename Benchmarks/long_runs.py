@@ -3,6 +3,7 @@
 tail: a fresh cluster for each number of keys and each server, one after the other, so that no server's work in the
 background delays another's. Values have 100 bytes. One process holds 100,000, a million and ten million keys, three hold
 100,000; --scale multiplies keys and requests. Memory of the process is RssAnon, that of files' pages RssFile.
+At 256 in flight a run has a million puts, and three million among ten million keys, whose points are 600,000 puts apart.
 The row `bare` is the machine's floor (`bare_write.py`).
 """
 
@@ -61,7 +62,8 @@ def measure_one(kind: str, size: int, keys: int, options: argparse.Namespace) ->
     with Cluster(kind, size, FLAGS) as cluster:
         fill(cluster, keys)
         for in_flight in (flight for flight in SHAPES if flight in options.in_flight):
-            rows[str(in_flight)] = put(cluster, scaled(SHAPES[in_flight][1], options), keys, in_flight, seed=in_flight)
+            count = max(scaled(SHAPES[in_flight][1], options), keys * 3 // 10 if in_flight > 1 else 0)
+            rows[str(in_flight)] = put(cluster, count, keys, in_flight, seed=in_flight)
             print_load(keys, in_flight, kind, rows[str(in_flight)])
         rows["MiB"] = mebibytes(cluster.leader())
     print(f"{'':>22}{kind:<9}MiB: " + ", ".join(f"{name} {value:.0f}" for name, value in rows["MiB"].items()), flush=True)
@@ -74,4 +76,9 @@ def measure(kinds: list[str], size: int, options: argparse.Namespace) -> dict[in
     if size == 1 and 1 in options.in_flight:
         print_load(0, 1, "bare", bare_write.measure(scaled(SHAPES[1][1], options)))
     counts = dict.fromkeys(scaled(count, options) for count in KEYS.get(size, KEYS[3]))
-    return {keys: {kind: measure_one(kind, size, keys, options) for kind in kinds} for keys in counts}
+    rows = {keys: {kind: measure_one(kind, size, keys, options) for kind in kinds} for keys in counts}
+    fewest, most = min(counts), max(counts)
+    for kind in kinds if most > fewest and 256 in options.in_flight else []:
+        growth = rows[most][kind]["256"]["cpu"] / max(rows[fewest][kind]["256"]["cpu"], 0.1)
+        print(f"{kind}: a put among {most:,} keys takes {growth:.2f} times the CPU of one among {fewest:,}", flush=True)
+    return rows

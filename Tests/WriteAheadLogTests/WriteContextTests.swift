@@ -4,51 +4,50 @@ import Testing
 
 @testable import WriteAheadLog
 
-private let isBegunHere = (try? WriteContextTests().begin("probe")) != nil
+/// Files with contexts of their own, and what a write that is under way reads and rings.
+private final class Files {
+    let contexts = WriteContexts()
+    private let directory = TestDirectory()
+    private let block = UnsafeMutableRawBufferPointer.allocate(byteCount: 4096, alignment: 4096)
+    private let bell = linux_event_counter()
+
+    init() { block.initializeMemory(as: UInt8.self, repeating: 7) }
+
+    deinit {
+        block.deallocate()
+        close(bell)
+    }
+
+    func beginWriting(_ name: String) throws -> SystemFile? {
+        let file = try SystemFile(directory.path(name), O_CREAT, contexts: contexts)
+        try file.writeDurably(UnsafeRawBufferPointer(block), at: 0)
+        return file.beginWriting(UnsafeRawBufferPointer(block), at: 0, ringing: bell) ? file : nil
+    }
+
+    static var canBeginWriting: Bool { withExtendedLifetime(Files()) { (try? $0.beginWriting("a")) != nil } }
+}
 
 @Suite(
     "Writes that are begun without waiting",
-    .enabled(if: isBegunHere, "this file system cannot begin a write without a thread"))
+    .enabled(if: Files.canBeginWriting, "this file system cannot begin a write without a thread"))
 struct WriteContextTests {
-    /// What a write that is under way reads and rings.
-    private final class Equipment {
-        let block = UnsafeMutableRawBufferPointer.allocate(byteCount: 8192, alignment: 4096)
-        let bell = linux_event_counter()
-
-        init() { block.initializeMemory(as: UInt8.self, repeating: 7) }
-
-        deinit {
-            block.deallocate()
-            close(bell)
-        }
-    }
-
-    private let directory = TestDirectory()
-    private let contexts = WriteContexts()
-    private let equipment = Equipment()
-
-    fileprivate func begin(_ name: String, bytes: Int = 4096) throws -> SystemFile? {
-        let file = try SystemFile(directory.path(name), O_CREAT, contexts: contexts)
-        let block = UnsafeRawBufferPointer(rebasing: equipment.block[..<bytes])
-        try file.writeDurably(block, at: 0)
-        return file.beginWriting(block, at: 0, ringing: equipment.bell) ? file : nil
-    }
+    private let files = Files()
 
     @Test("one file after the other uses the same context")
     func handedOn() throws {
         for name in ["a", "b", "c"] {
             do {
-                let file = try #require(try begin(name))
-                #expect(contexts.idleCount == 0)
+                let file = try #require(try files.beginWriting(name))
+                #expect(files.contexts.idleCount == 0)
                 #expect(try file.endWriting(waits: true) != .underWay)
             }
-            #expect(contexts.idleCount == 1)
+            #expect(files.contexts.idleCount == 1)
         }
     }
 
     @Test("a file that is closed during a write leaves no outcome to the next")
     func abandoned() throws {
-        _ = try #require(try begin("a", bytes: 8192))
-        #expect(contexts.idleCount == 0)
+        #expect(try files.beginWriting("a") != nil)
+        #expect(files.contexts.idleCount == 0)
     }
 }

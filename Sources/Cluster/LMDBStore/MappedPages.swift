@@ -3,12 +3,13 @@ import Glibc
 
 /// The data file's pages in the process's address space.
 ///
-/// A point moves every page that it changes, and the system maps a page's neighbours with it. So the resident size would
-/// grow to that of the file, with pages that no read needs any more. Unmapped pages stay in the system's cache.
+/// A point moves every page that it changes, and the system maps a page's neighbours with it. So the resident
+/// size would grow to that of the file, with pages that no read needs any more. Unmapped pages stay in the
+/// system's cache.
 struct MappedPages: @unchecked Sendable {
     private let start: UnsafeMutableRawPointer
 
-    /// A larger file stays mapped: a point moves a smaller share of it, and requests would map the rest again.
+    /// A larger file stays mapped: a point moves less of it, and requests would map the rest again.
     private static let mostBytes = 256 << 20
     private static let listOfTables: MDB_dbi = 1
 

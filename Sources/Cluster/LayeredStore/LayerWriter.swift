@@ -3,8 +3,8 @@ import Coordination
 /// Brings what sealed layers hold to the data file, in pieces and in the order of the keys. A piece that fails leaves those
 /// before it, which does no harm: a view sees the layers before the file, and a restart the point.
 ///
-/// History goes first. It has the values, so most of the memory, and is quickly appended; its memory is free while the
-/// other tables take their time.
+/// History goes first. It has the values, so most of the memory, and is quickly appended; its memory is
+/// free while the other tables take their time.
 struct LayerWriter {
     private var layers: [MemoryLayer]
     private let options: LayeredStore.Options

@@ -1,8 +1,8 @@
 import CLinux
 import Synchronization
 
-/// The system's contexts for writes that are begun without waiting. One file hands its context on to the next, because
-/// destroying one takes 30 to 50 ms, which every request would wait for whenever the log begins a segment.
+/// The system's contexts for writes that are begun without waiting. One file hands its context on to the
+/// next: destroying one takes 30 to 50 ms, and every request would wait when the log begins a segment.
 final class WriteContexts: Sendable {
     static let shared = WriteContexts()
 

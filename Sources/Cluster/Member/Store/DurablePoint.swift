@@ -3,8 +3,8 @@ import Automata
 /// When the store is to be made durable: a restart replays the log from the last such point, and the log is
 /// trimmed up to it.
 ///
-/// Writes to scattered keys change one page of the index each, until a point has so many that they share pages. So a
-/// large store waits longer: ten million keys cost half the pages, for more memory and a longer replay after a crash.
+/// Writes to scattered keys change one page of the index each, until a point has so many that they share
+/// pages. So a large store waits longer, at the price of more memory and a longer replay after a crash.
 public struct DurablePoint: Sendable {
     /// What the store may hold in memory before it is due.
     public static func bytesLimit(storeBytes: Int) -> Int { max(8 << 20, min(storeBytes / 8, 160 << 20)) }
