@@ -3,7 +3,9 @@
 
     bench.py [--clients etcd,zookeeper,consul,chubby] [--servers synod,etcd-3.4,etcd-3.5,apache,consul] [--sizes 1,3]
              [--operations put,range,…] [--in-flight 1,32,256,1000] [--scale 1.0] [--rounds 2] [--no-spread] [--no-reads]
-             [--no-random] [--tls] [--json FILE]
+             [--no-random] [--tls] [--earlier PROGRAM] [--json FILE]
+
+With --earlier, another build of Synod takes the place of etcd and of Apache's ZooKeeper.
 
 etcd's clients:
 
@@ -117,6 +119,7 @@ def parsed():
     parser.add_argument("--no-reads", dest="reads", action="store_false", help="leave out puts beside large ranges")
     parser.add_argument("--no-random", dest="random", action="store_false", help="leave out all of etcd's loads on many keys")
     parser.add_argument("--tls", action="store_true", help="encrypt clients' connections and those between members")
+    parser.add_argument("--earlier", metavar="PROGRAM", help="compare with this build of Synod instead")
     parser.add_argument("--json", help="also write the figures to this file")
     options = parser.parse_args()
     allowed = {"clients": CLIENTS, "servers": SERVERS, "operations": OPERATIONS, "in_flight": one_key.SHAPES}
@@ -124,6 +127,11 @@ def parsed():
         for value in getattr(options, name):
             if value not in values:
                 parser.error(f"--{name.replace('_', '-')}: {value} is none of {', '.join(map(str, values))}")
+    if options.earlier:
+        if not (os.path.isfile(options.earlier) and os.access(options.earlier, os.X_OK)):
+            parser.error(f"--earlier: {options.earlier} is no program")
+        os.environ["SYNOD_EARLIER_BINARY"] = os.path.abspath(options.earlier)
+        options.clients = [name for name in options.clients if name in ("etcd", "zookeeper")]
     if options.tls:
         options.operations = [operation for operation in options.operations if operation in one_key.H2LOAD]
         options.reads = options.random = False
@@ -157,7 +165,7 @@ def main():
     figures, start = {}, time.monotonic()
     for name in options.clients:
         part = CLIENTS[name]
-        kinds = present(part, options.servers)
+        kinds = ["synod", "earlier"] if options.earlier else present(part, options.servers)
         print(f"{name}'s clients; servers: {', '.join(kinds)}; {os.cpu_count()} cores; "
               f"load average {os.getloadavg()[0]:.1f}")
         figures[name] = {size: part.measure(kinds, size, options) for size in options.sizes}

@@ -17,7 +17,7 @@ def find(kind):
 
 
 def start(kind, size):
-    return zookeeper.start(KINDS[kind], size, settings=SETTINGS, java_flags=JAVA_FLAGS)
+    return zookeeper.start(KINDS.get(kind, kind), size, settings=SETTINGS, java_flags=JAVA_FLAGS)
 
 
 @contextlib.contextmanager

@@ -33,6 +33,8 @@ def free_port():
 
 def program(kind):
     """How to start a server of this kind, or Skip when it is not here."""
+    if kind == "earlier":
+        return [os.environ["SYNOD_EARLIER_BINARY"], "serve"]
     path = {"synod": places.synod, "etcd-3.4": places.etcd_34, "etcd-3.5": places.etcd_35}[kind]()
     if not path:
         raise Skip(f"{kind} is not on this machine")

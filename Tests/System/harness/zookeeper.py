@@ -24,7 +24,7 @@ CLOSE_SESSION = struct.pack(">ii", 1, -11)
 
 def start(kind, size=1, **options):
     """`with start("apache", 3) as cluster:`; the members of either kind have the same methods."""
-    return {"synod": Synod, "synod-cfg": SynodFromFile, "apache": Apache}[kind](size, **options)
+    return {"synod": Synod, "synod-cfg": SynodFromFile, "earlier": EarlierFromFile, "apache": Apache}[kind](size, **options)
 
 
 def class_path(*names):
@@ -146,6 +146,13 @@ class SynodFromFile(Apache):
 
     def command(self, path):
         return [program("synod")[0], "zookeeper", path]
+
+
+class EarlierFromFile(SynodFromFile):
+    """The other build of Synod that a benchmark compares."""
+
+    def command(self, path: str) -> list[str]:
+        return [program("earlier")[0], "zookeeper", path]
 
 
 class _ApacheMember(Member):
