@@ -231,6 +231,29 @@ import Testing
         #expect(try cell.stat("/forgotten") == nil && cell.stat("/used") != nil)
     }
 
+    @Test("a handle that is used while its file's deletion is in the log does not seem to keep the file")
+    func usedTooLate() throws {
+        let late = try cell.open("/late", by: anna) { $0.isEphemeral = true }
+        try cell.failOver()
+        try cell.pass(seconds: 59)
+        var (master, held) = (cell.cell.master, [MasterOutput]())
+        let now = cell.now + .seconds(1)
+        try cell.cell.store.read { try master.step([.ticked(leader: 2)], reading: $0, at: now, into: &held) }
+        var request = CellRequest()
+        (request.caller, request.handle) = (anna.caller, late.handle)
+        func stat() throws -> CellAnswer? {
+            let said = try cell.cell.step(.called(1, .getStat, request), of: &master, at: now)
+            for case .answer(1, let result) in said { return try result.get() }
+            return nil
+        }
+        #expect(try refusal(stat) == .unavailable)
+        for case .propose(let token, let command) in held {
+            let outcome = try cell.cell.apply(command)
+            _ = try cell.cell.step(.decided(token: token, outcome), of: &master, at: now)
+        }
+        #expect(try refusal(stat) == .invalidHandle && cell.stat("/late") == nil)
+    }
+
     @Test("the number of another write does not make an Open a creation that is repeated")
     func noBorrowedCreation() throws {
         try cell.call(.setContents, by: anna, annas) { $0.number = 5 }

@@ -80,6 +80,10 @@ extension Tenure {
         else {
             throw CellRefusal(.invalidHandle, "the cell has given this session no such handle")
         }
+        // A handle that is first used long after a fail-over would seem to keep the node, and could not.
+        guard vanishing[grant.path] == nil else {
+            throw CellRefusal(.unavailable, "the ephemeral node is about to be deleted")
+        }
         try handles.use(grant, in: epoch)
         return grant
     }
