@@ -32,7 +32,7 @@ def sweep(processes, seeds):
 
 
 # Some points are come by in one run of a hundred: from here on 120 seeds have them all.
-MEMBERS_FROM = 281
+MEMBERS_FROM = 521
 
 
 def members(seeds):
