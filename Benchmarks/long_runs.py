@@ -3,7 +3,7 @@
 tail: a fresh cluster for each number of keys and each server, one after the other, so that no server's work in the
 background delays another's. Values have 100 bytes. One process holds 100,000, a million and ten million keys, three hold
 100,000; --scale multiplies keys and requests. Memory of the process is RssAnon, that of files' pages RssFile.
-At 256 in flight a run has a million puts, and three million among ten million keys, whose points are 600,000 puts apart.
+At 256 in flight a run has a million puts, and three million among ten million keys.
 The row `bare` is the machine's floor (`bare_write.py`).
 """
 
@@ -20,6 +20,8 @@ OPERATIONS = ["tail"]
 KEYS = {1: (100_000, 1_000_000, 10_000_000), 3: (100_000,)}
 # In flight: connections and streams on each, and requests.
 SHAPES = {1: (1, 50_000), 256: (16, 1_000_000)}
+# A large store's durable points are further apart, and a run at 256 in flight must meet several.
+LEAST_PUTS_PER_KEY = 0.3
 FLAGS = [f"--quota-backend-bytes={16 << 30}"]
 PREFIX = "bench/random/"
 HEAD = (f"{'keys':>10}{'in flight':>10}  {'server':<9}{'ops/s':>9}"
@@ -62,7 +64,7 @@ def measure_one(kind: str, size: int, keys: int, options: argparse.Namespace) ->
     with Cluster(kind, size, FLAGS) as cluster:
         fill(cluster, keys)
         for in_flight in (flight for flight in SHAPES if flight in options.in_flight):
-            count = max(scaled(SHAPES[in_flight][1], options), keys * 3 // 10 if in_flight > 1 else 0)
+            count = max(scaled(SHAPES[in_flight][1], options), round(keys * LEAST_PUTS_PER_KEY) if in_flight > 1 else 0)
             rows[str(in_flight)] = put(cluster, count, keys, in_flight, seed=in_flight)
             print_load(keys, in_flight, kind, rows[str(in_flight)])
         rows["MiB"] = mebibytes(cluster.leader())
