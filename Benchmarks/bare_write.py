@@ -10,6 +10,7 @@ import socket
 import tempfile
 import time
 
+import stolen_time
 from figures import Cell
 
 BLOCK_BYTES, BLOCKS, MESSAGE = 4096, 1024, bytes(200)
@@ -37,7 +38,7 @@ def measure(count: int) -> dict[str, float]:
         os.fsync(file.fileno())
         server = multiprocessing.get_context("fork").Process(target=answer, args=(listener, file.name), daemon=True)
         server.start()
-        times, cell = [], Cell()
+        times, cell, ticks = [], Cell(), stolen_time.ticks()
         with socket.create_connection(listener.getsockname(), timeout=60) as connection:
             for _ in range(count):
                 begun = time.monotonic_ns()
@@ -47,4 +48,4 @@ def measure(count: int) -> dict[str, float]:
                 times.append((time.monotonic_ns() - begun) // 1000)
         server.join()
     cell.add(sum(times) / 1e6, 0, times)
-    return {**cell.figures(), "worst": max(times) / 1000}
+    return {**cell.figures(), "worst": max(times) / 1000, "stolen": stolen_time.percent_since(ticks)}

@@ -3,9 +3,10 @@
 
     bench.py [--clients etcd,zookeeper,consul,chubby] [--servers synod,etcd-3.4,etcd-3.5,apache,consul] [--sizes 1,3]
              [--operations put,range,…] [--in-flight 1,32,256,1000] [--scale 1.0] [--rounds 2] [--no-spread] [--no-reads]
-             [--no-random] [--tls] [--earlier PROGRAM] [--json FILE]
+             [--no-random] [--tls] [--earlier PROGRAM [--turns 2]] [--json FILE]
 
-With --earlier, another build of Synod takes the place of etcd and of Apache's ZooKeeper.
+With --earlier, another build of Synod takes the place of etcd and of Apache's ZooKeeper. Everything is then measured
+--turns times, and a last table has each ratio with its interval (`comparison.py`).
 
 etcd's clients:
 
@@ -52,8 +53,8 @@ have, which a gRPC error, having none, would miss. The generator judges each by 
 length of its value. And the revision grows by the number of puts, the versions of znodes by that of sets.
 
 Each round of h2load has fresh servers. Latency runs from handing a request to the kernel to the end of its answer; a row
-at 1 in flight, tail's apart, has 3,000 requests, so its p99.9 is the third slowest. The kernel counts CPU in ticks of 10 ms, which is
-within 10 µs for each answer at 1 in flight and within 1 µs at 256. The first line of the output says how busy the machine was.
+at 1 in flight, tail's apart, has 3,000 requests, so its p99.9 is the third slowest. The first line of the output
+says how busy the machine was.
 
 Both ZooKeeper servers start from one zoo.cfg with a tick of 2 s, Apache's with a heap of 1 GB, which it fills before it
 collects. Each process first answers 20,000 requests of each kind, so that the JVM compiles them. 1, 32, 256 and 1,000 in
@@ -74,9 +75,11 @@ sys.path.insert(0, os.path.join(ROOT, "Tests", "System"))
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 import cell_bench  # noqa: E402
+import comparison  # noqa: E402
 import consul_bench  # noqa: E402
 import etcd_clients  # noqa: E402
 import one_key  # noqa: E402
+import stolen_time  # noqa: E402
 import zookeeper_clients  # noqa: E402
 from harness.report import Skip  # noqa: E402
 
@@ -120,6 +123,7 @@ def parsed():
     parser.add_argument("--no-random", dest="random", action="store_false", help="leave out all of etcd's loads on many keys")
     parser.add_argument("--tls", action="store_true", help="encrypt clients' connections and those between members")
     parser.add_argument("--earlier", metavar="PROGRAM", help="compare with this build of Synod instead")
+    parser.add_argument("--turns", type=number, help="with --earlier: how often everything is measured, 2 unless told")
     parser.add_argument("--json", help="also write the figures to this file")
     options = parser.parse_args()
     allowed = {"clients": CLIENTS, "servers": SERVERS, "operations": OPERATIONS, "in_flight": one_key.SHAPES}
@@ -127,6 +131,8 @@ def parsed():
         for value in getattr(options, name):
             if value not in values:
                 parser.error(f"--{name.replace('_', '-')}: {value} is none of {', '.join(map(str, values))}")
+    if options.turns and not options.earlier:
+        parser.error("--turns: compares two builds, and needs --earlier")
     if options.earlier:
         if not (os.path.isfile(options.earlier) and os.access(options.earlier, os.X_OK)):
             parser.error(f"--earlier: {options.earlier} is no program")
@@ -160,19 +166,42 @@ def present(part, wanted):
     return kinds
 
 
-def main():
-    options = parsed()
-    figures, start = {}, time.monotonic()
+def measure(options: argparse.Namespace, builds: list[str] | None = None) -> dict[str, dict[int, dict]]:
+    """{clients: {size: figures}}, of these builds of Synod or else of the servers that are here."""
+    figures = {}
     for name in options.clients:
         part = CLIENTS[name]
-        kinds = ["synod", "earlier"] if options.earlier else present(part, options.servers)
+        kinds = builds or present(part, options.servers)
         print(f"{name}'s clients; servers: {', '.join(kinds)}; {os.cpu_count()} cores; "
               f"load average {os.getloadavg()[0]:.1f}")
         figures[name] = {size: part.measure(kinds, size, options) for size in options.sizes}
-    print(f"{time.monotonic() - start:.0f} s; every answer was a success")
+    return figures
+
+
+def save(figures: object, options: argparse.Namespace) -> None:
     if options.json:
         with open(options.json, "w") as file:
             json.dump(figures, file, indent=1)
+
+
+def compare_builds(options: argparse.Namespace) -> None:
+    turns, builds = [], list(comparison.BUILDS)
+    for _ in range(options.turns or 2):
+        turns.append(measure(options, builds))
+        # After every turn, so that a run that is ended early has not been in vain.
+        save(turns, options)
+        builds.reverse()
+    comparison.print_table(turns)
+
+
+def main():
+    options, start, ticks = parsed(), time.monotonic(), stolen_time.ticks()
+    if options.earlier:
+        compare_builds(options)
+    else:
+        save(measure(options), options)
+    print(f"the machine's host took {stolen_time.percent_since(ticks):.1f} % of the time in which a core had work")
+    print(f"{time.monotonic() - start:.0f} s; every answer was a success")
 
 
 if __name__ == "__main__":

@@ -60,7 +60,8 @@ def measure(kinds, size, options):
             figures["peak MiB of many keys"] = memory(clusters)
         print_memory(figures["peak MiB of many keys"])
     # Beside the newest etcd alone: each takes minutes.
-    newest = [kind for kind in kinds if kind == "synod"] + [kind for kind in kinds if kind != "synod"][-1:]
+    older = [kind for kind in kinds if kind != "synod"][:-1]
+    newest = [kind for kind in kinds if kind not in older]
     if options.random and is_asked(long_runs.OPERATIONS, options):
         figures["long runs"] = long_runs.measure(newest, size, options)
     if options.random and is_asked(crowds.OPERATIONS, options) and size == 1:

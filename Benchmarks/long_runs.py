@@ -4,13 +4,16 @@ tail: a fresh cluster for each number of keys and each server, one after the oth
 background delays another's. Values have 100 bytes. One process holds 100,000, a million and ten million keys, three hold
 100,000; --scale multiplies keys and requests. Memory of the process is RssAnon, that of files' pages RssFile.
 At 256 in flight a run has a million puts, and three million among ten million keys.
-The row `bare` is the machine's floor (`bare_write.py`).
+After the runs a lone process is killed and started again; its files are still in the system's cache.
+The row `bare` is the machine's floor (`bare_write.py`). A row says little where time was stolen (`stolen_time.py`).
 """
 
 import argparse
+import time
 from typing import Any
 
 import bare_write
+import stolen_time
 from figures import PERCENTILES, Cell, cpu_seconds, processes, revision
 from harness.report import expect
 from harness.servers import Cluster, Member
@@ -25,7 +28,7 @@ LEAST_PUTS_PER_KEY = 0.3
 FLAGS = [f"--quota-backend-bytes={16 << 30}"]
 PREFIX = "bench/random/"
 HEAD = (f"{'keys':>10}{'in flight':>10}  {'server':<9}{'ops/s':>9}"
-        + "".join(f"{name + ' ms':>10}" for name in [*PERCENTILES, "worst"]) + f"{'CPU µs':>8}")
+        + "".join(f"{name + ' ms':>10}" for name in [*PERCENTILES, "worst"]) + f"{'CPU µs':>8}{'stolen %':>10}")
 
 Figures = dict[str, float]
 
@@ -38,11 +41,12 @@ def put(cluster: Cluster, count: int, keys: int, in_flight: int, **options: Any)
     """Puts at the leader, to keys that are drawn evenly unless they are asked for `in_order`."""
     width = SHAPES[in_flight][0]
     before, cpu, cell = revision(cluster), cpu_seconds(cluster), Cell()
+    ticks = stolen_time.ticks()
     said, times = generate(
         cluster.leader().client_port, count, width, width, keys=keys, key=PREFIX, value_bytes=100, patience=120, **options)
     cell.add(said["seconds"], cpu_seconds(cluster) - cpu, times)
     expect(revision(cluster) - before == count, f"the revision did not grow by {count}")
-    return {**cell.figures(), "worst": said["worst"] / 1000}
+    return {**cell.figures(), "worst": said["worst"] / 1000, "stolen": stolen_time.percent_since(ticks)}
 
 
 def fill(cluster: Cluster, keys: int) -> Figures:
@@ -54,9 +58,21 @@ def mebibytes(member: Member) -> Figures:
     return {name: member.reading(field) / 1024 for name, field in names.items()}
 
 
+def restart(cluster: Cluster) -> Figures:
+    """Seconds from the start after kill -9 to the first linearizable read."""
+    (member,), before = cluster.members, revision(cluster)
+    member.kill()
+    begun = time.monotonic()
+    member.start()
+    cluster.wait_ready(timeout=600)
+    seconds = time.monotonic() - begun
+    return {"seconds": seconds, "puts lost": before - revision(cluster)}
+
+
 def print_load(keys: int, in_flight: int, kind: str, figures: Figures) -> None:
     waits = "".join(f"{figures[name]:>10.2f}" for name in [*PERCENTILES, "worst"])
-    print(f"{keys:>10,}{in_flight:>10}  {kind:<9}{figures['rate']:>9.0f}{waits}{figures['cpu']:>8.1f}", flush=True)
+    costs = f"{figures['cpu']:>8.1f}{figures['stolen']:>10.1f}"
+    print(f"{keys:>10,}{in_flight:>10}  {kind:<9}{figures['rate']:>9.0f}{waits}{costs}", flush=True)
 
 
 def measure_one(kind: str, size: int, keys: int, options: argparse.Namespace) -> dict[str, Figures]:
@@ -68,12 +84,17 @@ def measure_one(kind: str, size: int, keys: int, options: argparse.Namespace) ->
             rows[str(in_flight)] = put(cluster, count, keys, in_flight, seed=in_flight)
             print_load(keys, in_flight, kind, rows[str(in_flight)])
         rows["MiB"] = mebibytes(cluster.leader())
-    print(f"{'':>22}{kind:<9}MiB: " + ", ".join(f"{name} {value:.0f}" for name, value in rows["MiB"].items()), flush=True)
+        print(f"{'':>22}{kind:<9}MiB: " + ", ".join(f"{name} {value:.0f}" for name, value in rows["MiB"].items()), flush=True)
+        if size == 1:
+            rows["restart"] = restart(cluster)
+            seconds, lost = rows["restart"].values()
+            print(f"{'':>22}{kind:<9}back after kill -9 in {seconds:.1f} s, {lost} answered puts lost", flush=True)
+            expect(lost == 0 or kind.startswith("etcd"), "Synod has lost puts that it had answered")
     return rows
 
 
 def measure(kinds: list[str], size: int, options: argparse.Namespace) -> dict[int, dict[str, dict[str, Figures]]]:
-    """{keys: {server: {in flight or "MiB": figures}}}"""
+    """{keys: {server: {in flight, "MiB" or "restart": figures}}}"""
     print(f"{processes(size)}, long runs of puts\n{HEAD}", flush=True)
     if size == 1 and 1 in options.in_flight:
         print_load(0, 1, "bare", bare_write.measure(scaled(SHAPES[1][1], options)))

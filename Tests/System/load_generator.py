@@ -18,7 +18,7 @@ from generator import etcd_server, scripted_http2, scripted_sessions, znodes
 from generator.command import build, refused
 from harness import places, zookeeper
 from harness.report import Report, expect
-from harness.servers import KINDS, Cluster
+from harness.servers import KINDS, Cluster, program
 
 
 def command_lines():
@@ -41,16 +41,59 @@ def command_lines():
 def long_benches():
     """The benches that take minutes run through at a thousandth of their size, and each has its figures."""
     with tempfile.NamedTemporaryFile() as file:
-        done = subprocess.run(
-            [sys.executable, os.path.join(places.ROOT, "Benchmarks", "bench.py"), "--servers", "synod", "--no-reads",
-             "--operations", "tail,crowd,catch-up", "--scale", "0.001", "--json", file.name],
-            capture_output=True, text=True, timeout=600)
+        done = benchmark(
+            "bench.py", "--servers", "synod", "--no-reads", "--operations", "tail,crowd,catch-up", "--scale", "0.001",
+            "--json", file.name)
         expect(done.returncode == 0, done.stdout + done.stderr)
         one, three = json.load(file)["etcd"].values()
     expect(list(one["long runs"]) == ["1000", "10000"], f"long runs: {list(one['long runs'])}")
+    expect(all(row["synod"]["restart"]["seconds"] > 0 for row in one["long runs"].values()), f"{one['long runs']}")
     expect(list(one["crowds"]) == ["watchers", "connections"], f"crowds: {list(one['crowds'])}")
     rows = [row["synod"] for row in three["catching up"].values()]
     expect(len(rows) == 2 and all(0 < row["p50"] <= row["worst"] for row in rows), f"catching up: {rows}")
+
+
+def benchmark(script, *words):
+    return subprocess.run(
+        [sys.executable, os.path.join(places.ROOT, "Benchmarks", script), *words], capture_output=True, text=True, timeout=600)
+
+
+def builds_take_turns():
+    with tempfile.NamedTemporaryFile() as file:
+        done = benchmark(
+            "bench.py", "--earlier", program("synod")[0], "--no-reads", "--sizes", "1", "--operations", "put,get",
+            "--in-flight", "32", "--scale", "0.001", "--rounds", "1", "--json", file.name)
+        expect(done.returncode == 0, done.stdout + done.stderr)
+        orders = [list(turn["etcd"]["1"]["cells"]["put 32"]) for turn in json.load(file)]
+        pooled = benchmark("comparison.py", file.name).stdout
+    expect(orders == [["synod", "earlier"], ["earlier", "synod"]], f"the builds went in this order: {orders}")
+    expect("zookeeper 1 get 32" in pooled and pooled in done.stdout, f"the file gives {pooled} after {done.stdout}")
+    done = benchmark("bench.py", "--turns", "3")
+    expect(done.returncode == 2 and "needs --earlier" in done.stderr, done.stderr)
+
+
+def losses_are_marked():
+    """Three ratios that are a factor f apart have an interval of f to the power of ±4.303/√3."""
+    def turn(step, sign):
+        ours = {"rate": 80 * 1.01**step, "cpu": 120 * 1.01**step, "p50": 110 * 1.5**step, "p99": 80, "worst": 900}
+        return {"etcd": {"3": {
+            "cells": {"put 1": dict(list({"synod": ours, "earlier": dict.fromkeys(ours, 100)}.items())[::sign])},
+            "outage": {"synod": [1, 2, 90], "earlier": [4, 4, 4]}}}}
+
+    with tempfile.NamedTemporaryFile("w") as first, tempfile.NamedTemporaryFile("w") as second:
+        for file, turns in ((first, [turn(-1, 1), turn(0, -1)]), (second, [turn(1, 1)])):
+            json.dump(turns, file)
+            file.flush()
+        rows = [" ".join(line.split()) for line in benchmark("comparison.py", first.name, second.name).stdout.splitlines()]
+    expect(rows[1:] == [
+        "etcd 3 put 1 rate 0.80 (0.78–0.82)! cpu 1.20 (1.17–1.23)! p50 1.10 (0.40–3.01)? p99 0.80 (0.80–0.80)",
+        "etcd 3 outage 0.50 (0.50–0.50)"], "\n".join(rows))
+    for text in ("", "{}", "[{}]"):
+        with tempfile.NamedTemporaryFile("w") as file:
+            file.write(text)
+            file.flush()
+            done = benchmark("comparison.py", file.name)
+            expect(done.returncode == 2 and file.name in done.stderr, f"{text!r}: {done.stderr}")
 
 
 def against_etcd(kind, report):
@@ -83,6 +126,8 @@ def main():
         against_etcd(kind, report)
     if kind == "synod":
         report.check("the long benches run", long_benches)
+        report.check("two builds are measured in turns", builds_take_turns)
+        report.check("a loss against an earlier build is marked by its interval", losses_are_marked)
     if kind in zookeeper.KINDS:
         against_zookeeper(kind, report)
     report.check("an answer that is no success is loud", scripted_http2.scripted_answers)

@@ -1,5 +1,6 @@
 """Servers as processes: Synod or etcd, one or several, on free ports, with their logs in files."""
 
+import ctypes
 import os
 import shutil
 import signal
@@ -125,9 +126,11 @@ class Member:
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 
     def cpu_seconds(self):
-        with open(f"/proc/{self.process.pid}/stat") as file:
-            fields = file.read().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        """By the process's own clock, which counts nanoseconds; /proc counts hundredths of a second."""
+        clock = ctypes.c_int()
+        if code := ctypes.CDLL(None).clock_getcpuclockid(self.process.pid, ctypes.byref(clock)):
+            raise OSError(code, os.strerror(code))
+        return time.clock_gettime(clock.value)
 
     def log_tail(self, lines=int(os.environ.get("SYNOD_TEST_LOG_LINES", "25"))):
         with open(self.log, errors="replace") as file:
