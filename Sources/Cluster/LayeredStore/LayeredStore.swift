@@ -116,13 +116,13 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         precondition(!isWriting, "a transaction within a transaction")
         if isFull { try synchronize() }
         if let lack = room.lack { throw lack }
-        var result: Result<R, any Error>?
-        writing.withLock { _ in
+        return try writing.withLock { _ in
             isWriting = true
             defer { isWriting = false }
-            result = Result { try writeAlone(body) }
+            // The lock guards no state that the result could take along.
+            nonisolated(unsafe) let result = try writeAlone(body)
+            return result
         }
-        return try result!.get()
     }
 
     private func writeAlone<R>(_ body: (any OrderedTransaction) throws -> R) throws -> R {

@@ -24,8 +24,8 @@ extension Replica {
         expect(
             log.runs.allSatisfy { $0.ballot <= acceptor.promised }, "accepted above \(acceptor.promised)")
 
-        expect(canvassing == nil || preparing == nil, "canvasses and prepares")
-        expect(canvassing == nil || leadership == nil, "canvasses and leads")
+        expect(canvassing == nil || !isPreparing, "canvasses and prepares")
+        expect(canvassing == nil || !isLeader, "canvasses and leads")
         if let preparing {
             expect(preparing.ballot == acceptor.promised, "prepares another ballot than promised")
         }

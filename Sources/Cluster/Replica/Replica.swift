@@ -171,7 +171,7 @@ public struct Replica: Automaton, Hashable, Sendable {
             epochInUse = configuration.epoch
             onConfigurationChanged(&outputs)
         }
-        if leadership != nil { concludeLeading(&outputs) }
+        if isLeader { concludeLeading(&outputs) }
         retireIfRemoved(&outputs)
         let current = Announcement(leader: leader, ballot: acceptor.promised)
         if announced != current {

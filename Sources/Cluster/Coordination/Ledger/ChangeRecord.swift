@@ -88,10 +88,11 @@ enum ChangeRecord {
             bytes.append(change.space.rawValue)
         }
         bytes.append(change.kind == .put ? Change.Kind.put.rawValue : detailedDeletion)
-        bytes.appendBigEndian(change.created)
-        bytes.appendBigEndian(change.version)
-        bytes.appendBigEndian(change.lease)
-        bytes.appendBigEndian(UInt32(change.key.count))
+        let numbers = (
+            change.created.bigEndian, change.version.bigEndian, change.lease.bigEndian,
+            UInt32(change.key.count).bigEndian
+        )
+        withUnsafeBytes(of: numbers) { bytes.append(contentsOf: $0) }
         bytes.append(contentsOf: change.key)
         bytes.append(contentsOf: change.value)
     }

@@ -5,14 +5,12 @@ public enum EntryPayload {
     private static let headerBytes = 2
 
     public static func encode(_ command: Command) -> Payload {
-        Payload(
-            [UInt8](unsafeUninitializedCapacity: headerBytes + command.payload.count) { bytes, count in
-                bytes[0] = command.space.rawValue
-                bytes[1] = command.version
-                _ = UnsafeMutableBufferPointer(rebasing: bytes[headerBytes...])
-                    .initialize(fromContentsOf: command.payload)
-                count = headerBytes + command.payload.count
-            })
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(headerBytes + command.payload.count)
+        bytes.append(command.space.rawValue)
+        bytes.append(command.version)
+        bytes.append(contentsOf: command.payload)
+        return Payload(bytes)
     }
 
     /// Calls `body` with what the ledger takes. Throws `UnknownCommand` where there is no command.

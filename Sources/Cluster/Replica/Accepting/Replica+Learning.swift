@@ -12,7 +12,7 @@ extension Replica {
         leadership?.bytesInFlight -= acceptor.accepted.sizeHint(after: chosenUpTo, through: slot)
         var current = chosenUpTo
         var noted: ProcessID?
-        var leadsFromOutside = leadership != nil && !configuration.isVoter(me)
+        var leadsFromOutside = isLeader && !configuration.isVoter(me)
         for entry in entries {
             current = current.next
             if leadsFromOutside { leadership!.isDispensable = true }
@@ -21,7 +21,7 @@ extension Replica {
             case .payload(let id, _):
                 if id.process == me {
                     _ = outstanding.settle(id.number)
-                } else if leadership != nil, id.process != noted {
+                } else if isLeader, id.process != noted {
                     noted = id.process
                     leadership!.noteChosen(of: id.process)
                 }
@@ -30,7 +30,7 @@ extension Replica {
                 if next.epoch > configuration.epoch {
                     configuration = next
                     configurationSlot = current
-                    leadsFromOutside = leadership != nil && !next.isVoter(me)
+                    leadsFromOutside = isLeader && !next.isVoter(me)
                 }
             }
         }

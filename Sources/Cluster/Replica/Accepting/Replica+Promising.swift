@@ -34,7 +34,7 @@ extension Replica {
     /// The promise has just risen to a ballot of another process: whatever this one was at the old ballot,
     /// it is no more.
     mutating func enterBallot(_ outputs: inout [ReplicaOutput]) {
-        if leadership != nil { stepDown(&outputs) }
+        if isLeader { stepDown(&outputs) }
         abandonCandidacy()
         loseLeader(&outputs)
         following.enterBallot()

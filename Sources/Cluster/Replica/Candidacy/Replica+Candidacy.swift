@@ -12,7 +12,7 @@ extension Replica {
     var nextBallot: Ballot { Ballot(round: max(highestRound, acceptor.promised.round) + 1, process: me) }
 
     mutating func onElectionTimer(_ outputs: inout [ReplicaOutput]) {
-        if leadership != nil {
+        if isLeader {
             checkQuorum(&outputs)
             return
         }
@@ -112,9 +112,9 @@ extension Replica {
         guard nack.refused == self.acceptor.promised, nack.promised > nack.refused,
             configuration.isMember(acceptor)
         else { return }
-        if leadership != nil {
+        if isLeader {
             stepDown(&outputs)
-        } else if preparing != nil {
+        } else if isPreparing {
             abandonCandidacy()
             setRetryTimer(&outputs)
         }

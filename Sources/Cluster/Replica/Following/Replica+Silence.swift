@@ -6,7 +6,7 @@ extension Replica {
     /// Whether this process follows a leader that it heard from within the last election timeout, or leads
     /// with a quorum that recent.
     var hearsFromLeader: Bool {
-        leadership != nil ? hasRecentQuorum(at: now) : following.hearsFromLeader(at: now)
+        isLeader ? hasRecentQuorum(at: now) : following.hearsFromLeader(at: now)
     }
 
     /// With lease reads, an acceptor that a leader may count on promises nothing to others.

@@ -3,12 +3,16 @@ import Paxos
 
 /// What a host may look at between two steps.
 extension Replica {
-    public var isLeader: Bool { leadership != nil }
+    public var isLeader: Bool {
+        // Compared with nil, a role would be copied whole, a dozen times for each request.
+        if case .some = leadership { true } else { false }
+    }
+    var isPreparing: Bool { if case .some = preparing { true } else { false } }
     /// The leader, once this process has heard from it at the promised ballot.
     public var leader: ProcessID? { following.leader }
     /// When this process heard from a leader last, or, as the leader, when a quorum last confirmed that.
     public var leaderHeard: Instant? {
-        leadership != nil ? leadership?.rounds.confirmedAt : following.heardAt
+        isLeader ? leadership?.rounds.confirmedAt : following.heardAt
     }
     /// The highest ballot that this process has promised.
     public var ballot: Ballot { acceptor.promised }

@@ -5,7 +5,7 @@ import Paxos
 /// confirm that the ballot stands.
 extension Replica {
     mutating func onHeartbeatTimer(_ outputs: inout [ReplicaOutput]) {
-        guard leadership != nil else { return }
+        guard isLeader else { return }
         pulse(&outputs)
         for index in leadership!.peers.indices {
             leadership!.peers[index].noteStall(
@@ -49,7 +49,7 @@ extension Replica {
     }
 
     mutating func onSecondQuestionTimer(_ outputs: inout [ReplicaOutput]) {
-        guard leadership != nil else { return }
+        guard isLeader else { return }
         leadership!.isSecondQuestionDue = false
         if let late = leadership!.prompt.lateFrom, late <= now {
             leadership!.prompt.forget()

@@ -19,7 +19,7 @@ extension Replica {
     }
 
     mutating func onTransferRequested(to target: ProcessID, _ outputs: inout [ReplicaOutput]) {
-        guard leadership != nil else {
+        guard isLeader else {
             outputs.append(.finishTransfer(to: target, .notLeader))
             return
         }
@@ -43,7 +43,7 @@ extension Replica {
     /// At the end of every step of a leader.
     mutating func advanceTransfer(_ outputs: inout [ReplicaOutput]) {
         guard let transfer = leadership!.transfer, !transfer.isTold, leadership!.barrier == nil,
-            preparing == nil, leadership!.tally[transfer.target] == acceptedUpTo
+            !isPreparing, leadership!.tally[transfer.target] == acceptedUpTo
         else { return }
         leadership!.noteTold()
         send(.takeOver(ballot: leadership!.ballot), to: transfer.target, &outputs)

@@ -40,7 +40,7 @@ extension Replica {
         // It came to lead while the checkpoint was on its way. A leader with a higher ballot may have chosen
         // something else where this one has proposed, and others may have accepted that: nobody may ever be
         // told at this ballot that it is chosen.
-        if leadership != nil { stepDown(&outputs) }
+        if isLeader { stepDown(&outputs) }
         // For the same reason nothing of what was accepted there is kept.
         acceptor.trim(upTo: slot)
         chosenUpTo = slot

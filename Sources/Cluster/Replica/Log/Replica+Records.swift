@@ -24,8 +24,8 @@ extension Replica {
     mutating func onDurable(upTo record: RecordNumber, _ outputs: inout [ReplicaOutput]) {
         precondition(record <= lastRecord, "record \(record) is durable, of \(lastRecord) handed over")
         durableUpTo = max(durableUpTo, record)
-        if preparing != nil, preparing!.ownRecord <= durableUpTo { finishOwnPromise(&outputs) }
-        if leadership != nil { acceptOwn(&outputs) }
+        if isPreparing, preparing!.ownRecord <= durableUpTo { finishOwnPromise(&outputs) }
+        if isLeader { acceptOwn(&outputs) }
     }
 
     func send(

@@ -11,7 +11,7 @@ extension Replica {
     mutating func onReconfigurationRequested(
         _ id: ProposalID, _ change: ConfigurationChange, _ outputs: inout [ReplicaOutput]
     ) {
-        if leadership != nil {
+        if isLeader {
             reconfigure(id, change, from: Origin(process: me, incarnation: incarnation), &outputs)
         } else if let leader, servesClients {
             forward(.reconfiguration(id, change), to: leader, &outputs)
@@ -93,7 +93,7 @@ extension Replica {
 
     /// Called once at the end of the step in which another configuration came into force.
     mutating func onConfigurationChanged(_ outputs: inout [ReplicaOutput]) {
-        if leadership != nil {
+        if isLeader {
             enterConfiguration(&outputs)
         } else if let preparing {
             if takesPart {
@@ -119,7 +119,7 @@ extension Replica {
         let pulses = 10 * settings.electionTimeout.nanoseconds / settings.heartbeatInterval.nanoseconds
         leadership!.dismissPeers(outside: configuration, pulses: pulses)
         prepareSuffix(ownRecord: .none, successorOf: nil, &outputs)
-        if leadership != nil { beginRound(isPulse: true, &outputs) }
+        if isLeader { beginRound(isPulse: true, &outputs) }
     }
 
     /// The leader is no voter of the configuration in force, which has proved that it works: it tells the

@@ -9,7 +9,7 @@ extension Replica {
         // Who knew the first configuration from a checkpoint alone knows none after a restart, until it is formed.
         guard configuration.epoch > 0 else { return }
         if configuration.isMember(me) { wasMember = true }
-        guard wasMember, !isRetired, !configuration.isMember(me), leadership == nil,
+        guard wasMember, !isRetired, !configuration.isMember(me), !isLeader,
             chosenUpTo > configurationSlot
         else { return }
         retire(&outputs)
@@ -42,7 +42,7 @@ extension Replica {
 
     mutating func onDismissed(epoch: UInt64, from other: ProcessID, _ outputs: inout [ReplicaOutput]) {
         guard epoch > configuration.epoch, wasMember, configuration.isMember(other) else { return }
-        if leadership != nil { stepDown(&outputs) }
+        if isLeader { stepDown(&outputs) }
         retire(&outputs)
     }
 }

@@ -45,7 +45,7 @@ extension Replica {
     /// in no change of configuration, has proposed.
     mutating func note(_ standing: ReplicaMessage.Standing, knowing slot: Slot, at index: Int) {
         leadership!.note(standing, at: index)
-        guard slot > acceptedUpTo, isReady, leadership!.barrier == nil, preparing == nil else { return }
+        guard slot > acceptedUpTo, isReady, leadership!.barrier == nil, !isPreparing else { return }
         leadership!.doubts.raise(
             .init(
                 process: leadership!.peers[index].process, slot: slot, round: leadership!.rounds.current,

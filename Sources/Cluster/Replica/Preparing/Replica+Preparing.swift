@@ -10,7 +10,7 @@ extension Replica {
     mutating func beginPreparing(
         _ ballot: Ballot, successorOf: Ballot? = nil, _ outputs: inout [ReplicaOutput]
     ) {
-        precondition(ballot > acceptor.promised && ballot.process == me && leadership == nil)
+        precondition(ballot > acceptor.promised && ballot.process == me && !isLeader)
         canvassing = nil
         loseLeader(&outputs)
         _ = acceptor.prepare(ballot)
@@ -42,7 +42,7 @@ extension Replica {
     }
 
     mutating func resendPrepares(_ outputs: inout [ReplicaOutput]) {
-        guard preparing != nil else { return }
+        guard isPreparing else { return }
         for index in preparing!.progress.indices where preparing!.isDueAgain(at: index) {
             sendPrepare(index, &outputs)
         }
@@ -99,7 +99,7 @@ extension Replica {
 
     /// Phase 1 goes on after the chosen prefix has jumped ahead.
     mutating func resumePreparing(_ outputs: inout [ReplicaOutput]) {
-        guard preparing != nil else { return }
+        guard isPreparing else { return }
         preparing!.raise(to: chosenUpTo.next)
         following.noteOwnProgress(at: now)
         resendPrepares(&outputs)
@@ -108,7 +108,7 @@ extension Replica {
     private mutating func completePhase1(_ outputs: inout [ReplicaOutput]) {
         guard let done = preparing, done.isQuorum, done.epoch == configuration.epoch else { return }
         preparing = nil
-        if leadership == nil { beginLeading(done.progress, &outputs) }
+        if !isLeader { beginLeading(done.progress, &outputs) }
         proposeRecovered(done.values, &outputs)
     }
 }

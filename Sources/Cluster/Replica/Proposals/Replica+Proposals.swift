@@ -5,7 +5,7 @@ import Paxos
 /// twice is never in doubt, whether it was proposed at all may be, and then the client is told so.
 extension Replica {
     mutating func onProposed(_ proposals: [Proposal], _ outputs: inout [ReplicaOutput]) {
-        if leadership != nil {
+        if isLeader {
             propose(proposals, from: Origin(process: me, incarnation: incarnation), &outputs)
         } else if let leader, servesClients {
             let free = max(0, settings.entriesInFlightLimit - outstanding.count)
@@ -103,7 +103,7 @@ extension Replica {
     var entriesInFlight: Int { Int(acceptedUpTo.rawValue - chosenUpTo.rawValue) }
 
     /// Whether the leader waits for a configuration to be chosen and entered, or hands over.
-    var cannotPropose: Bool { !leadership!.isOpen || preparing != nil || !configuration.isVoter(me) }
+    var cannotPropose: Bool { !leadership!.isOpen || isPreparing || !configuration.isVoter(me) }
 
     mutating func proposeHeld(_ outputs: inout [ReplicaOutput]) {
         guard !leadership!.held.isEmpty, !cannotPropose else { return }

@@ -13,12 +13,12 @@ extension Replica {
     mutating func onResendTimer(_ outputs: inout [ReplicaOutput]) {
         isResendArmed = false
         resendPrepares(&outputs)
-        if leadership == nil {
+        if !isLeader {
             if let leader, !forwardedReads.isEmpty { askForReads(leader, &outputs) }
         }
         expireForwarded(&outputs)
-        if preparing != nil || !doubtful.isEmpty
-            || leadership == nil && !(outstanding.isEmpty && forwardedReads.isEmpty)
+        if isPreparing || !doubtful.isEmpty
+            || !isLeader && !(outstanding.isEmpty && forwardedReads.isEmpty)
         {
             armResend(&outputs)
         }
@@ -31,7 +31,7 @@ extension Replica {
         let period = 2 * settings.electionTimeout.nanoseconds / settings.heartbeatInterval.nanoseconds
         guard resendCount % max(period, 1) == 0 else { return }
         doubtful.expire()
-        guard leadership == nil else { return }
+        guard !isLeader else { return }
         let expired = outstanding.expire()
         for proposal in expired {
             outputs.append(.refuseProposal(ProposalID(process: me, number: proposal.number), .outcomeUnknown))

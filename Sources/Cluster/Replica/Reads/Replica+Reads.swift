@@ -10,7 +10,7 @@ import Paxos
 /// it may not know all that is chosen.
 extension Replica {
     mutating func onReadRequested(_ id: ReadID, _ outputs: inout [ReplicaOutput]) {
-        if leadership != nil {
+        if isLeader {
             guard leadership!.reads.count < settings.waitingReadsLimit else {
                 outputs.append(.refuseRead(id, .busy))
                 return
@@ -99,7 +99,7 @@ extension Replica {
     mutating func onReadRequest(
         _ request: ReplicaMessage.ReadRequest, from process: ProcessID, _ outputs: inout [ReplicaOutput]
     ) {
-        guard leadership != nil, leadership!.reads.count < settings.waitingReadsLimit else {
+        guard isLeader, leadership!.reads.count < settings.waitingReadsLimit else {
             refuse(request, of: process, &outputs)
             return
         }
@@ -118,6 +118,6 @@ extension Replica {
         } else {
             for id in asked { outputs.append(.refuseRead(id, .noLeader)) }
         }
-        if let leader, !forwardedReads.waiting.isEmpty, leadership == nil { askForReads(leader, &outputs) }
+        if let leader, !forwardedReads.waiting.isEmpty, !isLeader { askForReads(leader, &outputs) }
     }
 }

@@ -63,6 +63,7 @@ struct Outbox {
 
     /// Lets go what was sent since the last call: one write for each connection.
     mutating func flush() {
+        guard !touched.isEmpty else { return }
         for connection in touched { connection.flush() }
         touched.removeAll(keepingCapacity: true)
         encoded = nil

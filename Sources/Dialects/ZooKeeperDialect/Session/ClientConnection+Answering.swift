@@ -51,7 +51,7 @@ extension ClientConnection {
     ///
     /// `change`: what came before it has been told, whatever else is.
     func tell(before change: Int64 = 0) {
-        while let item = requests.firstItem, case .answered(let reply, let revision) = item.state {
+        while let item = requests.firstAnswered, case .answered(let reply, let revision) = item.state {
             if !watches.isEmpty, revision > endpoint.told, revision >= change {
                 if !awaitsFeed { endpoint.awaitFeed(self) }
                 awaitsFeed = true

@@ -130,10 +130,11 @@ final class ClientConnection: ServiceCaller, TurnReader {
     }
 
     private func begin(in view: TreeView?) {
-        while reconfiguring == nil, let (number, item) = requests.next {
-            if refuseWithoutQuorum(number, item.state) { continue }
-            switch item.state {
-            case _ where mustProveIdentity && !item.state.isProof:
+        while reconfiguring == nil, let number = requests.next {
+            let state = requests.stateOfNext
+            if refuseWithoutQuorum(number, state) { continue }
+            switch state {
+            case _ where mustProveIdentity && !state.isProof:
                 guard requests.isSettled else { return }
                 requests.begin(.reading)
                 requests.answer(
@@ -178,7 +179,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
                 requests.answer(
                     number, .refused(fault.error), revision: 0,
                     endsConnection: fault.ending == .closesAfterReply)
-            case .asked, .reading, .answered: preconditionFailure("\(item) is not yet begun")
+            case .asked, .reading, .answered: preconditionFailure("\(state) is not yet begun")
             }
             if hasEnded { return }
         }

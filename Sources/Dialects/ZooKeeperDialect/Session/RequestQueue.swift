@@ -35,6 +35,9 @@ struct RequestQueue {
         var state: State
         /// Whether the connection is at its end once this is answered.
         var endsConnection = false
+        // The state says these as well, but to look into it is to copy a whole request or reply.
+        fileprivate var isAsked = false
+        fileprivate var answerBytes: Int?
     }
 
     private var items: [Item?] = []
@@ -58,15 +61,16 @@ struct RequestQueue {
         items.append(Item(xid: xid, origin: origin, state: state))
     }
 
-    /// The first one that is not begun, with its number.
-    var next: (number: UInt32, item: Item)? {
-        guard !isEnding, begun < count, let item = items[start + begun] else { return nil }
-        return (first &+ UInt32(truncatingIfNeeded: begun), item)
-    }
+    /// The number of the first one that is not begun.
+    var next: UInt32? { isEnding || begun == count ? nil : first &+ UInt32(truncatingIfNeeded: begun) }
+    var stateOfNext: State { items[start + begun]!.state }
 
     /// That one has got on to this.
     mutating func begin(_ state: State) {
-        if case .asked = state { asked += 1 }
+        if case .asked = state {
+            asked += 1
+            items[start + begun]!.isAsked = true
+        }
         items[start + begun]!.state = state
         begun += 1
     }
@@ -83,10 +87,12 @@ struct RequestQueue {
     mutating func answer(
         _ number: UInt32, _ reply: ZooKeeperReply, revision: Int64, endsConnection: Bool = false
     ) {
-        guard let place = place(of: number), let item = items[place] else { return }
-        if case .asked = item.state { asked -= 1 }
+        guard let place = place(of: number) else { return }
+        if exchange(&items[place]!.isAsked, with: false) { asked -= 1 }
+        let bytes = reply.contentBytes
         items[place]!.state = .answered(reply, revision: revision)
-        answeredBytes += reply.contentBytes
+        items[place]!.answerBytes = bytes
+        answeredBytes += bytes
         items[place]!.endsConnection = endsConnection
         isEnding = isEnding || endsConnection
     }
@@ -96,10 +102,10 @@ struct RequestQueue {
         return distance < count ? start + distance : nil
     }
 
-    var firstItem: Item? { isEmpty ? nil : items[start] }
+    var firstAnswered: Item? { isEmpty || items[start]!.answerBytes == nil ? nil : items[start] }
 
     mutating func removeFirst() {
-        if case .answered(let reply, _)? = items[start]?.state { answeredBytes -= reply.contentBytes }
+        answeredBytes -= items[start]!.answerBytes ?? 0
         items[start] = nil
         start += 1
         first &+= 1
