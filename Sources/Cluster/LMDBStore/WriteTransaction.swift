@@ -7,12 +7,16 @@ import LayeredStore
 final class WriteTransaction: TableView, DataFileTransaction {
     private(set) var changedBytes = 0
     private var lastPage = 0
+    /// Stands at the row that was written last. Rows come in order, so the next is often found on the same page.
+    private var writer: (table: StoreTable, cursor: OpaquePointer?)?
 
     init(_ environment: Environment) { super.init(environment, isWriting: true) }
 
     func begin() throws {
         try check(mdb_txn_begin(environment.handle, nil, 0, &transaction), "beginning a transaction")
         startPeriod()
+        // The library frees the cursors of a transaction that writes.
+        writer = nil
     }
 
     func commit() throws {
@@ -53,7 +57,7 @@ final class WriteTransaction: TableView, DataFileTransaction {
         var raw = MDB_val(key)
         var stored = MDB_val(value)
         // The library only makes room for the value, and so tells on which page it lies.
-        let code = mdb_put(transaction, database(of: table), &raw, &stored, UInt32(flags | MDB_RESERVE))
+        let code = mdb_cursor_put(try writer(in: table), &raw, &stored, UInt32(flags | MDB_RESERVE))
         // The caller was wrong about the order: the entry belongs elsewhere.
         if code == MDB_KEYEXIST { return try put(value, for: key, in: table) }
         try check(code, flags == MDB_APPEND ? "appending" : "writing")
@@ -68,15 +72,22 @@ final class WriteTransaction: TableView, DataFileTransaction {
             changedBytes += environment.pageBytes
             return try longKeys(in: table).remove(key)
         }
-        var cursor: OpaquePointer?
-        try check(mdb_cursor_open(transaction, database(of: table), &cursor), "removing")
-        defer { mdb_cursor_close(cursor) }
+        let cursor = try writer(in: table)
         var raw = MDB_val(key)
         var stored = MDB_val()
         guard try found(mdb_cursor_get(cursor, &raw, &stored, MDB_SET_KEY), "removing") else { return false }
         try check(mdb_cursor_del(cursor, 0), "removing")
         count(raw)
         return true
+    }
+
+    private func writer(in table: StoreTable) throws -> OpaquePointer? {
+        if let writer, writer.table == table { return writer.cursor }
+        var cursor: OpaquePointer?
+        try check(mdb_cursor_open(transaction, database(of: table), &cursor), "writing")
+        if let writer { mdb_cursor_close(writer.cursor) }
+        writer = (table, cursor)
+        return cursor
     }
 
     /// Rows come in order, so a row on another page than the row before has changed one more page.
