@@ -91,7 +91,7 @@ def print_table(turns: list[dict[str, Any]]) -> None:
         cells = (
             f"{column} {each.ratio:.2f} ({each.low:.2f}–{each.high:.2f}){each.mark(column):<1}"
             for column, each in columns.items())
-        print(f"{' '.join(row):<38}{' '.join(cells)}".rstrip())
+        print(f"{' '.join(row):<39} {' '.join(cells)}".rstrip())
 
 
 def turns_in(path: str) -> list[dict[str, Any]]:
