@@ -1,4 +1,4 @@
-"""What the host of a virtual machine takes of its cores. A hundredth is enough to decide the slowest thousandth of puts."""
+"""The time that a virtual machine's host takes from its cores. Requests wait for it, and no server is to blame."""
 
 from typing import NamedTuple
 

@@ -47,7 +47,8 @@ def long_benches():
         expect(done.returncode == 0, done.stdout + done.stderr)
         one, three = json.load(file)["etcd"].values()
     expect(list(one["long runs"]) == ["1000", "10000"], f"long runs: {list(one['long runs'])}")
-    expect(all(row["synod"]["restart"]["seconds"] > 0 for row in one["long runs"].values()), f"{one['long runs']}")
+    lost = [row["synod"]["restart"]["puts lost"] for row in one["long runs"].values()]
+    expect(lost == [0, 0], f"puts lost by kill -9: {lost}")
     expect(list(one["crowds"]) == ["watchers", "connections"], f"crowds: {list(one['crowds'])}")
     rows = [row["synod"] for row in three["catching up"].values()]
     expect(len(rows) == 2 and all(0 < row["p50"] <= row["worst"] for row in rows), f"catching up: {rows}")

@@ -153,7 +153,7 @@ public final class WriteAheadLog: @unchecked Sendable {
     /// can give way to a better one.
     public var wantsCut: Bool { isOfEarlierFormat || segmentBytesUsed >= options.segmentBytes || canGiveWay }
 
-    /// A file that has to grow holds up a write for every stretch of zeros, and a spare has them all.
+    /// A file that has to grow holds up a write for every stretch of zeros. A spare is zeroed already.
     private var canGiveWay: Bool {
         askedForSpare && segment.file.size < options.segmentBytes && supply.hasSpare
     }

@@ -88,6 +88,7 @@ enum ChangeRecord {
             bytes.append(change.space.rawValue)
         }
         bytes.append(change.kind == .put ? Change.Kind.put.rawValue : detailedDeletion)
+        // One append in place of four. Wider numbers come first, so the tuple has no padding.
         let numbers = (
             change.created.bigEndian, change.version.bigEndian, change.lease.bigEndian,
             UInt32(change.key.count).bigEndian
