@@ -6,14 +6,8 @@ struct NameList: Hashable {
 
     mutating func append(_ name: UnsafeRawBufferPointer) {
         count += 1
-        // To append costs more than to copy a name, so room is made once for both parts.
-        let start = bytes.count
-        bytes.append(contentsOf: repeatElement(0, count: 4 + name.count))
-        bytes.withUnsafeMutableBytes { bytes in
-            bytes.storeBytes(
-                of: Int32(truncatingIfNeeded: name.count).bigEndian, toByteOffset: start, as: Int32.self)
-            UnsafeMutableRawBufferPointer(rebasing: bytes[(start + 4)...]).copyMemory(from: name)
-        }
+        bytes.appendBigEndian(Int32(truncatingIfNeeded: name.count))
+        bytes.append(contentsOf: name)
     }
 }
 
