@@ -3,18 +3,18 @@ import Coordination
 /// Walks the rows of one table in one layer as one transaction left them, removed ones included.
 struct LayerCursor {
     /// The view holds the layer.
-    private let list: Unmanaged<SkipList>
+    private let list: Unmanaged<RowList>
     private let transaction: UInt64
     private(set) var node: RowNode?
 
     private static let stepsBeforeSeek = 8
 
-    init(_ list: SkipList, at transaction: UInt64) {
+    init(_ list: RowList, at transaction: UInt64) {
         self.list = .passUnretained(list)
         self.transaction = transaction
     }
 
-    @inline(__always) private var rows: SkipList { list._withUnsafeGuaranteedRef { $0 } }
+    @inline(__always) private var rows: RowList { list._withUnsafeGuaranteedRef { $0 } }
 
     mutating func seek(atOrAfter key: UnsafeRawBufferPointer) {
         node = firstSeen(from: rows.firstNotBefore(key, at: transaction))
@@ -29,14 +29,14 @@ struct LayerCursor {
     mutating func next() {
         guard let present = node else { return }
         var steps = 0
-        var candidate = present.next(at: 0)
+        var candidate = present.next
         while let version = candidate, compareBytes(version.key, present.key) == 0 {
             steps += 1
             guard steps < Self.stepsBeforeSeek else {
                 candidate = rows.firstNotBefore(present.key, at: 0)
                 break
             }
-            candidate = version.next(at: 0)
+            candidate = version.next
         }
         node = firstSeen(from: candidate)
     }
@@ -49,7 +49,7 @@ struct LayerCursor {
     /// The first version from here that the transaction sees, which is the newest of its row.
     private func firstSeen(from start: RowNode?) -> RowNode? {
         var candidate = start
-        while let version = candidate, version.transaction > transaction { candidate = version.next(at: 0) }
+        while let version = candidate, version.transaction > transaction { candidate = version.next }
         return candidate
     }
 

@@ -101,7 +101,6 @@ class LayeredView: OrderedReader, @unchecked Sendable {
 
 /// The store's one transaction that writes: into the newest layer, where nobody sees it before it is committed.
 final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Sendable {
-    private var written: [(table: StoreTable, node: RowNode)] = []
     private var recent = RecentRows()
     /// Whether it has put anything.
     private(set) var grows = false
@@ -113,12 +112,12 @@ final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Send
 
     /// What was written is there for whoever sees this transaction.
     func commit() {
-        written.removeAll(keepingCapacity: written.count < 4096)
+        layers[0].commit()
         end()
     }
 
     func abort() {
-        for (table, node) in written.reversed() { layers[0].remove(node, in: table) }
+        layers[0].rollBack()
         // The next transaction has the same number.
         recent.forget()
         commit()
@@ -150,7 +149,7 @@ final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Send
     func remove(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws -> Bool {
         guard !key.isEmpty, try value(of: key, in: table) != nil else { return false }
         releaseCursors(of: table)
-        note(layers[0].insert(nil, for: key, in: table, by: transactionNumber), table)
+        remember(layers[0].insert(nil, for: key, in: table, by: transactionNumber), table)
         return true
     }
 
@@ -166,20 +165,14 @@ final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Send
         {
             return
         }
-        note(
+        remember(
             layers[0].insert(value, for: key, in: table, by: transactionNumber, isLikelyLast: isLikelyLast),
             table)
     }
 
-    private func note(_ node: RowNode?, _ table: StoreTable) {
-        guard let node else { return }
-        written.append((table, node))
-        remember(node, table)
-    }
-
     /// Nobody looks again at a row of history in the same transaction.
-    private func remember(_ node: RowNode, _ table: StoreTable) {
-        if table != .history { recent.note(node, in: table, for: transactionNumber) }
+    private func remember(_ node: RowNode?, _ table: StoreTable) {
+        if let node, table != .history { recent.note(node, in: table, for: transactionNumber) }
     }
 }
 

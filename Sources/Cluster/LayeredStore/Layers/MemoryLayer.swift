@@ -15,21 +15,24 @@ final class MemoryLayer: @unchecked Sendable {
         }
     }
 
-    private let lists: [SkipList]
+    private let lists: [RowList]
 
     // The writer's, while the layer is in use.
     private(set) var amount = Amount()
     private var history = Amount()
     private(set) var transactions = 0
+    private var undo = UndoLog()
+    /// `amount` and `history` before the present transaction.
+    private var kept = (amount: Amount(), history: Amount())
     private let publishedSize = Atomic<Int>(0)
 
     init() {
-        lists = StoreTable.allCases.map { _ in SkipList() }
+        lists = StoreTable.allCases.map { _ in RowList() }
     }
 
     /// A sealed layer without its history. The other tables are shared.
     init(withoutHistory sealed: MemoryLayer) {
-        lists = StoreTable.allCases.map { $0 == .history ? SkipList() : sealed.list(of: $0) }
+        lists = StoreTable.allCases.map { $0 == .history ? RowList() : sealed.list(of: $0) }
         amount = sealed.amount
         amount.add(versions: -sealed.history.versions, bytes: -sealed.history.contentBytes)
         transactions = sealed.transactions
@@ -48,25 +51,30 @@ final class MemoryLayer: @unchecked Sendable {
     var isEmpty: Bool { amount.versions == 0 }
 
     @inline(__always)
-    func list(of table: StoreTable) -> SkipList { lists[Int(table.rawValue)] }
+    func list(of table: StoreTable) -> RowList { lists[Int(table.rawValue)] }
 
-    /// As `SkipList.insert`.
+    /// As `RowList.insert`.
     func insert(
         _ value: UnsafeRawBufferPointer?, for key: UnsafeRawBufferPointer, in table: StoreTable,
         by transaction: UInt64, isLikelyLast: Bool = false
     ) -> RowNode? {
-        let node = list(of: table).insert(value, for: key, by: transaction, isLikelyLast: isLikelyLast)
-        if node != nil { count(versions: 1, bytes: key.count + (value?.count ?? 0), in: table) }
+        let node = list(of: table).insert(value, for: key, by: transaction, isLikelyLast: isLikelyLast, &undo)
+        guard let node else { return nil }
+        let bytes = key.count + (value?.count ?? 0)
+        amount.add(versions: 1, bytes: bytes)
+        if table == .history { history.add(versions: 1, bytes: bytes) }
         return node
     }
 
-    func remove(_ node: RowNode, in table: StoreTable) {
-        list(of: table).remove(node)
-        count(versions: -1, bytes: -node.key.count - node.value.count, in: table)
+    func commit() {
+        undo.keep()
+        kept = (amount, history)
     }
 
-    private func count(versions: Int, bytes: Int, in table: StoreTable) {
-        amount.add(versions: versions, bytes: bytes)
-        if table == .history { history.add(versions: versions, bytes: bytes) }
+    /// Unlinks all that was inserted since `commit`. A reader that stands on such a version goes on from it.
+    func rollBack() {
+        undo.takeBack()
+        (amount, history) = kept
+        for list in lists { list.forgetPlaces() }
     }
 }
