@@ -66,32 +66,6 @@ import Testing
         #expect(try fixture.records() == [large, [1], [7]])
     }
 
-    @Test("a segment that has to grow gives way to the spare, which is then used to its end")
-    func givingWay() throws {
-        var fixture = LogFixture(segmentBytes: 4 << 20)
-        fixture.options.preparesInBackground = false
-        let log = try fixture.open().log
-        let record = [UInt8](repeating: 9, count: 100 << 10)
-        func appendUntilCutIsWanted(settling: Bool) throws -> Int {
-            var count = 0
-            while !log.wantsCut {
-                try log.append(record)
-                try log.synchronize()
-                if settling { log.settle() }
-                count += 1
-            }
-            return count
-        }
-        // Without a spare the next segment would have to grow as well.
-        #expect(try appendUntilCutIsWanted(settling: false) == 41)
-        _ = try log.cut(preamble: [])
-        #expect(try appendUntilCutIsWanted(settling: true) == 11)
-        _ = try log.cut(preamble: [])
-        #expect(log.segment.file.size == 4 << 20)
-        #expect(try appendUntilCutIsWanted(settling: true) == 41)
-        #expect(try fixture.records() == Array(repeating: record, count: 93))
-    }
-
     @Test("a record may be written in place")
     func inPlace() throws {
         let fixture = LogFixture()

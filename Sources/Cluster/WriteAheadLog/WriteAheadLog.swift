@@ -149,14 +149,8 @@ public final class WriteAheadLog: @unchecked Sendable {
     public var currentSegment: UInt64 { segment.number }
     /// Bytes that the current segment holds, with what is queued.
     public var segmentBytesUsed: Int { segment.position + pending.count }
-    /// Whether the caller should `cut`: the current segment has reached its size, is of an older format, or
-    /// can give way to a better one.
-    public var wantsCut: Bool { isOfEarlierFormat || segmentBytesUsed >= options.segmentBytes || canGiveWay }
-
-    /// A file that has to grow holds up a write for every stretch of zeros. A spare is zeroed already.
-    private var canGiveWay: Bool {
-        askedForSpare && segment.file.size < options.segmentBytes && supply.hasSpare
-    }
+    /// Whether the current segment has reached its size, or is of an older format: the caller should `cut`.
+    public var wantsCut: Bool { isOfEarlierFormat || segmentBytesUsed >= options.segmentBytes }
 
     /// Whether the current segment is one that the first release reads as well. The next is none.
     public var isOfEarlierFormat: Bool {
