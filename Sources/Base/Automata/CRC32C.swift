@@ -25,8 +25,72 @@ public struct CRC32C: Hashable, Sendable {
         bytes.withUnsafeBytes { check($0, continuing: value) }
     }
 
-    /// Takes in `bytes`, eight at a time (slicing-by-8: eight tables of 256 entries, looked up independently).
+    /// Takes in `bytes`.
     public mutating func update(_ bytes: UnsafeRawBufferPointer) {
+        var rest = bytes[...]
+        while rest.count >= Self.foldable.lowerBound {
+            fold(UnsafeRawBufferPointer(rebasing: rest.prefix(Self.foldable.upperBound)))
+            rest = rest.dropFirst(Self.foldable.upperBound)
+        }
+        lookUp(UnsafeRawBufferPointer(rebasing: rest))
+    }
+
+    // MARK: Long inputs
+
+    /// Fewer bytes are looked up sooner, and more would not stay in the processor's first cache.
+    private static var foldable: ClosedRange<Int> { 512...8192 }
+
+    /// Without a table, and without an instruction that only some processors have.
+    ///
+    /// Castagnoli's polynomial divides x²⁰⁹ + x¹⁴⁴ + x⁵⁴ + x³⁹ + x¹⁴ + 1, and so its eighth power, which has
+    /// bytes in the place of bits. Hence the check stays the same if a byte is cleared and added to those
+    /// that are 65, 155, 170, 195 and 209 places later. That is done to all but the last bytes, and those are
+    /// looked up. The idea is from Russell, "Chorba: A novel CRC32 implementation", 2024.
+    private mutating func fold(_ bytes: UnsafeRawBufferPointer) {
+        let reach = 216  // 209 bytes, in whole words
+        let cleared = (bytes.count - reach) & ~7
+        let input = bytes.baseAddress!
+        withUnsafeTemporaryAllocation(byteCount: 2 * reach + bytes.count, alignment: 8) { room in
+            // What each byte held when it was cleared, with zeros before and behind.
+            let moved = room.baseAddress! + reach
+            (moved - reach).initializeMemory(as: UInt8.self, repeating: 0, count: reach)
+            (moved + cleared).initializeMemory(as: UInt8.self, repeating: 0, count: reach)
+            moved.storeBytes(
+                of: input.loadUnaligned(as: UInt64.self) ^ UInt64(state).littleEndian, as: UInt64.self)
+            Self.receive(cleared - 8, from: input + 8, beside: moved + 8, into: moved + 8)
+
+            let left = moved + cleared + reach
+            Self.receive(reach, from: input + cleared, beside: moved + cleared, into: left)
+            state = 0
+            lookUp(UnsafeRawBufferPointer(start: left, count: reach))
+            lookUp(UnsafeRawBufferPointer(rebasing: bytes[(cleared + reach)...]))
+        }
+    }
+
+    /// Adds to `count` bytes of `input` what is moved to them.
+    @inline(__always)
+    private static func receive(
+        _ count: Int, from input: UnsafeRawPointer, beside moved: UnsafeRawPointer,
+        into output: UnsafeMutableRawPointer
+    ) {
+        var offset = 0
+        while offset < count {
+            let word =
+                input.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+                ^ moved.loadUnaligned(fromByteOffset: offset &- 209, as: UInt64.self)
+                ^ moved.loadUnaligned(fromByteOffset: offset &- 195, as: UInt64.self)
+                ^ moved.loadUnaligned(fromByteOffset: offset &- 170, as: UInt64.self)
+                ^ moved.loadUnaligned(fromByteOffset: offset &- 155, as: UInt64.self)
+                ^ moved.loadUnaligned(fromByteOffset: offset &- 65, as: UInt64.self)
+            output.storeBytes(of: word, toByteOffset: offset, as: UInt64.self)
+            offset &+= 8
+        }
+    }
+
+    // MARK: Short inputs
+
+    /// Eight bytes a step (slicing-by-8: eight tables of 256 entries, looked up independently).
+    private mutating func lookUp(_ bytes: UnsafeRawBufferPointer) {
         guard var at = bytes.baseAddress else { return }
         let table = Self.table
         var remaining = bytes.count
