@@ -20,7 +20,7 @@ struct LayerWriter {
     }
 
     private mutating func enterTable() {
-        cursor.enter(layers, table, at: .max)
+        cursor.enter(layers, table, at: .max, isWriter: false)
         cursor.seekToFirst()
     }
 

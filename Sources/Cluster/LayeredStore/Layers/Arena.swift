@@ -4,11 +4,12 @@ final class Arena {
     private var free = UnsafeMutableRawBufferPointer(start: nil, count: 0)
     private var chunkBytes = 4 << 10
 
+    static let cacheLine = 64
     private static let largestChunk = 1 << 20
 
     deinit { for chunk in chunks { chunk.deallocate() } }
 
-    /// `count` bytes at an address that 8 divides, and 64 where that divides every count.
+    /// `count` bytes at an address that 8 divides, and `cacheLine` where that divides every count.
     func allocate(_ count: Int) -> UnsafeMutableRawPointer {
         let rounded = (count + 7) & ~7
         if rounded > free.count {
@@ -24,7 +25,7 @@ final class Arena {
     }
 
     private func allocateChunk(_ count: Int) -> UnsafeMutableRawPointer {
-        let chunk = UnsafeMutableRawPointer.allocate(byteCount: count, alignment: TreeBlock.alignment)
+        let chunk = UnsafeMutableRawPointer.allocate(byteCount: count, alignment: Arena.cacheLine)
         chunks.append(chunk)
         return chunk
     }

@@ -5,19 +5,24 @@ struct LayerCursor {
     /// The view holds the layer.
     private let list: Unmanaged<RowList>
     private let transaction: UInt64
+    private let isWriter: Bool
     private(set) var node: RowNode?
 
     private static let stepsBeforeSeek = 8
 
-    init(_ list: RowList, at transaction: UInt64) {
+    init(_ list: RowList, at transaction: UInt64, isWriter: Bool) {
         self.list = .passUnretained(list)
         self.transaction = transaction
+        self.isWriter = isWriter
     }
 
     @inline(__always) private var rows: RowList { list._withUnsafeGuaranteedRef { $0 } }
 
     mutating func seek(atOrAfter key: UnsafeRawBufferPointer) {
-        node = firstSeen(from: rows.firstNotBefore(key, at: transaction))
+        let found =
+            isWriter
+            ? rows.moveFinger(before: key, at: transaction) : rows.firstNotBefore(key, at: transaction)
+        node = firstSeen(from: found)
     }
 
     mutating func seekToFirst() { node = firstSeen(from: rows.first) }
@@ -78,12 +83,13 @@ struct LayersCursor {
     var isEmpty: Bool { cursors.isEmpty }
 
     /// Walks other layers, newest first, from now on; it stands nowhere.
-    mutating func enter(_ layers: [MemoryLayer], _ table: StoreTable, at transaction: UInt64) {
+    mutating func enter(_ layers: [MemoryLayer], _ table: StoreTable, at transaction: UInt64, isWriter: Bool)
+    {
         cursors.removeAll(keepingCapacity: true)
         node = nil
         for layer in layers {
             let list = layer.list(of: table)
-            if !list.isEmpty { cursors.append(LayerCursor(list, at: transaction)) }
+            if !list.isEmpty { cursors.append(LayerCursor(list, at: transaction, isWriter: isWriter)) }
         }
     }
 

@@ -21,6 +21,8 @@ class LayeredView: OrderedReader, @unchecked Sendable {
         areCursorsUsed = Array(repeating: false, count: StoreTable.allCases.count)
     }
 
+    var isWriter: Bool { false }
+
     deinit {
         // Cursors of the file are closed before its view is.
         for table in shared.indices {
@@ -104,6 +106,8 @@ final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Send
     private var recent = RecentRows()
     /// Whether it has put anything.
     private(set) var grows = false
+
+    override var isWriter: Bool { true }
 
     func beginWriting(_ layers: [MemoryLayer], at transaction: UInt64) throws {
         try begin(layers, at: transaction)

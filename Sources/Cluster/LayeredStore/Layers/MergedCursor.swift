@@ -111,7 +111,7 @@ final class MergedCursor: OrderedCursor {
     @inline(__always)
     private func prepare() {
         guard period != view.period else { return }
-        layers.enter(view.layers, table, at: view.transactionNumber)
+        layers.enter(view.layers, table, at: view.transactionNumber, isWriter: view.isWriter)
         period = view.period
         view.noteUse(ofCursorIn: table)
     }

@@ -91,9 +91,16 @@ final class RowList: @unchecked Sendable {
 
     /// The newest version of the row that `transaction` sees, found by the writer.
     func version(of key: UnsafeRawBufferPointer, for transaction: UInt64) -> RowNode? {
-        moveFinger(to: RowPlace(key: key, transaction: transaction))
-        guard let node = finger.next, compareBytes(node.key, key) == 0 else { return nil }
+        guard let node = moveFinger(before: key, at: transaction), compareBytes(node.key, key) == 0 else {
+            return nil
+        }
         return node
+    }
+
+    /// As `firstNotBefore`, for the writer: what it then inserts there needs no second search.
+    func moveFinger(before key: UnsafeRawBufferPointer, at transaction: UInt64) -> RowNode? {
+        moveFinger(to: RowPlace(key: key, transaction: transaction))
+        return finger.next
     }
 
     /// After an `UndoLog` has unlinked versions, the writer must not start from one of them.

@@ -17,7 +17,7 @@ final class RowTree: @unchecked Sendable {
     /// `head` stands before all versions.
     init(head: RowNode) {
         let leaf = TreeBlock(in: arena, isLeaf: true, targets: [head.address], limit: nil)
-        root = SharedWord(at: arena.allocate(TreeBlock.alignment))
+        root = SharedWord(at: arena.allocate(Arena.cacheLine))
         root.initialize(to: leaf.address)
     }
 

@@ -12,7 +12,6 @@
 /// the order names it, and never for another key: a reader may still have an order that names it.
 struct TreeBlock {
     static let slots = 14
-    static let alignment = 64
     private static let byteCount = 192
 
     let address: UnsafeMutableRawPointer
