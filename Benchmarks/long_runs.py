@@ -4,6 +4,8 @@ tail: a fresh cluster for each number of keys and each server, one after the oth
 background delays another's. Values have 100 bytes. One process holds 100,000, a million and ten million keys, three hold
 100,000; --scale multiplies keys and requests. Memory of the process is RssAnon, that of files' pages RssFile.
 At 256 in flight a run has a million puts, and three million among ten million keys.
+A shared machine's speed changes by half between two rows. So the growth of Synod's CPU with the keys is measured apart: the
+largest store and a fresh one of the smallest size take those puts in alternating turns.
 After the runs a lone process is killed and started again; its files are still in the system's cache.
 The row `bare` is the machine's floor (`bare_write.py`). A row says little where time was stolen (`stolen_time.py`).
 """
@@ -25,6 +27,7 @@ KEYS = {1: (100_000, 1_000_000, 10_000_000), 3: (100_000,)}
 SHAPES = {1: (1, 50_000), 256: (16, 1_000_000)}
 # A large store's durable points are further apart, and a run at 256 in flight must meet several.
 LEAST_PUTS_PER_KEY = 0.3
+TURNS = 20
 FLAGS = [f"--quota-backend-bytes={16 << 30}"]
 PREFIX = "bench/random/"
 HEAD = (f"{'keys':>10}{'in flight':>10}  {'server':<9}{'ops/s':>9}"
@@ -35,6 +38,10 @@ Figures = dict[str, float]
 
 def scaled(count: int, options: argparse.Namespace) -> int:
     return max(1_000, int(count * options.scale))
+
+
+def length_of_run(keys: int, in_flight: int, options: argparse.Namespace) -> int:
+    return max(scaled(SHAPES[in_flight][1], options), round(keys * LEAST_PUTS_PER_KEY) if in_flight > 1 else 0)
 
 
 def put(cluster: Cluster, count: int, keys: int, in_flight: int, **options: Any) -> Figures:
@@ -51,6 +58,27 @@ def put(cluster: Cluster, count: int, keys: int, in_flight: int, **options: Any)
 
 def fill(cluster: Cluster, keys: int) -> Figures:
     return put(cluster, keys, keys, 256, in_order=True)
+
+
+def cpu_in_turns(kind: str, large: Cluster, most: int, fewest: int, options: argparse.Namespace) -> Figures:
+    """Microseconds for a put. They include what a server does while the other has its turn."""
+    with Cluster(kind, 1, FLAGS) as small:
+        fill(small, fewest)
+        runs = {"most keys": (large, most), "fewest keys": (small, fewest)}
+        counts = {name: max(256, length_of_run(keys, 256, options) // TURNS) for name, (_, keys) in runs.items()}
+        before = {name: cpu_seconds(cluster) for name, (cluster, _) in runs.items()}
+        for turn in range(TURNS):
+            for name, (cluster, keys) in runs.items():
+                put(cluster, counts[name], keys, 256, seed=1_000 + turn)
+        return {
+            name: (cpu_seconds(cluster) - before[name]) * 1e6 / (counts[name] * TURNS)
+            for name, (cluster, _) in runs.items()}
+
+
+def print_growth(kind: str, cpu: Figures, fewest: int) -> None:
+    large, small = cpu["most keys"], cpu["fewest keys"]
+    print(f"{'':>22}{kind:<9}in turns with a store of {fewest:,} keys: CPU {large:.1f} µs and {small:.1f}, "
+          f"{large / max(small, 0.1):.2f} times as much", flush=True)
 
 
 def mebibytes(member: Member) -> Figures:
@@ -75,16 +103,19 @@ def print_load(keys: int, in_flight: int, kind: str, figures: Figures) -> None:
     print(f"{keys:>10,}{in_flight:>10}  {kind:<9}{figures['rate']:>9.0f}{waits}{costs}", flush=True)
 
 
-def measure_one(kind: str, size: int, keys: int, options: argparse.Namespace) -> dict[str, Figures]:
+def measure_one(kind: str, size: int, keys: int, counts: list[int], options: argparse.Namespace) -> dict[str, Figures]:
     rows = {}
     with Cluster(kind, size, FLAGS) as cluster:
         fill(cluster, keys)
         for in_flight in (flight for flight in SHAPES if flight in options.in_flight):
-            count = max(scaled(SHAPES[in_flight][1], options), round(keys * LEAST_PUTS_PER_KEY) if in_flight > 1 else 0)
+            count = length_of_run(keys, in_flight, options)
             rows[str(in_flight)] = put(cluster, count, keys, in_flight, seed=in_flight)
             print_load(keys, in_flight, kind, rows[str(in_flight)])
         rows["MiB"] = mebibytes(cluster.leader())
         print(f"{'':>22}{kind:<9}MiB: " + ", ".join(f"{name} {value:.0f}" for name, value in rows["MiB"].items()), flush=True)
+        if kind == "synod" and keys == max(counts) > min(counts) and 256 in options.in_flight:
+            rows["in turns"] = cpu_in_turns(kind, cluster, keys, min(counts), options)
+            print_growth(kind, rows["in turns"], min(counts))
         if size == 1:
             rows["restart"] = restart(cluster)
             seconds, lost = rows["restart"].values()
@@ -94,14 +125,9 @@ def measure_one(kind: str, size: int, keys: int, options: argparse.Namespace) ->
 
 
 def measure(kinds: list[str], size: int, options: argparse.Namespace) -> dict[int, dict[str, dict[str, Figures]]]:
-    """{keys: {server: {in flight, "MiB" or "restart": figures}}}"""
+    """{keys: {server: {in flight, "MiB", "in turns" or "restart": figures}}}"""
     print(f"{processes(size)}, long runs of puts\n{HEAD}", flush=True)
     if size == 1 and 1 in options.in_flight:
         print_load(0, 1, "bare", bare_write.measure(scaled(SHAPES[1][1], options)))
-    counts = dict.fromkeys(scaled(count, options) for count in KEYS.get(size, KEYS[3]))
-    rows = {keys: {kind: measure_one(kind, size, keys, options) for kind in kinds} for keys in counts}
-    fewest, most = min(counts), max(counts)
-    for kind in kinds if most > fewest and 256 in options.in_flight else []:
-        growth = rows[most][kind]["256"]["cpu"] / max(rows[fewest][kind]["256"]["cpu"], 0.1)
-        print(f"{kind}: a put among {most:,} keys takes {growth:.2f} times the CPU of one among {fewest:,}", flush=True)
-    return rows
+    counts = list(dict.fromkeys(scaled(count, options) for count in KEYS.get(size, KEYS[3])))
+    return {keys: {kind: measure_one(kind, size, keys, counts, options) for kind in kinds} for keys in counts}

@@ -49,6 +49,8 @@ def long_benches():
     expect(list(one["long runs"]) == ["1000", "10000"], f"long runs: {list(one['long runs'])}")
     lost = [row["synod"]["restart"]["puts lost"] for row in one["long runs"].values()]
     expect(lost == [0, 0], f"puts lost by kill -9: {lost}")
+    turns = [row["synod"].get("in turns") for row in one["long runs"].values()]
+    expect(turns[0] is None and list(turns[1]) == ["most keys", "fewest keys"], f"CPU in turns: {turns}")
     expect(list(one["crowds"]) == ["watchers", "connections"], f"crowds: {list(one['crowds'])}")
     rows = [row["synod"] for row in three["catching up"].values()]
     expect(len(rows) == 2 and all(0 < row["p50"] <= row["worst"] for row in rows), f"catching up: {rows}")
