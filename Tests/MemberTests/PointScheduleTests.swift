@@ -25,8 +25,8 @@ import Testing
     }
 
     @Test(
-        "a store keeps an eighth of its size in memory, from 8 to 160 MiB",
-        arguments: [(0, 8), (400, 50), (100_000, 160)])
+        "a store keeps an eighth of its size in memory, from 12 to 160 MiB",
+        arguments: [(0, 12), (400, 50), (100_000, 160)])
     func memory(storeMiB: Int, limitMiB: Int) {
         #expect(!isDue(storeMiB: storeMiB, after: .seconds(1), writtenMiB: limitMiB - 1))
         #expect(isDue(storeMiB: storeMiB, after: .seconds(1), writtenMiB: limitMiB))
