@@ -44,14 +44,15 @@ public final class GRPCTestClient: Sendable {
         to address: SocketAddress, window: UInt32 = 65_535,
         group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) async throws -> GRPCTestClient {
-        try await ClientBootstrap(group: group)
-            .connect(to: address)
-            .flatMapThrowing { channel in
-                let handler = GRPCTestHandler(window: window, eventLoop: channel.eventLoop)
+        let loop = group.next()
+        // On the loop, so that the handler is there before a server can close the connection.
+        return try await loop.flatSubmit {
+            ClientBootstrap(group: loop).connect(to: address).flatMapThrowing { channel in
+                let handler = GRPCTestHandler(window: window, eventLoop: loop)
                 try channel.pipeline.syncOperations.addHandler(handler)
-                return GRPCTestClient(
-                    channel: channel, handler: NIOLoopBound(handler, eventLoop: channel.eventLoop))
-            }.get()
+                return GRPCTestClient(channel: channel, handler: NIOLoopBound(handler, eventLoop: loop))
+            }
+        }.get()
     }
 
     public static func connect(host: String = "127.0.0.1", port: Int) async throws -> GRPCTestClient {

@@ -171,12 +171,14 @@ import Testing
     func drainServesTheLastAccepted() async throws {
         // One thread for the listener, one for the connection.
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
+        let accepting = MultiThreadedEventLoopGroup.singleton.next().makePromise(of: Void.self)
         let listener = try await ClientListener.bind(to: [Self.loopback], group: group) { channel in
             try channel.pipeline.syncOperations.addHandler(Greeter())
+            accepting.succeed()
             Thread.sleep(forTimeInterval: 0.05)
         }
         let client = try await RawClient.connect(listener.localAddresses[0])
-        while listener.connectionCount == 0 { await Task.yield() }
+        try await accepting.futureResult.get()
         await listener.drain(limit: .seconds(60))
         #expect(try await client.converse([]) == "hello")
         try await group.shutdownGracefully()
