@@ -39,6 +39,19 @@ import Testing
         #expect(try contents(view, .index).map(\.value) == Array(repeating: value, count: 8_000))
     }
 
+    @Test("only the writer's cursor moves the place at which a layer's next row is inserted")
+    func finger() throws {
+        let store = try LMDBStore.open(directory.store)
+        try fill(store, 0..<10)
+        let list = store.seal()[0].list(of: .index)
+        func placeAfterSeeking(in reader: any OrderedReader) throws -> [UInt8] {
+            _ = try bytes("k3").withUnsafeBytes { try reader.cursor(in: .index).seek(atOrAfter: $0) }
+            return [UInt8](list.finger.key)
+        }
+        #expect(try store.read { try placeAfterSeeking(in: $0) } == bytes("k8"))
+        #expect(try store.write { try placeAfterSeeking(in: $0) } == bytes("k2"))
+    }
+
     @Test("a large file may have twice as much in memory")
     func large() throws {
         var options = LMDBStore.Options()

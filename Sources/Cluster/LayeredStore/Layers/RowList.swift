@@ -18,7 +18,7 @@ final class RowList: @unchecked Sendable {
     private var tail: RowNode
     /// The version in front of the place where the writer has looked or written last: what it wants next is
     /// often there.
-    private var finger: RowNode
+    private(set) var finger: RowNode
     private var random: UInt64 = 0x9E37_79B9_7F4A_7C15
 
     init() {
