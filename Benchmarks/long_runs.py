@@ -103,7 +103,9 @@ def print_load(keys: int, in_flight: int, kind: str, figures: Figures) -> None:
     print(f"{keys:>10,}{in_flight:>10}  {kind:<9}{figures['rate']:>9.0f}{waits}{costs}", flush=True)
 
 
-def measure_one(kind: str, size: int, keys: int, counts: list[int], options: argparse.Namespace) -> dict[str, Figures]:
+def measure_one(
+    kind: str, size: int, keys: int, key_counts: list[int], options: argparse.Namespace
+) -> dict[str, Figures]:
     rows = {}
     with Cluster(kind, size, FLAGS) as cluster:
         fill(cluster, keys)
@@ -113,9 +115,9 @@ def measure_one(kind: str, size: int, keys: int, counts: list[int], options: arg
             print_load(keys, in_flight, kind, rows[str(in_flight)])
         rows["MiB"] = mebibytes(cluster.leader())
         print(f"{'':>22}{kind:<9}MiB: " + ", ".join(f"{name} {value:.0f}" for name, value in rows["MiB"].items()), flush=True)
-        if kind == "synod" and keys == max(counts) > min(counts) and 256 in options.in_flight:
-            rows["in turns"] = cpu_in_turns(kind, cluster, keys, min(counts), options)
-            print_growth(kind, rows["in turns"], min(counts))
+        if kind == "synod" and keys == max(key_counts) > min(key_counts) and 256 in options.in_flight:
+            rows["in turns"] = cpu_in_turns(kind, cluster, keys, min(key_counts), options)
+            print_growth(kind, rows["in turns"], min(key_counts))
         if size == 1:
             rows["restart"] = restart(cluster)
             seconds, lost = rows["restart"].values()
@@ -129,5 +131,5 @@ def measure(kinds: list[str], size: int, options: argparse.Namespace) -> dict[in
     print(f"{processes(size)}, long runs of puts\n{HEAD}", flush=True)
     if size == 1 and 1 in options.in_flight:
         print_load(0, 1, "bare", bare_write.measure(scaled(SHAPES[1][1], options)))
-    counts = list(dict.fromkeys(scaled(count, options) for count in KEYS.get(size, KEYS[3])))
-    return {keys: {kind: measure_one(kind, size, keys, counts, options) for kind in kinds} for keys in counts}
+    key_counts = list(dict.fromkeys(scaled(count, options) for count in KEYS.get(size, KEYS[3])))
+    return {keys: {kind: measure_one(kind, size, keys, key_counts, options) for kind in kinds} for keys in key_counts}

@@ -6,8 +6,8 @@ import Automata
 /// Writes to scattered keys change one page of the index each, until a point has so many that they share
 /// pages. So a large store waits longer, at the price of more memory and a longer replay after a crash.
 public struct DurablePoint: Sendable {
-    /// What the store may hold in memory before it is due. The least is a compromise: more raises a small
-    /// server's peak memory, and less the CPU of writes to scattered keys.
+    /// What the store may hold in memory before it is due. The lower bound is a compromise: a higher one
+    /// costs a small server memory, and a lower one costs CPU for writes to scattered keys.
     public static func bytesLimit(storeBytes: Int) -> Int { max(12 << 20, min(storeBytes / 8, 160 << 20)) }
     /// Multiplies `interval` and the limit of entries.
     static func stretch(storeBytes: Int) -> Int { max(1, min(storeBytes / (256 << 20), 6)) }
