@@ -35,6 +35,18 @@ final class LargeRead {
                 throw error
             }
         }
+
+        /// Copied by the job that planned: most answers are one piece, and a second job would cost them two
+        /// more changes of thread. Empty where the answer is too large to be sent.
+        func firstPiece() throws -> [UInt8] {
+            guard EtcdFault(answerBytes: plan.byteCount) == nil else { return [] }
+            do {
+                return try plan.next(LargeRead.pieceBytes)
+            } catch {
+                view.close()
+                throw error
+            }
+        }
     }
 
     private unowned let call: UnaryCall
@@ -54,8 +66,10 @@ final class LargeRead {
         let header = call.endpoint.header
         let reading = UnsafeRead(read: read)
         inBackground {
-            try Work(reading.read, header, in: service)
-        } then: { read, work in
+            let work = try Work(reading.read, header, in: service)
+            return (work, try work.firstPiece())
+        } then: { (read, result: (Work, [UInt8])) in
+            let (work, piece) = result
             read.work = work
             guard !read.call.isOver else { return read.close() }
             if let fault = EtcdFault(answerBytes: work.plan.byteCount) {
@@ -64,8 +78,8 @@ final class LargeRead {
             }
             read.remaining = work.plan.byteCount
             read.call.begin(byteCount: read.remaining)
-            read.waitForClient()
-            read.produce()
+            read.send(piece)
+            if !read.call.isOver { read.waitForClient() }
         }
     }
 
@@ -103,14 +117,14 @@ final class LargeRead {
             try work.plan.next(Self.pieceBytes)
         } then: { read, piece in
             guard !read.call.isOver else { return read.close() }
-            read.remaining -= piece.count
-            read.call.append(piece)
-            if read.remaining == 0 {
-                read.call.finish()
-            } else {
-                read.produce()
-            }
+            read.send(piece)
         }
+    }
+
+    private func send(_ piece: [UInt8]) {
+        remaining -= piece.count
+        call.append(piece)
+        if remaining == 0 { call.finish() } else { produce() }
     }
 
     private func inBackground<Value: Sendable>(

@@ -18,6 +18,7 @@ struct AnswerPlan {
     /// Where the next piece begins: a part, and the pair within it.
     private var part = 0
     private var pair = 0
+    private var writtenBytes = 0
 
     init(_ plan: ReadPlan, header: ResponseHeader) throws {
         var writer = ProtobufWriter()
@@ -118,10 +119,13 @@ struct AnswerPlan {
             used = writer.count
         }
         precondition(piece.count == bytes, "a piece of \(bytes) bytes has \(piece.count)")
+        writtenBytes += bytes
         return piece
     }
 
     private func end(of count: Int) throws -> (part: Int, pair: Int, bytes: Int) {
+        let rest = byteCount - writtenBytes
+        guard rest > count else { return (parts.count, 0, rest) }
         var (part, pair, bytes) = (part, pair, 0)
         while part < parts.count, bytes < count {
             switch parts[part] {
