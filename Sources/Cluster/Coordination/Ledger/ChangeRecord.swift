@@ -20,6 +20,7 @@ enum ChangeRecord {
         return first <= Change.Kind.delete.rawValue
     }
 
+    @inline(__always)
     static func kind(of record: UnsafeRawBufferPointer) throws -> Change.Kind {
         guard let first = record.first else { throw damaged }
         if first == detailedDeletion { return .delete }
@@ -60,11 +61,13 @@ enum ChangeRecord {
     }
 
     /// Of a put.
+    @inline(__always)
     static func put(in record: UnsafeRawBufferPointer) throws -> Whole {
         guard try kind(of: record) == .put else { throw damaged }
         return try whole(record)
     }
 
+    @inline(__always)
     private static func whole(_ record: UnsafeRawBufferPointer) throws -> Whole {
         guard record.count >= headerBytes else { throw damaged }
         let keyEnd = headerBytes + Int(record.bigEndian(UInt32.self, at: headerBytes - 4))

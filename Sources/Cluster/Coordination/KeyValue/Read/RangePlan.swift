@@ -126,6 +126,7 @@ extension KeyValueReader {
 }
 
 extension RangePlan.Pair {
+    @inline(__always)
     fileprivate init(_ stored: RangePlan.Record) throws {
         let put = try ChangeRecord.put(in: stored.bytes)
         self.init(
