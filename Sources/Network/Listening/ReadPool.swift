@@ -1,3 +1,4 @@
+import Glibc
 import NIOPosix
 import Synchronization
 
@@ -46,6 +47,8 @@ package final class ReadPool: Sendable {
     private func work() {
         var finished: ObjectIdentifier?
         while let (client, job) = next(after: finished) {
+            // The system lets a thread that never sleeps keep its core for milliseconds, while a write waits.
+            if finished != nil { sched_yield() }
             job()
             finished = client
         }
