@@ -23,8 +23,15 @@ from zookeeper.tool import Tool  # noqa: E402
 from zookeeper_differential import compare  # noqa: E402
 
 C_CLIENT = "/usr/lib/zookeeper/bin/cli_mt"
-#: Events that follow a command at a time of their own.
-AWAITED = {"connect": "state:SyncConnected type:None", "addauth nonsense x": "state:AuthFailed"}
+#: Events that follow a command at a time of their own. Each connection prints its events in order on a thread of its
+#: own, so the last one is awaited wherever a later command could hide or overtake it: before `printwatches off`, and
+#: where a connection begins or ends.
+AWAITED = {
+    "removewatches /w -d": "type:DataWatchRemoved",
+    "close": "state:Closed",
+    "connect": "state:SyncConnected type:None",
+    "addauth nonsense x": "state:AuthFailed",
+}
 
 
 def start_java(address):
