@@ -49,7 +49,7 @@ struct AnswerPlan {
     /// The fields of a range response, but for its header.
     private mutating func add(_ range: RangePlan) throws {
         var bytes = 0
-        for index in 0..<range.count { bytes += try range.withPair(at: index) { PairField($0).byteCount } }
+        for index in 0..<range.count { bytes += try range.fieldBytes(at: index) }
         if range.count > 0 { parts.append(.pairs(range)) }
         byteCount += bytes
         var writer = ProtobufWriter()
@@ -134,13 +134,25 @@ struct AnswerPlan {
                 part += 1
             case .pairs(let range):
                 while pair < range.count, bytes < count {
-                    bytes += try range.withPair(at: pair) { PairField($0).byteCount }
+                    bytes += try range.fieldBytes(at: pair)
                     pair += 1
                 }
                 if pair == range.count { (part, pair) = (part + 1, 0) }
             }
         }
         return (part, pair, bytes)
+    }
+}
+
+extension RangePlan {
+    private static var pairsLookedAhead: Int { 32 }
+
+    /// What a pair takes in a response, for a loop over the pairs in their order.
+    fileprivate func fieldBytes(at index: Int) throws -> Int {
+        if index.isMultiple(of: Self.pairsLookedAhead) {
+            try lookAhead(at: index..<index + Self.pairsLookedAhead)
+        }
+        return try withPair(at: index) { PairField($0).byteCount }
     }
 }
 

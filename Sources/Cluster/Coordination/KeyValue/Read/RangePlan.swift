@@ -47,6 +47,15 @@ public struct RangePlan {
         }
     }
 
+    /// Looks at the heads of some pairs, for one who is about to go through them. They lie far apart in memory, and
+    /// in so short a loop the processor waits for many of them at once instead of for each in turn.
+    package func lookAhead(at indices: Range<Int>) throws {
+        guard case .records(let records) = content else { return }
+        for record in records[indices.clamped(to: records.indices)] {
+            _ = try ChangeRecord.put(in: record.bytes)
+        }
+    }
+
     public func withPair<R>(at index: Int, _ body: (Pair) throws -> R) throws -> R {
         switch content {
         case .records(let records): return try body(Pair(records[index]))
