@@ -129,6 +129,35 @@ struct FullDiskTests {
         }
     }
 
+    @Test("a store that is made on a nearly full disk opens or says so, however few pages are left")
+    func madeWithoutRoom() throws {
+        var opened = 0
+        for pages in 0..<100 {
+            let disk = try #require(SmallDisk(bytes: 1 << 20))
+            disk.fill()
+            try #require(truncate(disk.ballast, off_t((1 << 20) - pages * 4096)) == 0)
+            do {
+                _ = try LMDBStore.open(disk.directory.store)
+                opened += 1
+            } catch let error as StoreError {
+                #expect(error.code == .full, "\(pages) pages: \(error)")
+            }
+        }
+        #expect((1..<100).contains(opened))
+    }
+
+    @Test("many readers at once need no room on a full disk")
+    func readersWithoutRoom() throws {
+        let disk = try #require(SmallDisk(bytes: 4 << 20))
+        let store = try LMDBStore.open(disk.directory.store)
+        try fill(store, 0)
+        try store.synchronize()
+        disk.fill()
+        let views = try (0..<1000).map { _ in try store.openView() }
+        defer { for view in views { view.close() } }
+        for view in views { #expect(try contents(view, .index).count == 20) }
+    }
+
     @Test("on a full disk the host is told first; what is there stays, is read and can be removed")
     func full() throws {
         let disk = try #require(SmallDisk(bytes: 24 << 20))

@@ -18,6 +18,8 @@ final class Environment: @unchecked Sendable {
     private static let dataBytesInMemory = 1 << 40
     private static let fewestDataBytesInMemory = 64 << 20
     private static let readers: UInt32 = 4096
+    /// A line of the cache for each reader, and a page for the head.
+    private static let lockFileBytes = Int(readers) * 64 + 4096
     static let longName = "long"
 
     /// Opens the store in `directory` at its point, which is to be held before anything is written.
@@ -87,9 +89,25 @@ final class Environment: @unchecked Sendable {
             .write(meta, dataBytes: try Self.dataBytes(file, meta), options)
     }
 
+    /// The library maps its table of readers from a file with holes, and on a full disk the first write to a hole ends
+    /// the process by a signal. So the file gets its room beforehand.
+    private static func makeLockFile(_ path: String) throws {
+        // Nobody else has the store, so what the file says of readers is of no use.
+        unlink(path)
+        let file = Glibc.open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
+        guard file >= 0 else { throw StoreError(system: "creating", path) }
+        defer { close(file) }
+        while clmdb_set_room_aside(file, 0, off_t(lockFileBytes)) != 0 {
+            switch errno {
+            case EINTR: continue
+            case EOPNOTSUPP, ENOSYS: return
+            default: throw StoreError(system: "setting room aside for", path)
+            }
+        }
+    }
+
     private static func open(_ data: String, mapBytes: Int?) throws -> OpaquePointer {
-        // Nobody else has the store, so what the lock file says of readers is of no use.
-        unlink(data + "-lock")
+        try makeLockFile(data + "-lock")
         // Address space costs nothing, so there is plenty, unless the process may not have it.
         var size = mapBytes ?? dataBytesInMemory
         while true {

@@ -115,9 +115,13 @@ final class PointFile: @unchecked Sendable {
     }
 
     private func write(_ slots: [UInt8], at slot: Int) throws {
-        guard pwrite(descriptor, slots, slots.count, off_t(slot * DurablePoint.slotBytes)) == slots.count
-        else {
-            throw StoreError(system: "writing", path)
+        // A write that is cut short sets no `errno`: the next one tells why.
+        var rest = slots[...]
+        while !rest.isEmpty {
+            let offset = off_t(slot * DurablePoint.slotBytes + rest.startIndex)
+            let count = rest.withUnsafeBytes { pwrite(descriptor, $0.baseAddress, $0.count, offset) }
+            guard count > 0 else { throw StoreError(system: "writing", path, code: count < 0 ? errno : EIO) }
+            rest = rest.dropFirst(count)
         }
     }
 
