@@ -315,9 +315,29 @@ extension MemberDesk {
         #expect(desk.wants() == ["make durable"] && desk.answers.isEmpty)
         desk.tell(.stored(upTo: Slot(desk.applied)))
         desk.beat(reading)
+        #expect(!desk.wants().contains("copy latest"), "the log has had no time to delete its files")
+        desk.pass(.seconds(1))
+        desk.beat(reading)
         #expect(desk.wants().last == "copy latest")
         desk.tell(.copyFailed(MemberDesk.noRoom))
         #expect(desk.wants() == ["make durable"] && desk.answers.last?.token == 9)
+    }
+
+    @Test("a member that starts gives up the log's files of what recovery has dropped")
+    func trimsAtStart() throws {
+        var desk = try MemberDesk.busy()
+        let (stored, settings, now) = (Slot(desk.applied), desk.member.settings, desk.now)
+        let replica = Replica(
+            settings: desk.member.replica.settings,
+            recovered: ReplicaDurableState(storedUpTo: stored, Configuration(voters: [ProcessID(1)])))
+        desk.member = try desk.store.read {
+            try MemberCore(
+                settings: settings, replica: replica, applier: Applier(from: $0), from: $0, now: now)
+        }
+        var outputs: [MemberOutput] = []
+        desk.member.step(.start, at: now, into: &outputs)
+        let trims = outputs.compactMap { if case .trim(let slot) = $0 { slot } else { nil } }
+        #expect(trims == [stored.next])
     }
 
     @Test("who waits for a copy that found no room hears so when a durable point found none twice")
@@ -335,6 +355,7 @@ extension MemberDesk {
             #expect(desk.wants() == ["make durable"])
             if isFreed {
                 desk.tell(.stored(upTo: Slot(desk.applied)))
+                desk.pass(.seconds(1))
                 desk.beat(reading)
                 #expect(desk.wants().last == "copy latest" && desk.answers.isEmpty)
             } else {

@@ -83,4 +83,22 @@ struct TableTests {
         #expect(segments.removable(before: Slot(8)) == nil)
         #expect(segments.removable(before: Slot(9)) == 3)
     }
+
+    @Test("a recovered segment goes as soon as it would have without the restart")
+    func recoveredSegments() {
+        var segments = LogSegments()
+        for slot: UInt64 in [10, 20, 30] {
+            segments.note(
+                .accepted(.init(ballot: .none, first: Slot(slot), entries: [.noop], chosenUpTo: .zero)))
+            if slot < 30 { segments.cut() }
+        }
+        segments.recovered(4...6)
+        #expect(segments.removable(before: Slot(10)) == nil)
+        #expect(segments.removable(before: Slot(11)) == 5)
+        #expect(segments.removable(before: Slot(21)) == 6)
+        segments.cut()
+        segments.begin(7)
+        #expect(segments.removable(before: Slot(30)) == nil)
+        #expect(segments.removable(before: Slot(31)) == 7)
+    }
 }

@@ -8,6 +8,7 @@ is tested on it.
 """
 
 import argparse
+import errno
 import os
 import subprocess
 import sys
@@ -33,10 +34,37 @@ def fill(gateway, limit):
     raise AssertionError(f"{limit} puts of {len(VALUE)} bytes did not fill it")
 
 
+def wait_for_alarm(gateway):
+    """The alarm goes through the log, so it comes a little after the first refusal."""
+    deadline = time.monotonic() + 20
+    while not gateway.call("/v3/maintenance/status", {}).get("errors"):
+        expect(time.monotonic() < deadline, "puts are refused, and no alarm is raised")
+        time.sleep(0.05)
+
+
+def without_a_page(gateway, folder):
+    """Another program takes the last page of the disk for a while. A defragmentation then gets room from the log
+    or is refused, by how much the log can spare, and the server goes on."""
+    ballast = os.path.join(folder, "ballast")
+    with open(ballast, "wb", buffering=0) as file:
+        try:
+            while True:
+                file.write(bytes(4096))
+        except OSError as error:
+            expect(error.errno == errno.ENOSPC, str(error))
+    try:
+        gateway.call("/v3/maintenance/defragment", {}, timeout=60)
+    except GatewayError as error:
+        expect("No space left" in error.message or "disk is full" in error.message, str(error))
+    expect(gateway.range("fill/000000", timeout=30).get("count") == "1", "a read after the defragmentation")
+    os.remove(ballast)
+
+
 def while_full(cluster, count):
     """What still works, and what does not."""
     for member in cluster.members:
         gateway = member.gateway
+        wait_for_alarm(gateway)
         expect(int(gateway.range("fill/", successor("fill/"), count_only=True)["count"]) == count, "linearizable count")
         answer = gateway.range(f"fill/{count - 1:06}", serializable=True)
         expect(answer.get("count") == "1", "serializable read of the last acknowledged put")
@@ -83,13 +111,12 @@ def recover(cluster):
 def quota(options):
     with Cluster(options.server, options.size, [f"--quota-backend-bytes={16 << 20}"]) as cluster:
         count = fill(cluster.leader().gateway, 2_000)
-        time.sleep(1)
         while_full(cluster, count)
         recover(cluster)
         return f"full after {count} puts of {len(VALUE)} bytes"
 
 
-def disk(options):
+def disk(options, is_shared=False):
     if os.geteuid() != 0:
         raise Skip("mounting a tmpfs needs root")
     folder = places.scratch("disk")
@@ -108,6 +135,8 @@ def disk(options):
             member.start()
             cluster.wait_ready()
             expect(int(member.gateway.range("fill/", successor("fill/"), count_only=True)["count"]) == count, "after a restart")
+            if is_shared:
+                without_a_page(member.gateway, folder)
             recover(cluster)
             return f"full after {count} puts of {len(VALUE)} bytes on 320 MiB"
     finally:
@@ -126,6 +155,7 @@ def main():
         report.check("a full quota refuses puts, serves the rest and can be emptied", quota, options)
     if options.only != "quota" and options.server == "synod":
         report.check("a full disk refuses puts, serves the rest and can be emptied", disk, options)
+        report.check("the server outlives a defragmentation on a disk without a free page", disk, options, True)
     return report.close()
 
 

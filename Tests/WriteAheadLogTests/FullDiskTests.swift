@@ -115,4 +115,23 @@ struct FullDiskTests {
         log.giveUpSpares()
         #expect(spares == 1 && log.hasReserve)
     }
+
+    @Test("a log that has given up its spares keeps no removed segment, and asks again in its last quarter")
+    func staysWithoutSpares() throws {
+        let disk = try #require(SmallDisk(bytes: 2 << 20))
+        let fixture = LogFixture(disk.directory, segmentBytes: 256 << 10)
+        let log = try fixture.open().log
+        func files(after count: Int) throws -> Int {
+            for _ in 0..<count { try log.append([UInt8](repeating: 7, count: 4000)) }
+            try log.synchronize()
+            log.settle()
+            return fixture.directory.names.count { $0.hasSuffix(".wal") }
+        }
+        _ = try files(after: 66)
+        #expect(try log.cut(preamble: []) == 2)
+        log.giveUpSpares()
+        try log.remove(before: 2)
+        #expect(try files(after: 30) == 1)
+        #expect(try files(after: 22) == 2)
+    }
 }

@@ -120,6 +120,8 @@ public struct MemberCore: Automaton, Sendable {
         case .start:
             endIfDivergent(&outputs)
             step(.start, &outputs)
+            // Recovery may have dropped entries whose files are still there, and on a full disk no further trim comes.
+            if replica.logFloor > .zero { outputs.append(.trim(before: replica.logFloor.next)) }
         case .requested(let request, let client): onRequest(request, client, &outputs)
         case .changeRequested(let change, let client): onChangeMembers(change, client, &outputs)
         case .received(let message, let sender): onMessage(message, sender, &outputs)

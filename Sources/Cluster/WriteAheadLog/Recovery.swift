@@ -26,6 +26,14 @@ extension WriteAheadLog {
     public static func open(
         _ directory: String, options: Options, replay body: (UnsafeRawBufferPointer) throws -> Void
     ) throws -> WriteAheadLog {
+        try open(directory, options: options, replay: body, nextSegment: {})
+    }
+
+    /// As the other `open`; `nextSegment` is called between the records of one segment and those of the next.
+    public static func open(
+        _ directory: String, options: Options, replay body: (UnsafeRawBufferPointer) throws -> Void,
+        nextSegment: () -> Void
+    ) throws -> WriteAheadLog {
         do {
             let files = options.files
             try files.makeDirectory(directory)
@@ -43,6 +51,7 @@ extension WriteAheadLog {
             for (position, header) in headers.enumerated() {
                 let next = position + 1 < headers.count ? headers[position + 1] : nil
                 segment = try replay(header, before: next, in: directory, options, &recovery, body)
+                if next != nil { nextSegment() }
             }
             return try WriteAheadLog(
                 directory: directory, options: options, supply: supply(directory, options, names),

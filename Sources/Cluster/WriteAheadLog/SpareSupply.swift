@@ -17,6 +17,8 @@ final class SpareSupply: @unchecked Sendable {
     private var spares: [String]
     private var retired: [String] = []
     private var wantsSpare = false
+    /// Somebody else needs the room: no spare is kept until one is asked for again.
+    private var hasGivenUp = false
     private var isClosed = false
     private var isBusy = false
     private var foundNoRoom = false
@@ -71,6 +73,7 @@ final class SpareSupply: @unchecked Sendable {
     /// Asks for a spare, if there is none.
     func prepare() {
         locked {
+            hasGivenUp = false
             guard spares.isEmpty, !wantsSpare else { return }
             wantsSpare = true
             pthread_cond_broadcast(changed)
@@ -87,9 +90,11 @@ final class SpareSupply: @unchecked Sendable {
 
     func take() -> String? { locked { spares.popLast() } }
 
-    /// One that cannot be deleted is found by the next start.
+    /// Deletes the spares, and until the next `prepare` also what would become one. One that cannot be deleted is found
+    /// by the next start.
     func giveUp() {
         let names = locked {
+            (hasGivenUp, wantsSpare, foundNoRoom) = (true, false, false)
             defer { spares = [] }
             return spares
         }
@@ -178,7 +183,7 @@ final class SpareSupply: @unchecked Sendable {
         for name in names where !hasFailed {
             let path = "\(directory)/\(name)"
             let spare: String? = locked {
-                guard spares.count < Self.spareCount, !isClosed else { return nil }
+                guard spares.count < Self.spareCount, !isClosed, !hasGivenUp else { return nil }
                 defer { nextName += 1 }
                 return LogFileName.spare(nextName)
             }
@@ -191,12 +196,7 @@ final class SpareSupply: @unchecked Sendable {
                     try options.files.remove(path)
                 }
                 if options.synchronises { try options.files.synchronizeDirectory(directory) }
-                if let spare, isWhole {
-                    locked {
-                        added(spare)
-                        kept += 1
-                    }
-                }
+                if let spare, isWhole, keep(spare) { locked { kept += 1 } }
             } catch {
                 // This one and what comes after it stays, and is given up again after the next start.
                 hasFailed = true
@@ -221,17 +221,25 @@ final class SpareSupply: @unchecked Sendable {
                 return LogFileName.spare(nextName)
             }
             try file.rename(to: "\(directory)/\(name)", in: options.files)
-            locked { added(name) }
+            keep(name)
         } catch {
             try? options.files.remove(draft)
-            locked { foundNoRoom = error.code == .noRoom }
+            locked { foundNoRoom = error.code == .noRoom && wantsSpare }
         }
     }
 
-    private func added(_ name: String) {
-        spares.append(name)
-        wantsSpare = false
-        foundNoRoom = false
+    /// False, and the file is deleted, where the spares were given up while it was being made one.
+    @discardableResult
+    private func keep(_ name: String) -> Bool {
+        let isKept = locked {
+            guard !hasGivenUp else { return false }
+            spares.append(name)
+            wantsSpare = false
+            foundNoRoom = false
+            return true
+        }
+        if !isKept { try? options.files.remove("\(directory)/\(name)") }
+        return isKept
     }
 }
 

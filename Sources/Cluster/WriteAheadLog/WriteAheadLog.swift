@@ -38,7 +38,8 @@ public final class WriteAheadLog: @unchecked Sendable {
 
     /// Frames that are not durable yet, behind what their first block holds already; they belong at `segment.position`.
     private var pending = GrowingBuffer()
-    private var askedForSpare = false
+    /// A spare is asked for when so many quarters of the segment are written; nil once it was.
+    private var quartersBeforeSpare: Int? = 1
     private var failure: WriteAheadLogError?
     /// Whether the log takes nothing more.
     var hasFailed: Bool { failure != nil }
@@ -189,15 +190,18 @@ public final class WriteAheadLog: @unchecked Sendable {
             throw error.asLogError
         }
         do { try takeUpLastBlock() } catch { throw fail(error) }
-        askedForSpare = false
+        quartersBeforeSpare = 1
         if spare == nil { supply.tryAgain() }
         return segment.number
     }
 
     /// Deletes what is kept for the next segment, for somebody else who needs room on this disk, as long as the present one has
-    /// enough left for what makes room. Whoever starts the next one asks the disk for it.
+    /// enough left for what makes room. Segments that are removed meanwhile are deleted too. The log asks for a spare again
+    /// when the last quarter of its segment begins.
     public func giveUpSpares() {
-        if segment.file.reserved - segmentBytesUsed >= options.segmentBytes / 4 { supply.giveUp() }
+        guard segment.file.reserved - segmentBytesUsed >= options.segmentBytes / 4 else { return }
+        supply.giveUp()
+        quartersBeforeSpare = 3
     }
 
     /// Removes the segments before this one; their files become spares or are deleted soon afterwards.
@@ -264,8 +268,8 @@ public final class WriteAheadLog: @unchecked Sendable {
             try? segment.file.reserve(upTo: options.segmentBytes)
         }
         // A young log that may never need a second segment does not pay for one.
-        if !askedForSpare, segment.position >= options.segmentBytes / 4 {
-            askedForSpare = true
+        if let quarters = quartersBeforeSpare, segment.position >= options.segmentBytes / 4 * quarters {
+            quartersBeforeSpare = nil
             supply.prepare()
         }
     }

@@ -14,7 +14,7 @@ extension MemberCore {
     /// With every beat: what found no room is tried again.
     mutating func retryStore(_ outputs: inout [MemberOutput]) {
         beginRebuildWhenDue(&outputs)
-        if renewal.takeSecondAttempt() { beginCopy(.latest, &outputs) }
+        if renewal.takeSecondAttempt(at: now) { beginCopy(.latest, &outputs) }
         if renewal.takePlacing(at: now) { outputs.append(.placeCopy) }
         if durablePoint.takeRetry(at: now) { outputs.append(.makeDurable(upTo: applier.applied)) }
     }
@@ -42,7 +42,7 @@ extension MemberCore {
     private mutating func onStored(_ slot: Slot, _ outputs: inout [MemberOutput]) {
         durablePoint.end()
         renewal.note(stored: slot)
-        renewal.notePoint()
+        renewal.notePoint(at: now)
         onStoreHasRoom(&outputs)
         step(.stored(upTo: slot), &outputs)
     }

@@ -57,7 +57,12 @@ struct StoreRenewal: Sendable {
 
     /// A copy that found no room is made once more behind the durable point that is taken instead: with that the log lets go
     /// of what may be enough. Where the point finds no room either it is waited for once more, as the log gives up its spares then.
-    private enum SecondAttempt { case open, waitsForPoint, waitsForRoom, due, begun }
+    /// The log's files are deleted in the background, so the copy begins a `pause` after the point.
+    private enum SecondAttempt: Equatable {
+        case open, waitsForPoint, waitsForRoom
+        case due(Instant)
+        case begun
+    }
 
     init(stored: Slot) { self.stored = stored }
 
@@ -148,11 +153,11 @@ struct StoreRenewal: Sendable {
         return true
     }
 
-    var isPutOff: Bool { [.waitsForPoint, .waitsForRoom, .due].contains(secondAttempt) }
+    var isPutOff: Bool { ![.open, .begun].contains(secondAttempt) }
 
     /// There is a durable point.
-    mutating func notePoint() {
-        if [.waitsForPoint, .waitsForRoom].contains(secondAttempt) { secondAttempt = .due }
+    mutating func notePoint(at now: Instant) {
+        if [.waitsForPoint, .waitsForRoom].contains(secondAttempt) { secondAttempt = .due(now + Self.pause) }
     }
 
     /// There was no room for the point. Whether the copy is given up.
@@ -163,8 +168,10 @@ struct StoreRenewal: Sendable {
     }
 
     /// True once when the copy is to be begun again.
-    mutating func takeSecondAttempt() -> Bool {
-        guard secondAttempt == .due, copy == nil, rebuild == nil else { return false }
+    mutating func takeSecondAttempt(at now: Instant) -> Bool {
+        guard case .due(let time) = secondAttempt, time <= now, copy == nil, rebuild == nil else {
+            return false
+        }
         secondAttempt = .begun
         return true
     }

@@ -24,9 +24,13 @@ public struct LogSegments: Hashable, Sendable {
     /// The segment in which the records noted so far lie is to end.
     public mutating func cut() { cuts.append(highest) }
 
-    /// Recovery has read every record of the segments up to `number`, and goes on in that one.
+    /// Recovery has read every record of the segments up to `number`, and goes on in that one. Where it did not say
+    /// by `cut` where each of them ends, any record may be in the oldest.
     public mutating func recovered(_ segments: ClosedRange<UInt64>) {
-        closed = (segments.lowerBound..<segments.upperBound).map { Closed(number: $0, highest: highest) }
+        closed = (segments.lowerBound..<segments.upperBound).enumerated().map { index, number in
+            Closed(number: number, highest: index < cuts.count ? cuts[index] : highest)
+        }
+        cuts = []
         current = segments.upperBound
     }
 

@@ -15,6 +15,9 @@ extension Replica {
         trim(&outputs)
     }
 
+    /// The log holds nothing up to here.
+    package var logFloor: Slot { acceptor.accepted.floor }
+
     /// To be called from time to time, so that an idle replica gives back the memory of trimmed entries.
     package mutating func freeTrimmed() { acceptor.freeTrimmed() }
 

@@ -39,6 +39,8 @@ struct HostRecovery {
                 let record = try ReplicaRecord(decoding: bytes)
                 segments.note(record)
                 try durable.absorb(record)
+            } nextSegment: {
+                segments.cut()
             }
         } catch let error as ReplicaRecoveryError {
             throw ServerError(

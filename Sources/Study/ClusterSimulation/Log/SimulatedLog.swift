@@ -68,6 +68,8 @@ struct SimulatedLog<Message> {
             let record = try ReplicaRecord(decoding: bytes)
             segments.note(record)
             try replay(record)
+        } nextSegment: {
+            segments.cut()
         }
         segments.recovered(log.recovery.segments)
         self.segments = segments
