@@ -17,7 +17,7 @@ final class SpareSupply: @unchecked Sendable {
     private var spares: [String]
     private var retired: [String] = []
     private var wantsSpare = false
-    /// Somebody else needs the room: no spare is kept until one is asked for again.
+    /// The room is needed elsewhere: no spare is kept until one is asked for again.
     private var hasGivenUp = false
     private var isClosed = false
     private var isBusy = false
