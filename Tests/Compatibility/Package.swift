@@ -20,4 +20,8 @@ let package = Package(
         program("0.2.0", "Bank", "Hosting"),
         program("0.2.0", "Chat", "Hosting"),
         program("0.2.0", "MutualExclusion", "Automata", "ModelChecking", "Simulation", "Hosting"),
+        program("0.3.0", "FlawedLock", "Exploration", "ModelChecking"),
+        program("0.3.0", "Leader", "SynodClient"),
+        program("0.3.0", "ReplicatedMap", "Hosting"),
+        program("0.3.0", "RingElection", "Automata", "Exploration", "ModelChecking"),
     ])

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Data directories that earlier releases have written open whole: keys, revisions, history, leases, users and znodes.
+"""Data directories that earlier releases have written open whole: keys, revisions, history, leases, users and znodes,
+and from 0.3 on the data of Consul and Chubby.
 
     released_directories.py
     released_directories.py --make RELEASE --with PROGRAM      writes released/RELEASE.tar.xz and RELEASE.json anew
@@ -20,7 +21,7 @@ import tarfile
 import time
 
 from backup import CLEAN, LEASES, fill, leases
-from harness import places
+from harness import places, released_data
 from harness.gateway import Gateway, GatewayError
 from harness.report import Report, expect
 from harness.servers import free_port
@@ -41,10 +42,14 @@ class Server:
         self.program, self.directory, self.release = program, directory, release
         self.port, self.zookeeper = free_port(), f"127.0.0.1:{free_port()}"
         self.gateway = Gateway("127.0.0.1", self.port)
+        self.has_all_apis = release not in (FIRST, "0.2.0")
+        self.consul, self.chubby = free_port(), f"127.0.0.1:{free_port()}"
 
     def __enter__(self) -> "Server":
         client = f"http://127.0.0.1:{self.port}"
         flags = [] if self.release == FIRST else [f"--listen-zookeeper={self.zookeeper}"]
+        if self.has_all_apis:
+            flags += released_data.flags(self.consul, self.chubby)
         self.log = open(self.directory + ".log", "ab")
         self.process = subprocess.Popen(
             [self.program, "serve", "--name=m1", f"--data-dir={self.directory}", f"--listen-client-urls={client}",
@@ -89,6 +94,8 @@ def shown(server: Server, revisions: list[int]) -> dict[str, object]:
                 path: [session.ask("getData", path, False)["data"].hex(), {
                     name: value for name, value in session.stat(path).items()}]
                 for path in NODES}
+    if server.has_all_apis:
+        seen.update(released_data.shown(server.consul, server.chubby))
     return seen
 
 
@@ -113,8 +120,12 @@ def make(release: str, program: str) -> None:
                     for path, data in NODES.items():
                         session.create(path, data)
                     session.ask("setData", "/plain", b"changed", 0)
+            if server.has_all_apis:
+                released_data.fill(server.consul, server.chubby)
             # From here on it stands in the log alone: a durable point comes after five seconds.
             time.sleep(7)
+            if server.has_all_apis:
+                released_data.change(server.consul, server.chubby)
             last = more(gateway, 120)
             expected = {"revisions": [since, last - 60, last], "seen": shown(server, [since, last - 60, last])}
         with tarfile.open(os.path.join(FOLDER, f"{release}.tar.xz"), "w:xz") as archive:

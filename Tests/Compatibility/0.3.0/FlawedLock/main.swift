@@ -1,0 +1,3 @@
+import Exploration
+
+Explorer(HymansLock()).main()
