@@ -48,6 +48,10 @@ struct CounterDoor: FrontDoor {
     }
     var waitsForCluster: Bool { true }
 
+    func summaries(of service: any CoordinationService) -> [ListenerSummary] {
+        ListenerSummary.rows("counters", listener.localAddresses, .off, [])
+    }
+
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws {
         slot.open(CounterServer(service))
         try await listener.accept()

@@ -1,5 +1,6 @@
 import ChubbyProtocol
 import Coordination
+import Endpoints
 import NIOCore
 
 /// What answers a cell's clients: the master's host, or a proxy. Used on the desk's event loop only.
@@ -24,12 +25,14 @@ package final class CellDesk: @unchecked Sendable {
     /// Whether a client is who its certificate says. Otherwise it is who it says.
     let needsCertificates: Bool
     package weak var backend: (any CellBackend)?
+    private let audit: AuditLog
     private var lastNumber: UInt64 = 0
     private var calls: [UInt64: (Result<CellAnswer, CellRefusal>) -> Void] = [:]
     private var links: [UInt64: any SessionLink] = [:]
     private var isStopped = false
 
-    package init(on loop: any EventLoop, needsCertificates: Bool) {
+    package init(on loop: any EventLoop, needsCertificates: Bool, audit: AuditLog = AuditLog()) {
+        self.audit = audit
         self.loop = loop
         self.needsCertificates = needsCertificates
     }
@@ -39,7 +42,7 @@ package final class CellDesk: @unchecked Sendable {
         answer: @escaping (Result<CellAnswer, CellRefusal>) -> Void
     ) -> UInt64 {
         lastNumber += 1
-        calls[lastNumber] = answer
+        calls[lastNumber] = method == .setAccess ? audited(request, answer) : answer
         let number = lastNumber
         if isStopped {
             deliver(.answer(call: number, .failure(Self.stopping)))
@@ -47,6 +50,22 @@ package final class CellDesk: @unchecked Sendable {
             backend?.take(.called(number, method, request))
         }
         return number
+    }
+
+    /// Adds an audit log entry to the answer of a call that sets the ACL names of a node.
+    private func audited(
+        _ request: CellRequest, _ answer: @escaping (Result<CellAnswer, CellRefusal>) -> Void
+    ) -> (Result<CellAnswer, CellRefusal>) -> Void {
+        let event = AuditEvent(
+            api: "chubby", action: "set the ACL names of a node", caller: "session \(request.caller.session)",
+            address: ClientOrigin.unknown.address)
+        return { [audit] result in
+            switch result {
+            case .success: audit.clientChanged(event)
+            case .failure(let refusal): audit.failed(event, because: "\(refusal.kind)")
+            }
+            answer(result)
+        }
     }
 
     /// Only a wait for a lock is worth ending.

@@ -263,4 +263,11 @@ extension GRPCHandler: GRPCConnection {
     var remoteAddress: SocketAddress? { context?.remoteAddress }
 
     func close() { context?.close(promise: nil) }
+
+    fileprivate var socket: (any Channel)? { context?.channel }
+}
+
+extension GRPCConnection {
+    /// The channel of a connection that a `GRPCServer` has accepted.
+    package var channel: (any Channel)? { (self as? GRPCHandler)?.socket }
 }

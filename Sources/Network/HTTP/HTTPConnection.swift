@@ -58,6 +58,9 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         requests = serve(self)
     }
 
+    /// Nil once the connection has ended.
+    package var channel: (any Channel)? { context?.channel }
+
     package func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         awaitRequest()

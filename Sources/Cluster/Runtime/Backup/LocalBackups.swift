@@ -32,7 +32,14 @@ final class LocalBackups: Sendable {
                 return state.isStopping
             }
             if client >= 0 {
-                do { if !isStopping, place.trusts(client) { try send(store, families, to: client) } } catch {
+                do {
+                    if !isStopping, place.trusts(client) {
+                        report(
+                            .info,
+                            "audit: begin a backup by a local administrator over the local socket: succeeded")
+                        try send(store, families, to: client)
+                    }
+                } catch {
                     report(.warning, "a backup was broken off: \(error, as: "error")")
                 }
                 state.withLock { $0.client = nil }

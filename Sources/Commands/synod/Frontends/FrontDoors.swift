@@ -22,6 +22,10 @@ struct FrontDoors: Sendable {
 
     var welcomes: [Welcome] { doors.compactMap(\.welcome) }
 
+    func summaries(of service: any CoordinationService) -> [ListenerSummary] {
+        doors.flatMap { $0.summaries(of: service) }
+    }
+
     /// Opens those doors that wait for the cluster, or those that do not.
     func open(
         waitingForCluster: Bool, _ service: any CoordinationService, on loop: any EventLoop

@@ -1,4 +1,5 @@
 import Coordination
+import Endpoints
 import NIOCore
 import Runtime
 
@@ -17,6 +18,9 @@ protocol Frontend: Sendable {
     /// What is about these clients alone.
     static var flags: [ServerFlag] { get }
 
+    /// Nil for an API that `--apis` does not offer.
+    static var api: APIFlags? { get }
+
     init(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError)
 
     /// Whether the operator wants these clients to be heard; a standard address alone does not say so.
@@ -24,6 +28,12 @@ protocol Frontend: Sendable {
 
     /// Says what these clients need of the member, and notes what they are told about it.
     mutating func fit(_ options: inout ServerOptions)
+
+    /// Recognizes the API's administrators. Nil if nothing can secure the API with these settings.
+    var administrators: (any AdministratorCheck)? { get }
+
+    /// Receives the rule for cluster-wide operations and the audit log, before `listen`.
+    mutating func use(_ authorizer: ClusterAuthorizer)
 
     /// Takes over or refuses what the server which these clients had before has left, so that nobody who starts this program in
     /// its place finds an empty store. Called once the addresses are taken, which that server would hold if it still ran.
@@ -40,6 +50,9 @@ protocol Frontend: Sendable {
 }
 
 extension Frontend {
+    static var api: APIFlags? { nil }
+    var administrators: (any AdministratorCheck)? { nil }
+    mutating func use(_ authorizer: ClusterAuthorizer) {}
     func onLogged(_ record: LogRecord) {}
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {}
 }
@@ -59,6 +72,9 @@ protocol FrontDoor: Sendable {
     var welcome: Welcome? { get }
     /// Whether clients are heard only once there is a leader and the cluster knows what they are told of the member.
     var waitsForCluster: Bool { get }
+
+    /// The open ports, for the table in the startup log.
+    func summaries(of service: any CoordinationService) -> [ListenerSummary]
 
     /// Hears who has connected and who will. What the family does by itself it does on `loop`.
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws

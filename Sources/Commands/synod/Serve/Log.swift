@@ -7,6 +7,7 @@ struct Log: Sendable {
     /// They hear every line as well.
     var frontends: [any Frontend] = []
     private var descriptors: [Int32] = [2]
+    private var files: [(path: String, descriptor: Int32)] = []
 
     init() {}
 
@@ -21,14 +22,34 @@ struct Log: Sendable {
             case "default", "stderr", "systemd/journal": descriptor = 2
             case "stdout": descriptor = 1
             default:
-                descriptor = open(output, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o644)
+                descriptor = Self.openFile(output)
                 guard descriptor >= 0 else {
                     throw UsageError(
                         message:
                             "--log-outputs: cannot write to \(output): \(String(cString: strerror(errno)))")
                 }
+                files.append((output, descriptor))
             }
             if !descriptors.contains(descriptor) { descriptors.append(descriptor) }
+        }
+    }
+
+    private static func openFile(_ path: String) -> Int32 {
+        open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o644)
+    }
+
+    /// Continues each log file under its path, for tools that rotate logs by renaming them. Returns a message
+    /// for each file that could not be opened; its lines still go to the old file.
+    func reopenFiles() -> [String] {
+        files.compactMap { path, descriptor in
+            let reopened = Self.openFile(path)
+            guard reopened >= 0 else {
+                return "cannot reopen the log file \(path): \(String(cString: strerror(errno)))"
+            }
+            dup2(reopened, descriptor)
+            _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+            close(reopened)
+            return nil
         }
     }
 

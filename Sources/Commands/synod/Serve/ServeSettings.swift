@@ -29,6 +29,8 @@ struct ServeSettings: Sendable {
         read: @escaping (String) throws(UsageError) -> String = ServeCommand.contents,
         records: ServiceRecords = .init(), families: [any Frontend.Type] = allFrontends
     ) throws(UsageError) {
+        var values = values
+        let chosen = try values.selectAPIs(among: families.compactMap { $0.api })
         var context = FrontendContext(personality: personality, read: read, notices: values.notices)
         var heard: [any Frontend] = []
         for family in families { heard.append(try family.init(values, &context)) }
@@ -56,6 +58,10 @@ struct ServeSettings: Sendable {
         server.logThreshold = LogThreshold(
             isDebugged ? .debug : ServerOptions.LogLevel(flag: values["log-level"]) ?? .fatal)
 
+        for frontend in heard where !frontend.isWanted {
+            guard let api = type(of: frontend).api, chosen.contains(api.name) else { continue }
+            throw UsageError(message: "--apis includes \(api.name), but --\(api.listenFlags[0]) is empty")
+        }
         guard heard.contains(where: \.isWanted) else {
             throw UsageError(message: "--listen-client-urls must name at least one URL")
         }

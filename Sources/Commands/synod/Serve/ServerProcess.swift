@@ -18,7 +18,13 @@ struct ServerProcess: Sendable {
     func run() -> Int32 {
         // Before the first thread, which would not have the mask. SIGUSR1 is the backtracer's.
         let failure = SIGUSR2
-        let signals = Signals([SIGTERM, SIGINT, failure])
+        let signals = Signals([SIGTERM, SIGINT, failure]) { [log, output] in
+            for failure in output.reopenFiles() { log(.warning, LogLine(failure)) }
+            log(
+                .info,
+                "received SIGHUP and reopened the log files. Certificates are reloaded when their files change; "
+                    + "other settings need a restart.")
+        }
         prepareProcess()
 
         // The first line, so that a log says what wrote it.
@@ -51,8 +57,8 @@ struct ServerProcess: Sendable {
         }
         let doors: FrontDoors
         do {
-            doors = try wait { [settings, log] in
-                try await FrontDoors.listen(settings.frontends, on: loops) { log(.warning, LogLine($0)) }
+            doors = try wait { [frontends = securedFrontends, log] in
+                try await FrontDoors.listen(frontends, on: loops) { log(.warning, LogLine($0)) }
             }
         } catch {
             log(.fatal, "\(error)")
@@ -90,6 +96,7 @@ struct ServerProcess: Sendable {
         var signal = waitUntilPublished(server, signals, for: Self.doorPatience)
         if signal == nil {
             guard open(waitingForCluster: true) else { return 1 }
+            logListeners(doors.summaries(of: server))
             announce(doors.welcomes)
             signal = waitUntilPublished(server, signals, for: nil)
         }

@@ -61,6 +61,11 @@ struct AccessRights: Sendable {
         isUnlimited || allows(level, subject, Array(name.utf8))
     }
 
+    /// Whether a rule of the token's policies allows it, as opposed to the default policy.
+    func hasRuleAllowing(_ level: Level, _ subject: Subject, _ name: String = "") -> Bool {
+        tables[subject]?.level(Array(name.utf8)).map { $0.rawValue >= level.rawValue } ?? false
+    }
+
     /// Whether every key that begins so may be written, as there may be.
     func allowsWriting(below prefix: [UInt8]) -> Bool {
         guard !isUnlimited else { return true }

@@ -108,7 +108,7 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     }
 
     /// Called several times within the shortest delay that is kept.
-    func tellTime() {
+    func tellTime(runsChecks: Bool = true) {
         let status = service.status
         var look: CatalogClock.Look?
         if status.leaderID != 0, status.leaderID == status.memberID {
@@ -117,7 +117,7 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
         let now = Instant(nanoseconds: eventLoop.now.uptimeNanoseconds)
         if let command = clock.onLook(look, at: now) { shell.submit(.command(command.command)) }
         if look != nil, now >= nextLookAtMembers { lookAfterMembers(status, at: now) }
-        lookAfterChecks(at: now)
+        if runsChecks { lookAfterChecks(at: now) }
         shell.flushAfterTurn()
     }
 

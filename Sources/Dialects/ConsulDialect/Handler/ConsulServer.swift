@@ -12,6 +12,9 @@ public struct ConsulSettings: Sendable {
     public var nodeName = "default"
     public var datacenter = "dc1"
     public var access = AccessSettings()
+    /// Whether every HTTP listener demands a client certificate, which secures the API without ACLs.
+    public var requiresCertificates: Bool = false
+    public var authorizer: ClusterAuthorizer = ClusterAuthorizer()
     /// Which checks may run programs, with the rights of this process.
     public enum Scripts: Sendable { case none, fromFiles, all }
     public var scripts = Scripts.none
@@ -71,10 +74,12 @@ public final class ConsulServer: Sendable {
     }
 
     /// Tells the time by which sessions end, while this process leads.
-    public func tellTime(on eventLoop: any EventLoop) {
+    ///
+    /// - Parameter runsChecks: whether this member also runs the health checks of its own node.
+    public func tellTime(on eventLoop: any EventLoop, runsChecks: Bool = true) {
         let endpoint = endpoint(on: eventLoop)
         let task = eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(50), delay: .milliseconds(50)) {
-            _ in endpoint.tellTime()
+            _ in endpoint.tellTime(runsChecks: runsChecks)
         }
         timekeeper.withLock { $0 = task }
     }

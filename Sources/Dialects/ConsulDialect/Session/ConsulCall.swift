@@ -49,6 +49,11 @@ final class ConsulCall: ServiceCaller, TurnReader {
     /// The index that was found first, where the answer has waited.
     private var firstIndex: Int64?
     private var hasWaited = false
+    /// Set while an administrative request awaits its outcome.
+    var auditEvent: AuditEvent?
+    /// Whether an administrator of another API has been authorized for this cluster-wide operation.
+    var bypassesACLs: Bool = false
+    var origin: ClientOrigin { ClientOrigin(of: connection?.channel, isEncrypted: false) }
 
     init(
         _ head: HTTPRequestHead, path: String, _ body: [UInt8], on connection: HTTPConnection,
@@ -80,7 +85,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
     private func seen(_ view: any OrderedReader, within allowance: WorkAllowance? = nil) throws
         -> SeenCatalog
     {
-        let rights = try endpoint.server.access.rights(of: secret, in: CatalogReader(view))
+        let rights =
+            bypassesACLs ? .unlimited : try endpoint.server.access.rights(of: secret, in: CatalogReader(view))
         return SeenCatalog(all: CatalogReader(view, within: allowance), rights: rights)
     }
 
@@ -128,6 +134,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
                 fault.isOfRead = method == .GET && path.hasPrefix("/v1/catalog/")
                 throw fault
             }
+            try authorize(route)
             try answer(route)
         } catch { fail(error) }
     }
@@ -341,6 +348,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     }
 
     func respond(_ answer: ConsulAnswer) {
+        auditOutcome(answer)
         guard let connection = takeConnection() else { return }
         let headers =
             answer.tellsNoPolicy
@@ -360,6 +368,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     }
 
     func fail(_ fault: ConsulFault) {
+        if auditEvent == nil, fault.text == ConsulFault.noToken.text { auditUnknownToken() }
         let more = fault.reason.isEmpty || !query.contains("explain") ? "" : ": " + fault.reason
         var answer = ConsulAnswer(status: fault.status, body: .text(fault.text + more))
         answer.tellsNoPolicy = fault.tellsNoPolicy
@@ -377,6 +386,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     /// The client is gone.
     func abandon() {
+        auditOutcome(nil)
         end()
         endpoint.flush()
     }

@@ -40,6 +40,7 @@ extension ConsulCall {
         }
         // The right to read an agent is not that to read the member behind it.
         guard agent == nil else { throw ConsulFault(.notImplemented, "only members tell their log") }
+        auditOutcome(ConsulAnswer())
         guard let connection = takeConnection() else { return }
         endpoint.server.settings.logReaders.add(
             connection, from: level, wantsJSON: query.contains("logjson"), on: endpoint.eventLoop)

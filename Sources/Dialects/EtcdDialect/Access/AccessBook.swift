@@ -76,9 +76,11 @@ extension EtcdMethod {
     /// Nil where everybody may, or where it depends on what is asked for.
     var demand: AccessDemand? {
         switch self {
-        case .compact, .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .defragment, .hash, .hashKV,
-            .snapshot, .moveLeader, .downgrade:
-            .administrator
+        case .hash, .hashKV: .administrator
+        // See `AdministrativeRequest`.
+        case .compact, .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .defragment, .snapshot,
+            .moveLeader, .downgrade:
+            nil
         case .memberList, .status, .alarm, .leaseTimeToLive: .user
         // Their commands are judged where they are carried out, and reads where they are read.
         case .range, .put, .deleteRange, .txn, .watch, .leaseGrant, .leaseRevoke, .leaseKeepAlive,

@@ -17,6 +17,8 @@ public struct AccessSettings: Sendable {
     public var passwordCost = 10
     /// Whether the common name in a client's certificate is that of a user.
     public var takesCertificates = false
+    /// Whether every TCP listener of the API demands a client certificate, which secures it without users.
+    public var requiresCertificates: Bool = false
     /// Of pages in browsers that may read answers; `*` for all.
     public var origins: Set<String> = ["*"]
     /// Host names that a request over HTTP/1.1 in the clear may be for; `*` for all. A page in a browser that has its own

@@ -38,6 +38,7 @@ public final class EtcdServer: Sendable {
     let reads: ReadPool
     let access: AccessSettings
     let log: LogSwitch
+    let authorizer: ClusterAuthorizer
     let tracer: SpanRecorder?
     let tokens: TokenKeeper
     let passwords: PasswordDesk
@@ -48,12 +49,13 @@ public final class EtcdServer: Sendable {
     public init(
         service: any CoordinationService, access: AccessSettings = AccessSettings(),
         log: LogSwitch = LogSwitch(),
-        tracer: SpanRecorder? = nil,
+        tracer: SpanRecorder? = nil, authorizer: ClusterAuthorizer = ClusterAuthorizer(),
         background: NIOThreadPool = .singleton
     ) {
         self.service = service
         self.access = access
         self.log = log
+        self.authorizer = authorizer
         self.tracer = tracer
         tokens = TokenKeeper(access.tokens)
         passwords = PasswordDesk(cost: access.passwordCost, background)
@@ -65,7 +67,9 @@ public final class EtcdServer: Sendable {
         let name =
             access.takesCertificates
             ? connection.clientCertificate.flatMap(CertificateSubject.commonName) : nil
-        return EtcdService(endpoint: endpoint(on: connection.eventLoop), certificateName: name)
+        let origin = ClientOrigin(of: connection.channel, isEncrypted: connection.clientCertificate != nil)
+        return EtcdService(
+            endpoint: endpoint(on: connection.eventLoop), certificateName: name, origin: origin)
     }
 
     /// Adds what serves HTTP/1.1 to a channel that has NIO's codecs; called on its event loop.
@@ -82,9 +86,10 @@ public final class EtcdServer: Sendable {
         to channel: any Channel, _ offer: GatewayRequests.Offer, _ isEncrypted: Bool
     ) throws {
         let endpoint = endpoint(on: channel.eventLoop)
+        let origin = ClientOrigin(of: channel, isEncrypted: isEncrypted)
         try channel.pipeline.syncOperations.addHandler(
             HTTPConnection(.init(background: reads)) {
-                GatewayRequests(on: $0, endpoint: endpoint, offer: offer, isEncrypted: isEncrypted)
+                GatewayRequests(on: $0, endpoint: endpoint, offer: offer, origin: origin)
             })
     }
 

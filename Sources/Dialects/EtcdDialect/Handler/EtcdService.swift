@@ -1,3 +1,4 @@
+import Endpoints
 import GRPC
 
 /// The calls of one connection. They all live on the connection's endpoint.
@@ -5,8 +6,10 @@ final class EtcdService: GRPCService {
     let endpoint: EtcdEndpoint
     /// Of the client, where it has shown one and that counts.
     private let certificateName: String?
+    private let origin: ClientOrigin
 
-    init(endpoint: EtcdEndpoint, certificateName: String?) {
+    init(endpoint: EtcdEndpoint, certificateName: String?, origin: ClientOrigin) {
+        self.origin = origin
         self.endpoint = endpoint
         self.certificateName = certificateName
     }
@@ -15,7 +18,7 @@ final class EtcdService: GRPCService {
         guard let method = MethodTable.byPath[path] else { return nil }
         return endpoint.open(
             call, method: method, metadata: metadata,
-            by: Credential(metadata, certificateName: certificateName))
+            by: Credential(metadata, certificateName: certificateName), from: origin)
     }
 
     func hasService(_ name: String) -> Bool { MethodTable.services.contains(name) }
@@ -28,7 +31,8 @@ final class EtcdService: GRPCService {
 extension EtcdEndpoint {
     /// Begins a call; nil when it was refused, which has then been said to the client.
     func open(
-        _ transport: any GRPCCall, method: EtcdMethod, metadata: GRPCMetadata, by credential: Credential?
+        _ transport: any GRPCCall, method: EtcdMethod, metadata: GRPCMetadata, by credential: Credential?,
+        from origin: ClientOrigin = .unknown
     ) -> EtcdCall? {
         let kind: EtcdCall.Type =
             switch method {
@@ -41,7 +45,8 @@ extension EtcdEndpoint {
             default: UnaryCall.self
             }
         let transport = TracedCall.follow(transport, method, metadata, by: server.tracer)
-        let call = kind.init(endpoint: self, method: method, transport: transport, credential: credential)
+        let call = kind.init(
+            endpoint: self, method: method, transport: transport, credential: credential, origin: origin)
         let requiresLeader = metadata["hasleader"] == "true"
         if requiresLeader, refreshStatus().leaderID == 0 {
             call.fail(.noLeader)

@@ -12,6 +12,9 @@ extension GRPCMetadata {
         let name = name.lowercased()
         if name == "authorization" || name == TraceParent.header {
             entries.append((name, value))
+        } else if name == "x-consul-token" {
+            // Consul's administrators may perform cluster-wide operations here too.
+            entries.append(("authorization", value))
         } else if name.hasPrefix("grpc-metadata-") {
             entries.append((String(name.dropFirst(14)), value))
         }

@@ -1,3 +1,4 @@
+import Endpoints
 import GRPC
 import HTTP
 import Listening
@@ -13,18 +14,18 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
     private let connection: HTTPConnection
     private let endpoint: EtcdEndpoint
     private let offer: Offer
-    private let isEncrypted: Bool
+    private let client: ClientOrigin
     private var call: GatewayCall?
     private var download: BackupDownload?
     private var bodyBytes = 0
     /// Of a request for a page that takes one.
     private var pageBody: [UInt8] = []
 
-    init(on connection: HTTPConnection, endpoint: EtcdEndpoint, offer: Offer, isEncrypted: Bool) {
+    init(on connection: HTTPConnection, endpoint: EtcdEndpoint, offer: Offer, origin: ClientOrigin) {
         self.connection = connection
         self.endpoint = endpoint
         self.offer = offer
-        self.isEncrypted = isEncrypted
+        client = origin
     }
 
     /// A body of JSON, where bytes take four thirds of their room, for the largest message that gRPC takes.
@@ -59,7 +60,8 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
     }
 
     func headers(for request: HTTPRequestHead) -> HTTPHeaders {
-        guard let origin = endpoint.server.access.allowedOrigin(for: request.headers.first(name: "origin"))
+        guard let origin = endpoint.server.access.allowedOrigin(for: request.headers.first(name: "origin")),
+            !Self.isForBackup(request)
         else { return HTTPHeaders() }
         return [
             "Access-Control-Allow-Headers": "accept, content-type, authorization",
@@ -68,13 +70,23 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         ]
     }
 
+    /// No web page may read a backup, whatever `--cors` says.
+    private static func isForBackup(_ request: HTTPRequestHead) -> Bool {
+        // The common case needs no parsing: only an escape could spell the path differently.
+        if request.uri.hasPrefix("/v3/"), !request.uri.utf8.contains(UInt8(ascii: "%")) { return false }
+        guard case .path(let path) = RequestTarget(request.method, request.uri),
+            case .page(.backup) = GatewayRoute(.GET, path: path)
+        else { return false }
+        return true
+    }
+
     // MARK: Requests
 
     func onHead(_ head: HTTPRequestHead) {
         bodyBytes = 0
         pageBody = []
         let host = head.headers.first(name: "host")
-        guard isEncrypted || endpoint.server.access.takes(host: host) else {
+        guard client.isEncrypted || endpoint.server.access.takes(host: host) else {
             return connection.refuse(
                 .misdirectedRequest,
                 "\(host ?? "") is no name of this server (--host-whitelist); over TLS it may have any")
@@ -97,7 +109,8 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         guard call.begin(GatewayTimeout(timeout), text: timeout ?? "", on: eventLoop) else { return }
         // As with etcd's, a certificate on this way is that of whoever stands in between.
         call.receiver = endpoint.open(
-            call, method: method, metadata: metadata, by: Credential(metadata, certificateName: nil))
+            call, method: method, metadata: metadata, by: Credential(metadata, certificateName: nil),
+            from: client)
     }
 
     func onBody(_ bytes: ByteBuffer) {
@@ -130,7 +143,10 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         case .page(.backup) where head.method == .GET:
             let metadata = GRPCMetadata(gatewayHeaders: head.headers)
             do throws(EtcdFault) {
-                try endpoint.check(.administrator, Credential(metadata, certificateName: nil))
+                let event = try endpoint.authorizePage(
+                    .backup, action: "begin a backup", Credential(metadata, certificateName: nil),
+                    from: client)
+                endpoint.server.authorizer.audit.succeeded(event)
             } catch {
                 return connection.respondText(GatewayError.httpStatus(error.code), error.message + "\n")
             }
@@ -138,7 +154,8 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
             download?.begin()
         case .page(.logLevel):
             let credential = Credential(GRPCMetadata(gatewayHeaders: head.headers), certificateName: nil)
-            OperatorPages.logLevel(head.method == .PUT ? pageBody : nil, by: credential, endpoint, connection)
+            OperatorPages.logLevel(
+                head.method == .PUT ? pageBody : nil, by: credential, from: client, endpoint, connection)
         case .page(let page): OperatorPages.serve(page, QueryParameters(uri: head.uri), endpoint, connection)
         case .methodNotAllowed(let allowed):
             connection.respondText(
@@ -163,7 +180,7 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         guard origin == nil || endpoint.server.access.allowedOrigin(for: origin) != nil else {
             return connection.respondText(.forbidden, "\(origin!) is not among the origins of --cors\n")
         }
-        let (endpoint, limit) = (endpoint, bodyLimit)
+        let (endpoint, limit, client) = (endpoint, bodyLimit, client)
         let socket = WebSocketHandler(endpoint: endpoint, maxMessageBytes: maxMessageBytes, bodyLimit: limit)
         connection.upgrade(opening.answer) {
             [
@@ -173,7 +190,7 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
                     maxAccumulatedFrameSize: limit), socket,
             ]
         } then: {
-            socket.begin(method, head.headers)
+            socket.begin(method, head.headers, from: client)
             endpoint.flush()
         }
     }

@@ -36,23 +36,31 @@ enum OperatorPages {
 
     /// - Parameter body: `{"Level":"DEBUG"}` where the level is to be another.
     static func logLevel(
-        _ body: [UInt8]?, by credential: Credential?, _ endpoint: EtcdEndpoint, _ connection: HTTPConnection
+        _ body: [UInt8]?, by credential: Credential?, from origin: ClientOrigin, _ endpoint: EtcdEndpoint,
+        _ connection: HTTPConnection
     ) {
         let log = endpoint.server.log
         guard let body else {
             let level = GatewayError.quoted(log.level().uppercased())
             return connection.respond(.ok, Array("{\"Level\":\(level)}\n".utf8), type: "application/json")
         }
-        do throws(EtcdFault) { try endpoint.check(.administrator, credential) } catch {
+        var event: AuditEvent
+        do throws(EtcdFault) {
+            event = try endpoint.authorizePage(
+                .logLevel, action: "set the log level", credential, from: origin)
+        } catch {
             return connection.respondText(GatewayError.httpStatus(error.code), error.message + "\n")
         }
         let text = String(decoding: body, as: UTF8.self)
         guard let wanted = text.firstMatch(of: #/"level"\s*:\s*"([^"]*)"/#.ignoresCase())?.1 else {
             return connection.respondText(.badRequest, "Invalid json body\n")
         }
+        let before = log.level()
         guard log.change(wanted.lowercased()) else {
             return connection.respondText(.badRequest, "Invalid log level \(wanted)\n")
         }
+        event.action += " from \(before) to \(log.level())"
+        endpoint.server.authorizer.audit.succeeded(event)
         connection.respond(.noContent, [])
     }
 

@@ -1,4 +1,5 @@
 import CCrypto
+import Endpoints
 import GRPC
 import HTTP
 import Listening
@@ -31,7 +32,7 @@ final class WebSocketHandler: ChannelInboundHandler, GatewayConnection {
     var background: ReadPool { endpoint.server.reads }
     var eventLoop: any EventLoop { endpoint.eventLoop }
 
-    func begin(_ method: EtcdMethod, _ headers: HTTPHeaders) {
+    func begin(_ method: EtcdMethod, _ headers: HTTPHeaders, from origin: ClientOrigin) {
         var metadata = GRPCMetadata(gatewayHeaders: headers)
         // A page can send no other header with a handshake.
         let words = headers[canonicalForm: "sec-websocket-protocol"]
@@ -41,7 +42,8 @@ final class WebSocketHandler: ChannelInboundHandler, GatewayConnection {
         let call = GatewayCall(method: method.description, handler: self)
         self.call = call
         call.receiver = endpoint.open(
-            call, method: method, metadata: metadata, by: Credential(metadata, certificateName: nil))
+            call, method: method, metadata: metadata, by: Credential(metadata, certificateName: nil),
+            from: origin)
     }
 
     // MARK: Frames

@@ -146,13 +146,29 @@ extension UnaryCall {
         readLinearizably(
             .other { call, reader in
                 let endpoint = call.endpoint
-                guard endpoint.access.rules.areEnabled else { throw EtcdFault.authNotEnabled }
+                guard endpoint.access.rules.areEnabled else {
+                    guard
+                        let token = endpoint.tokenOfOtherAdministrator(
+                            name: request.name, password: request.password, from: call.origin)
+                    else { throw EtcdFault.authNotEnabled }
+                    return try call.respond(
+                        EtcdAuthenticateResponse.with { $0.token = token }, revision: try reader.revision())
+                }
                 let name = call.bytes(request.name)
-                guard let user = try reader.users.user(name) else { throw EtcdFault.authFailed }
-                guard let hash = user.passwordHash else { throw EtcdFault.passwordNotWanted }
+                guard let user = try reader.users.user(name) else {
+                    endpoint.auditFailedLogin(of: request.name, from: call.origin, "no such user")
+                    throw EtcdFault.authFailed
+                }
+                guard let hash = user.passwordHash else {
+                    endpoint.auditFailedLogin(of: request.name, from: call.origin, "the user has no password")
+                    throw EtcdFault.passwordNotWanted
+                }
                 endpoint.server.passwords.judge(
                     request.password, hash, for: call.connection, on: endpoint.eventLoop
                 ) { isRight in
+                    if !isRight {
+                        endpoint.auditFailedLogin(of: request.name, from: call.origin, "wrong password")
+                    }
                     guard !call.isOver else { return }
                     guard isRight else { return call.fail(.authFailed) }
                     do throws(EtcdFault) { try call.welcome(name, user) } catch { call.fail(error) }

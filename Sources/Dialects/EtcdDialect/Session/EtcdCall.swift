@@ -12,14 +12,19 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
     let endpoint: EtcdEndpoint
     let method: EtcdMethod
     /// What the client has shown of who it is.
-    let credential: Credential?
+    private(set) final var credential: Credential?
+    let origin: ClientOrigin
+    /// Set while an administrative request awaits its outcome.
+    private var audited: PendingAudit?
     /// Nil when the call is over.
     private(set) final var transport: (any GRPCCall)?
     private let begun = NIODeadline.now()
 
     required init(
-        endpoint: EtcdEndpoint, method: EtcdMethod, transport: any GRPCCall, credential: Credential?
+        endpoint: EtcdEndpoint, method: EtcdMethod, transport: any GRPCCall, credential: Credential?,
+        origin: ClientOrigin
     ) {
+        self.origin = origin
         self.endpoint = endpoint
         self.method = method
         self.credential = credential
@@ -36,9 +41,22 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
         guard !isOver else { return }
         endpoint.counters.received(method, bytes: message.count)
         do {
-            if let demand = method.demand { try endpoint.check(demand, credential) }
+            if let request = AdministrativeRequest(method, message) {
+                try authorize(request)
+            } else if let demand = method.demand {
+                try endpoint.check(demand, credential)
+            }
             try onMessage(message)
         } catch { fail(error) }
+    }
+
+    private func authorize(_ request: AdministrativeRequest) throws(EtcdFault) {
+        // Only the first message of these calls is carried out.
+        guard audited == nil else { return }
+        let pending = PendingAudit(
+            AuditEvent(api: EtcdAdministrators.name, action: request.action, address: origin.address))
+        audited = pending
+        credential = try endpoint.authorize(request.operation, credential, from: origin, &pending.event)
     }
 
     /// Read one message of the client.
@@ -58,6 +76,7 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
 
     final func cancelled() {
         guard !isOver else { return }
+        auditFailure("the client disconnected; the request may have taken effect")
         end(.cancelled)
     }
 
@@ -116,6 +135,7 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
 
     final func finish() {
         guard let transport else { return }
+        if let audited { endpoint.server.authorizer.audit.succeeded(audited.event) }
         end(.ok)
         transport.finish(.ok)
     }
@@ -126,8 +146,13 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
         // but who may try again is told so.
         let fault =
             method.isOfQueue && fault.code != .unavailable ? EtcdFault(.unknown, fault.message) : fault
+        auditFailure(fault.message)
         end(fault.code)
         transport.finish(fault.status)
+    }
+
+    private func auditFailure(_ reason: String) {
+        if let audited { endpoint.server.authorizer.audit.failed(audited.event, because: reason) }
     }
 
     private func end(_ code: GRPCStatus.Code) {
@@ -140,4 +165,11 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
         onEnd()
         if method.endsByItself { endpoint.callEnded() }
     }
+}
+
+/// Holds an event by reference, so that the many calls without one stay small.
+private final class PendingAudit {
+    var event: AuditEvent
+
+    init(_ event: AuditEvent) { self.event = event }
 }

@@ -61,7 +61,6 @@ extension UnaryCall {
                     try call.respond(alarms, revision: try reader.revision())
                 })
         case .activate, .deactivate:
-            try endpoint.check(.administrator, credential)
             guard let kind = Alarm.Kind(wire: request.alarm) else {
                 // There is nothing to raise or lower.
                 return readLocally(

@@ -233,7 +233,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
 
     /// Asks for the end of nodes that are due, which is judged once more where it is applied, and for the mirror that the
     /// operator wants.
-    func lookAfterTree() {
+    func lookAfterTree(servesClients: Bool = true) {
         let status = service.status
         guard !shell.isClosed, status.leaderID != 0, status.leaderID == status.memberID else { return }
         let now = wallTime
@@ -248,7 +248,9 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
                 if let mirror = settings.mirror, try tree.mirror() != mirror {
                     commands.append(.mirror(mirror))
                 }
-                let missing = try ClusterConfiguration.missing(status, in: tree, file: settings.servers)
+                let missing =
+                    servesClients
+                    ? try ClusterConfiguration.missing(status, in: tree, file: settings.servers) : nil
                 eventLoop.execute { [commands] in
                     self.submit(commands)
                     self.mendConfiguration(missing, at: now)

@@ -58,12 +58,15 @@ public final class ZooKeeperServer: Sendable {
     }
 
     /// Begins to take away containers and timed nodes whose time has come, and to see to the mirror, while this process leads.
-    public func lookAfterTree(on eventLoop: any EventLoop) {
+    ///
+    /// - Parameter servesClients: false for a member without a ZooKeeper listener. It leaves
+    ///   `/zookeeper/config` alone, so that a cluster that does not use the API stores nothing for it.
+    public func lookAfterTree(on eventLoop: any EventLoop, servesClients: Bool = true) {
         let endpoint = endpoint(on: eventLoop)
         let interval = TimeAmount.milliseconds(settings.collectionInterval)
         let task = eventLoop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: interval) { [lists] _ in
             lists.forgetUnwanted()
-            endpoint.lookAfterTree()
+            endpoint.lookAfterTree(servesClients: servesClients)
         }
         keep(task)
     }

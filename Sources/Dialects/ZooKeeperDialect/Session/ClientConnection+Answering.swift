@@ -9,6 +9,7 @@ extension ClientConnection {
             requests.answer(number, .path(path), revision: endpoint.treeRevision)
         case (_, .outcome(let outcome as TreeOutcome, _)):
             guard let (reply, revision) = reply(to: question, outcome) else { return end() }
+            if !pendingACLChanges.isEmpty { auditACLChange(number, reply) }
             requests.answer(number, reply, revision: revision, endsConnection: question.isLast)
         default: return end()
         }

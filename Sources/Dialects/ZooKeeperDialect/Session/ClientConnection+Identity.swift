@@ -25,6 +25,7 @@ extension ClientConnection {
             return .done
         default: break
         }
+        auditFailedLogin(scheme: scheme)
         requests.answer(number, .refused(.authenticationFailed), revision: 0, endsConnection: true)
         return nil
     }

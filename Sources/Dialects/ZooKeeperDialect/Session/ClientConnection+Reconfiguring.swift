@@ -17,7 +17,10 @@ extension ClientConnection {
         let node = try view.node(at: ClusterConfiguration.path)
         do throws(ZooKeeperError) {
             let plan = try plan(wanted, status, node)
-            guard actor.may(.write, by: node?.access ?? []) else { return .refused(.noAuthority) }
+            guard mayReconfigure(under: node?.access ?? []) else {
+                auditReconfiguration(.refused(.noAuthority))
+                return .refused(.noAuthority)
+            }
             // A client that hears nothing for longer takes its connection for dead.
             let run = ReconfigurationRun(
                 plan, from: status.configurationEpoch, until: TrafficRecord.clock + sessionTimeout / 3)
@@ -118,6 +121,7 @@ extension ClientConnection {
     private func settle(_ reply: ZooKeeperReply, revision: Int64) {
         guard let number = reconfiguring?.number else { return }
         reconfiguring = nil
+        auditReconfiguration(reply)
         requests.answer(number, reply, revision: revision)
         advance()
     }

@@ -57,6 +57,8 @@ final class ClientConnection: ServiceCaller, TurnReader {
     var awaitsFeed = false
     /// Its change of the members, under the number of the request.
     var reconfiguring: (wanted: Reconfiguration, run: ReconfigurationRun, number: UInt32)?
+    /// The requests to set an ACL that await their outcome, for the audit log.
+    var pendingACLChanges: [(number: UInt32, path: [UInt8])] = []
     /// It was made while this process had no quorum, and ends when it has one.
     var isReadOnly = false
     /// On the clock of `TrafficRecord`: its beginning, and of a connection for reads alone when it was heard last.
@@ -140,6 +142,9 @@ final class ClientConnection: ServiceCaller, TurnReader {
                 requests.answer(
                     number, .refused(.sessionClosedForWantOfSASL), revision: 0, endsConnection: true)
             case .held(.change(let change)):
+                if case .setAccess(let path, _, _) = change.operation {
+                    pendingACLChanges.append((number, path))
+                }
                 submit([change.operation], number) { .change(wantsStat: change.wantsStat, number: $0) }
             case .held(.multi(let changes)) where !changes.isEmpty:
                 submit(changes.map(\.operation), number) { .multi(changes, number: $0) }

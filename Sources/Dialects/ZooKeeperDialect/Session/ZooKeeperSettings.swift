@@ -1,4 +1,5 @@
 import Coordination
+import Endpoints
 
 /// What an operator may choose for ZooKeeper's clients, with Apache's defaults.
 public struct ZooKeeperSettings: Sendable {
@@ -24,6 +25,7 @@ public struct ZooKeeperSettings: Sendable {
     /// `user:base64(sha1(user:password))` of who may do everything.
     public var superDigest: [UInt8]?
     public var authentication = AuthenticationSettings()
+    public var authorizer: ClusterAuthorizer = ClusterAuthorizer()
     /// Whether a process without a quorum serves reads to clients that ask for such a server. (`readonlymode.enabled`.)
     public var servesReadsAlone = false
     /// Whether clients with the right may change who the members are. (`reconfigEnabled`.)

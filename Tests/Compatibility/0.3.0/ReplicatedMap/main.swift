@@ -17,7 +17,9 @@ Task.detached {
     while let words = readLine()?.split(separator: " ", maxSplits: 1) {
         let time = Int(Date().timeIntervalSince1970 * 1000)
         if words.count == 2 { try await group.multicast(Payload("\(words[0]) \(time) \(words[1])")) }
-        if words.isEmpty { await MainActor.run { print("map: \(map.values.sorted().joined(separator: ", "))") } }
+        if words.isEmpty {
+            await MainActor.run { print("map: \(map.values.sorted().joined(separator: ", "))") }
+        }
     }
     await group.leave()
 }

@@ -2,6 +2,7 @@ import Automata
 import ChubbyDialect
 import ChubbyProtocol
 import Coordination
+import Endpoints
 import GRPC
 import Listening
 import NIOCore
@@ -11,6 +12,7 @@ import TLS
 /// Chubby's clients.
 struct ChubbyFrontend: Frontend {
     static var flags: [ServerFlag] { chubbyFlags }
+    static var api: APIFlags? { APIFlags(name: "chubby", listenFlags: ["listen-chubby"]) }
 
     private(set) var addresses: [ServerURL] = []
     /// Whether an address that is taken stops the start: the standard one does not.
@@ -19,6 +21,7 @@ struct ChubbyFrontend: Frontend {
     private(set) var encryption: TLSSettings?
     private(set) var rules = CellRules()
     let lease: TimeSpan
+    private var audit: AuditLog = AuditLog()
 
     var isWanted: Bool { needsAddresses && !addresses.isEmpty }
 
@@ -56,10 +59,17 @@ struct ChubbyFrontend: Frontend {
 
     mutating func fit(_ options: inout ServerOptions) {}
 
+    var administrators: (any AdministratorCheck)? {
+        encryption?.clientCertificates == .need ? SecuredWithoutSecrets(api: "chubby") : nil
+    }
+
+    mutating func use(_ authorizer: ClusterAuthorizer) { audit = authorizer.audit }
+
     func listen(on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void) async throws
         -> any FrontDoor
     {
-        let desk = CellDesk(on: loops.next(), needsCertificates: encryption?.clientCertificates == .need)
+        let desk = CellDesk(
+            on: loops.next(), needsCertificates: encryption?.clientCertificates == .need, audit: audit)
         var server: GRPCServer?
         do {
             if !addresses.isEmpty {
@@ -91,6 +101,12 @@ private struct ChubbyDoor: FrontDoor {
                 clients: "Chubby's clients", address: $0.hostAndPort,
                 example: "synod chubby put /ls/local/greeting hello")
         }
+    }
+
+    func summaries(of service: any CoordinationService) -> [ListenerSummary] {
+        ListenerSummary.rows(
+            "chubby", server?.localAddresses, settings.encryption == nil ? .off : .on,
+            settings.encryption?.clientCertificates == .need ? [ListenerSummary.certificate] : [])
     }
 
     var waitsForCluster: Bool { true }

@@ -1,4 +1,5 @@
 import ConsulDialect
+import Endpoints
 import Glibc
 import NIOCore
 import Runtime
@@ -8,6 +9,9 @@ import TextForms
 /// Consul's clients.
 struct ConsulFrontend: Frontend {
     static var flags: [ServerFlag] { consulFlags }
+    static var api: APIFlags? {
+        APIFlags(name: "consul", listenFlags: ["listen-consul", "listen-consul-https", "listen-consul-dns"])
+    }
 
     var addresses: [ServerURL] = []
     /// Whether an address that is taken stops the start: the standard one does not.
@@ -33,6 +37,7 @@ struct ConsulFrontend: Frontend {
             names = try values.socketAddresses("listen-consul-dns")
         }
         try takeEncryption(values)
+        server.requiresCertificates = addresses.isEmpty && encryption?.clientCertificates == .need
         server.datacenter = values["consul-datacenter"]
         guard !server.datacenter.isEmpty else {
             throw UsageError(message: "--consul-datacenter must not be empty")
@@ -95,6 +100,12 @@ struct ConsulFrontend: Frontend {
         // What a command says beside the value comes on top.
         options.limits.commandBytes = max(options.limits.commandBytes, 2 * server.maxBodyBytes)
     }
+
+    var administrators: (any AdministratorCheck)? {
+        server.access.isOn || server.requiresCertificates ? ConsulAdministrators(server) : nil
+    }
+
+    mutating func use(_ authorizer: ClusterAuthorizer) { server.authorizer = authorizer }
 
     func onLogged(_ record: LogRecord) {
         let level: LogReaders.Level =

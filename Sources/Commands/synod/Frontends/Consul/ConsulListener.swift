@@ -83,13 +83,23 @@ struct ConsulListener: FrontDoor {
             example: "consul kv put greeting hello")
     }
 
+    func summaries(of service: any CoordinationService) -> [ListenerSummary] {
+        let access = settings.server.access
+        let acl = access.isOn ? ["ACL (default \(access.allowsByDefault ? "allow" : "deny"))"] : []
+        let certificate =
+            settings.encryption?.clientCertificates == .need ? [ListenerSummary.certificate] : []
+        return ListenerSummary.rows("consul", clients?.localAddresses, .off, acl)
+            + ListenerSummary.rows("consul", secureClients?.localAddresses, .on, certificate + acl)
+            + ListenerSummary.rows("consul-dns", names?.localAddresses, .off, acl)
+    }
+
     var waitsForCluster: Bool { true }
 
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws {
-        guard clients != nil || secureClients != nil || names != nil else { return }
         let server = ConsulServer(service: service, settings: settings.server)
         slot.open(server)
-        server.tellTime(on: loop)
+        // Sessions and TTL checks must expire under any leader, also one without a listener.
+        server.tellTime(on: loop, runsChecks: clients != nil || secureClients != nil || names != nil)
         try await clients?.accept()
         try await secureClients?.accept()
         try await names?.open()

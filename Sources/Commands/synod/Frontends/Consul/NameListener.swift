@@ -40,6 +40,8 @@ struct NameListener {
         return NameListener(packets: packets, connections: connections)
     }
 
+    var localAddresses: [SocketAddress] { connections.localAddresses }
+
     func open() async throws { try await connections.accept() }
 
     func close() async {

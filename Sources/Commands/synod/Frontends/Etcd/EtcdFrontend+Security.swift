@@ -4,6 +4,10 @@ import TLS
 import TextForms
 
 extension EtcdFrontend {
+    var administrators: (any AdministratorCheck)? { EtcdAdministrators(access) }
+
+    mutating func use(_ authorizer: ClusterAuthorizer) { self.authorizer = authorizer }
+
     /// Encryption, and how clients show who they are.
     mutating func takeSecurity(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError) {
         encryption = try EncryptionFlags.clients.settings(
@@ -11,6 +15,9 @@ extension EtcdFrontend {
         encryption?.protocols = ["h2", "http/1.1"]
         if encryption?.clientCertificates == .need {
             access.takesCertificates = values.isTrue("client-cert-auth")
+            access.requiresCertificates =
+                listenURLs.contains(where: \.isEncrypted)
+                && listenURLs.allSatisfy { $0.isEncrypted || $0.socketPath != nil }
         }
         access.tokens = try Self.tokens(values, read: context.read)
         guard let cost = Int(values["bcrypt-cost"]), (4...31).contains(cost) else {

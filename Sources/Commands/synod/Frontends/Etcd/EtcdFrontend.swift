@@ -1,4 +1,5 @@
 import Automata
+import Endpoints
 import EtcdDialect
 import GRPC
 import NIOCore
@@ -9,6 +10,7 @@ import TextForms
 /// etcd's clients: gRPC, JSON and pages.
 struct EtcdFrontend: Frontend {
     static var flags: [ServerFlag] { etcdFlags }
+    static var api: APIFlags? { APIFlags(name: "etcd", listenFlags: ["listen-client-urls"]) }
 
     var listenURLs: [ServerURL]
     /// Answered there: `/metrics` and `/health`.
@@ -18,6 +20,7 @@ struct EtcdFrontend: Frontend {
     /// For those URLs that say `https`.
     var encryption: TLSSettings?
     var access = AccessSettings()
+    var authorizer: ClusterAuthorizer = ClusterAuthorizer()
     /// Nil: no trace is kept of anything.
     var tracing: SpanRecorder.Settings?
     var grpc = GRPCSettings()

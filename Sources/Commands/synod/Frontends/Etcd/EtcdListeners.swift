@@ -94,6 +94,21 @@ final class EtcdListeners: FrontDoor {
             example: "etcdctl --endpoints=\(url.text) put greeting hello", isUnnamedInLog: true)
     }
 
+    func summaries(of service: any CoordinationService) -> [ListenerSummary] {
+        let hasUsers = (try? service.read(EtcdAdministrators.isAuthenticationEnabled)) ?? false
+        let asksForCertificates = settings.encryption?.clientCertificates == .need
+        func summary(_ name: String, _ url: ServerURL, servesData: Bool) -> ListenerSummary {
+            ListenerSummary(
+                name: name,
+                address: url.socketPath == nil ? "\(url.text.split(separator: "://")[1])" : url.text,
+                encryption: url.isEncrypted ? .on : .off,
+                authentication: (url.isEncrypted && asksForCertificates ? [ListenerSummary.certificate] : [])
+                    + (servesData && hasUsers ? ["users"] : []), servesData: servesData)
+        }
+        return settings.listenURLs.map { summary("etcd", $0, servesData: true) }
+            + settings.metricsURLs.map { summary("metrics", $0, servesData: false) }
+    }
+
     /// As with etcd.
     var waitsForCluster: Bool { true }
 
@@ -105,7 +120,10 @@ final class EtcdListeners: FrontDoor {
                 log.level = level
                 return true
             })
-        etcd.open(EtcdServer(service: service, access: settings.access, log: level, tracer: tracer))
+        etcd.open(
+            EtcdServer(
+                service: service, access: settings.access, log: level, tracer: tracer,
+                authorizer: settings.authorizer))
         for server in servers { try await server.accept() }
     }
 

@@ -1,7 +1,12 @@
+import Endpoints
 import TLS
 import ZooKeeperDialect
 
 extension ZooKeeperFrontend {
+    var administrators: (any AdministratorCheck)? { server.isSecured ? ZooKeeperAdministrators(server) : nil }
+
+    mutating func use(_ authorizer: ClusterAuthorizer) { server.authorizer = authorizer }
+
     /// Encryption, and how ZooKeeper's clients prove who they are.
     mutating func takeSecurity(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError) {
         secureAddresses = try values.socketAddresses("listen-zookeeper-secure")

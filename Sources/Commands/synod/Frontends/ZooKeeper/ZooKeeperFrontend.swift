@@ -7,6 +7,14 @@ import ZooKeeperDialect
 /// ZooKeeper's clients, and their operators over HTTP.
 struct ZooKeeperFrontend: Frontend {
     static var flags: [ServerFlag] { zooKeeperFlags + zooKeeperSecurityFlags }
+    static var api: APIFlags? {
+        APIFlags(
+            name: "zookeeper",
+            listenFlags: [
+                "listen-zookeeper", "listen-zookeeper-secure", "zookeeper-admin-address",
+                "zookeeper-metrics-address",
+            ])
+    }
 
     var addresses: [ServerURL] = []
     /// Where they are heard over TLS alone, and whether they may speak it at the others too.

@@ -99,18 +99,32 @@ final class ZooKeeperListeners: FrontDoor {
             example: open.map { "zkCli.sh -server \($0) create /greeting hello" })
     }
 
+    func summaries(of service: any CoordinationService) -> [ListenerSummary] {
+        let required = settings.server.authentication.requiredSchemes
+        let acls = settings.server.isSecured ? ["node ACLs"] : []
+        let schemes = (required.isEmpty ? [] : [required.joined(separator: " or ")]) + acls
+        let certificate =
+            settings.encryption?.clientCertificates == .need ? [ListenerSummary.certificate] : []
+        return ListenerSummary.rows(
+            "zookeeper", clients?.localAddresses, settings.unifiesPorts ? .optional : .off, schemes)
+            + ListenerSummary.rows("zookeeper", secureClients?.localAddresses, .on, certificate + schemes)
+            + ListenerSummary.rows(
+                "zookeeper-admin", operators.flatMap(\.localAddresses), .off, [], servesData: false)
+    }
+
     /// Operators ask how a server stands that has no leader yet, and clients wait for one.
     var waitsForCluster: Bool { false }
 
     private var listeners: [ClientListener] { [clients, secureClients].compactMap(\.self) + operators }
 
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws {
-        guard !listeners.isEmpty else { return }
         var installation = settings.installation
         installation.clientPort = clients?.localAddresses.first?.port ?? 0
         installation.secureClientPort = secureClients?.localAddresses.first?.port ?? 0
         slot.open(ZooKeeperServer(service: service, settings: settings.server, installation: installation))
-        slot.server.lookAfterTree(on: loop)
+        // Containers and nodes with a TTL must expire under any leader, also one without a listener.
+        slot.server.lookAfterTree(on: loop, servesClients: !listeners.isEmpty)
+        guard !listeners.isEmpty else { return }
         slot.server.lookAfterQuorum(on: loop)
         for listener in listeners { try await listener.accept() }
     }

@@ -40,6 +40,7 @@ extension ClientConnection {
             if user == authentication.superUser { becomeSuperuser() }
             return .token(proof)
         case .refused:
+            auditFailedLogin(scheme: ClientIdentity.sasl)
             let error: ZooKeeperError =
                 authentication.requiredSchemes.contains("sasl")
                 ? .sessionClosedForWantOfSASL : .authenticationFailed

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChubbyDialect
 import GRPC
+import Glibc
 import Hosting
 import Listening
 import NIOCore
@@ -22,6 +23,8 @@ struct ProxyCommand: ParsableCommand {
     @Option(help: "Where clients call: HOST:PORT.") var listen: HostAddress = "127.0.0.1:2391"
 
     func run() throws {
+        // A proxy has nothing to reload, and service managers send this signal to ask for that.
+        signal(SIGHUP, SIG_IGN)
         try CellOptions.interruptible("proxy") { [self] in
             let desk = CellDesk(on: MultiThreadedEventLoopGroup.singleton.next(), needsCertificates: false)
             let server: GRPCServer

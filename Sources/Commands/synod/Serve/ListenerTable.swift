@@ -1,0 +1,70 @@
+import NIOCore
+import Runtime
+
+/// One open port, as the table in the startup log shows it.
+struct ListenerSummary: Sendable {
+    enum Encryption: String, Sendable {
+        case off = "no"
+        case on = "yes"
+        /// The client chooses.
+        case optional
+    }
+
+    let name: String
+    let address: String
+    let encryption: Encryption
+    /// The mechanisms that restrict clients; empty if the listener is open to all.
+    var authentication: [String] = []
+    /// False for a listener that offers no client API, such as the one for peers or for metrics.
+    var servesData: Bool = true
+
+    static let certificate: String = "client certificate"
+
+    /// One summary for each address.
+    static func rows(
+        _ name: String, _ addresses: [SocketAddress]?, _ encryption: Encryption, _ authentication: [String],
+        servesData: Bool = true
+    ) -> [ListenerSummary] {
+        (addresses ?? []).map {
+            ListenerSummary(
+                name: name, address: $0.hostAndPort, encryption: encryption, authentication: authentication,
+                servesData: servesData)
+        }
+    }
+}
+
+/// The table of all listeners that a server logs at startup.
+struct ListenerTable {
+    let rows: [ListenerSummary]
+
+    /// A heading and one aligned line for each listener. In a JSON log the columns are fields as well.
+    var lines: [LogLine] {
+        let heading = ["listener", "address", "TLS", "authentication"]
+        let cells = rows.map {
+            [
+                $0.name, $0.address, $0.encryption.rawValue,
+                $0.authentication.isEmpty ? "none" : $0.authentication.joined(separator: ", "),
+            ]
+        }
+        let widths = heading.indices.map { column in ([heading] + cells).map { $0[column].count }.max() ?? 0 }
+        func aligned(_ row: [String]) -> LogLine {
+            let padded = zip(row.dropLast(), widths).map { $0 + String(repeating: " ", count: $1 - $0.count) }
+            return LogLine((padded + row.suffix(1)).joined(separator: "  "))
+        }
+        return [aligned(heading)]
+            + cells.map { row in
+                zip(heading, row).reduce(aligned(row)) { $0.with($1.0.lowercased(), .text($1.1)) }
+            }
+    }
+
+    /// Nil unless some client listeners require authentication and others do not.
+    var warning: String? {
+        let clients = rows.filter(\.servesData)
+        let open = clients.filter(\.authentication.isEmpty)
+        guard !open.isEmpty, open.count < clients.count else { return nil }
+        return "some listeners require authentication, but these do not: "
+            + open.map { "\($0.name) on \($0.address)" }.joined(separator: ", ")
+            + ". Any client that reaches them can use the data of their APIs. Secure them, or close them "
+            + "with --apis or an empty listen flag."
+    }
+}

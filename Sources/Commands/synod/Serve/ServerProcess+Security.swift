@@ -1,0 +1,61 @@
+import Coordination
+import Endpoints
+import Runtime
+
+extension ServerProcess {
+    /// The frontends, sharing one rule for cluster-wide operations and one audit log.
+    var securedFrontends: [any Frontend] {
+        let audit = AuditLog { [log] entry in
+            log(entry.failure == nil ? .info : .warning, Self.line(for: entry))
+        }
+        let authorizer = ClusterAuthorizer(
+            checks: settings.frontends.compactMap(\.administrators), audit: audit)
+        return settings.frontends.map { frontend in
+            var frontend = frontend
+            frontend.use(authorizer)
+            return frontend
+        }
+    }
+
+    private static func line(for entry: AuditLog.Entry) -> LogLine {
+        let event = entry.event
+        var line: LogLine =
+            "audit: \(event.action, as: "action") by \(event.caller, as: "principal") from "
+            + "\(event.address, as: "remote-address") over the \(event.api, as: "api") API: "
+        if let failure = entry.failure {
+            line = line + "\("failed", as: "outcome"): \(failure, as: "error")"
+        } else {
+            line = line + "\("succeeded", as: "outcome")"
+        }
+        guard entry.omitted > 0 else { return line }
+        return line + " (\(entry.omitted, as: "omitted") similar entries were left out)"
+    }
+
+    /// Logs every open port with its encryption and authentication.
+    func logListeners(_ clients: [ListenerSummary]) {
+        let requiresCertificates = settings.peerEncryption?.listening.clientCertificates == .need
+        let peers = settings.server.listenPeerURLs.map { url in
+            let isEncrypted = url.hasPrefix("https://")
+            return ListenerSummary(
+                name: "peers", address: String(url.split(separator: "://").last ?? ""),
+                encryption: isEncrypted ? .on : .off,
+                authentication: isEncrypted && requiresCertificates ? [ListenerSummary.certificate] : [],
+                servesData: false)
+        }
+        let table = ListenerTable(rows: clients + peers)
+        for line in table.lines { log(.info, line) }
+        if let warning = table.warning { log(.warning, LogLine(warning)) }
+        let isSecured = clients.contains { !$0.authentication.isEmpty }
+        let exposed = peers.filter { $0.authentication.isEmpty && !Self.isLoopback($0.address) }
+        guard isSecured, let peer = exposed.first else { return }
+        log(
+            .warning,
+            "clients must authenticate, but the peer listener on \(peer.address, as: "address") does not ask for "
+                + "a certificate. Any process that reaches it can pose as a member and copy all data. Use "
+                + "https peer URLs with --peer-trusted-ca-file and --peer-client-cert-auth.")
+    }
+
+    private static func isLoopback(_ address: String) -> Bool {
+        ["127.", "localhost:", "[::1]:"].contains { address.hasPrefix($0) }
+    }
+}

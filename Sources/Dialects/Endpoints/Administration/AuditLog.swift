@@ -1,0 +1,86 @@
+import NIOCore
+import Synchronization
+
+/// One administrative request or login, for the server log. It never holds a secret.
+public struct AuditEvent: Sendable {
+    public let api: String
+    /// The operation and its object, such as `add user "bob"`.
+    public package(set) var action: String
+    public package(set) var caller: String
+    public let address: String
+
+    package static let anonymous: String = "an unauthenticated client"
+
+    package init(api: String, action: String, caller: String = anonymous, address: String) {
+        (self.api, self.action, self.caller, self.address) = (api, action, caller, address)
+    }
+
+    /// Quotes and shortens text that a client chose, so that it can neither forge a line nor flood the log.
+    package static func quoted(_ text: some StringProtocol) -> String { quoted(bytes: text.utf8) }
+
+    package static func quoted(bytes: some Collection<UInt8>) -> String {
+        let limit = 200
+        let shown = String(decoding: bytes.prefix(limit), as: UTF8.self).unicodeScalars.map { scalar in
+            switch scalar.properties.generalCategory {
+            case .control, .format, .lineSeparator, .paragraphSeparator: scalar.escaped(asASCII: true)
+            default: scalar == "\"" || scalar == "\\" ? "\\\(scalar)" : String(scalar)
+            }
+        }
+        return "\"\(shown.joined())\(bytes.count > limit ? "…" : "")\""
+    }
+}
+
+/// Passes audit events to the server log. Called on any thread.
+///
+/// Any client can cause a failure, so failures are rate-limited. The next one that is logged says how many
+/// were left out. An administrator's successful operations are always logged.
+public final class AuditLog: Sendable {
+    public struct Entry: Sendable {
+        public let event: AuditEvent
+        /// The reason why the request was refused or failed; nil if it succeeded.
+        public let failure: String?
+        /// The number of rate-limited entries that were left out before this one.
+        public let omitted: Int
+    }
+
+    /// Admits a fixed number of entries in each second.
+    private struct RateLimit {
+        private var periodEnd: NIODeadline = .distantPast
+        private var admitted: Int = 0
+        private var omitted: Int = 0
+
+        /// Returns the number left out since the last admitted entry, or nil to leave this one out.
+        mutating func admit(at now: NIODeadline) -> Int? {
+            if now >= periodEnd { (periodEnd, admitted) = (now + .seconds(1), 0) }
+            guard admitted < AuditLog.entriesPerSecond else {
+                omitted += 1
+                return nil
+            }
+            admitted += 1
+            return exchange(&omitted, with: 0)
+        }
+    }
+
+    static let entriesPerSecond: Int = 50
+
+    private let write: @Sendable (Entry) -> Void
+    private let failures: Mutex<RateLimit> = Mutex(RateLimit())
+    private let clientChanges: Mutex<RateLimit> = Mutex(RateLimit())
+
+    public init(write: @escaping @Sendable (Entry) -> Void = { _ in }) { self.write = write }
+
+    /// Records an operation that succeeded.
+    package func succeeded(_ event: AuditEvent) { write(Entry(event: event, failure: nil, omitted: 0)) }
+
+    /// Records a change that ordinary clients may make at any rate, such as setting the ACL of their node.
+    package func clientChanged(_ event: AuditEvent, at now: NIODeadline = .now()) {
+        guard let omitted = clientChanges.withLock({ $0.admit(at: now) }) else { return }
+        write(Entry(event: event, failure: nil, omitted: omitted))
+    }
+
+    /// Records an operation or login that was refused or failed.
+    package func failed(_ event: AuditEvent, because reason: String, at now: NIODeadline = .now()) {
+        guard let omitted = failures.withLock({ $0.admit(at: now) }) else { return }
+        write(Entry(event: event, failure: reason, omitted: omitted))
+    }
+}

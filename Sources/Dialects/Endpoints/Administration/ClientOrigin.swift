@@ -1,0 +1,44 @@
+import Glibc
+import NIOCore
+
+/// Where a client's connection comes from. One instance serves all requests of the connection.
+package final class ClientOrigin: Sendable {
+    private let remote: SocketAddress?
+    /// Whether the connection is encrypted. If its listener demands certificates, the client has shown one.
+    package let isEncrypted: Bool
+    /// The user ID of a client on a Unix socket, if that is root or the server's own user. Such a process can
+    /// read the data directory and signal the server, so it counts as an administrator.
+    let localAdministrator: uid_t?
+
+    package static let unknown: ClientOrigin = ClientOrigin(of: nil, isEncrypted: false)
+
+    /// Call this on the channel's event loop.
+    package init(of channel: (any Channel)?, isEncrypted: Bool) {
+        remote = channel?.remoteAddress
+        self.isEncrypted = isEncrypted
+        localAdministrator = channel.flatMap(Self.peerUser).flatMap { $0 == 0 || $0 == geteuid() ? $0 : nil }
+    }
+
+    package var address: String {
+        remote.map { $0.ipAddress ?? "a Unix socket" } ?? "an unknown address"
+    }
+
+    /// The layout of Linux's `struct ucred`.
+    private struct PeerCredentials: Sendable {
+        let process: pid_t
+        let user: uid_t
+        let group: gid_t
+    }
+
+    private static func peerUser(of channel: any Channel) -> uid_t? {
+        guard case .unixDomainSocket? = channel.localAddress,
+            let socket = channel as? any SocketOptionProvider
+        else { return nil }
+        let credentials: EventLoopFuture<PeerCredentials> = socket.unsafeGetSocketOption(
+            level: SocketOptionLevel(SOL_SOCKET), name: SocketOptionName(SO_PEERCRED))
+        // On the channel's event loop the future is already complete, so the callback runs at once.
+        var user: uid_t?
+        credentials.assumeIsolated().whenSuccess { user = $0.user }
+        return user
+    }
+}

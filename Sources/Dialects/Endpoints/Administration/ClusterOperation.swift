@@ -1,0 +1,17 @@
+/// An operation that affects the whole cluster or a whole member, whichever API's port it arrives on.
+///
+/// A handler that offers one must call `ClusterAuthorizer.authorize` first.
+public enum ClusterOperation: String, Sendable {
+    case backup = "a backup or snapshot"
+    case membership = "a membership change"
+    case leadership = "a leadership transfer"
+    case alarm = "raising or clearing an alarm"
+    case compaction = "compaction"
+    case defragmentation = "defragmentation"
+    case logLevel = "changing the log level"
+    case logStream = "streaming the server log"
+    case shutdown = "stopping a member"
+    /// Creates or changes an API's own administrators: etcd's users and roles, or Consul's first token. An
+    /// anonymous caller could otherwise make itself an administrator of the other APIs this way.
+    case administratorSetup = "setting up an API's administrators"
+}

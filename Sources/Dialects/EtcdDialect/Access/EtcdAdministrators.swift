@@ -1,0 +1,42 @@
+import Coordination
+import Endpoints
+
+/// Recognizes etcd's administrators, the users with the role `root`, by their tokens.
+public struct EtcdAdministrators: AdministratorCheck {
+    static let name: String = "etcd"
+
+    private let requiresCertificates: Bool
+    private let tokens: TokenKeeper
+
+    public init(_ settings: AccessSettings) {
+        requiresCertificates = settings.requiresCertificates
+        tokens = TokenKeeper(settings.tokens)
+    }
+
+    public var api: String { Self.name }
+
+    public func isSecured(in view: any OrderedReader) throws -> Bool {
+        try requiresCertificates || Self.isAuthenticationEnabled(in: view)
+    }
+
+    /// Whether `etcdctl auth enable` is in effect.
+    public static func isAuthenticationEnabled(in view: any OrderedReader) throws -> Bool {
+        try UserReader(view).rules().areEnabled
+    }
+
+    public func administrator(with secret: String, in view: any OrderedReader) throws -> String? {
+        let users = UserReader(view)
+        var book = AccessBook()
+        try book.turn(to: users)
+        do {
+            guard let user = try book.user(with: .token(secret), tokens, in: users),
+                user.grants.areAdministrators, user.acting.rulesRevision >= book.rules.revision
+            else { return nil }
+            return user.auditName
+        } catch is EtcdFault { return nil }
+    }
+}
+
+extension AccessBook.User {
+    var auditName: String { "user \(AuditEvent.quoted(bytes: acting.name))" }
+}

@@ -1,0 +1,42 @@
+import Coordination
+import Endpoints
+import TextForms
+
+/// Recognizes ZooKeeper's superusers by a secret of the form `NAME:PASSWORD`.
+public struct ZooKeeperAdministrators: AdministratorCheck {
+    static let name: String = "zookeeper"
+
+    private let settings: ZooKeeperSettings
+
+    public init(_ settings: ZooKeeperSettings) { self.settings = settings }
+
+    public var api: String { Self.name }
+
+    public func isSecured(in view: any OrderedReader) -> Bool { settings.isSecured }
+
+    public func administrator(with secret: String, in view: any OrderedReader) -> String? {
+        let bytes = Array(secret.utf8)
+        guard let colon = bytes.firstIndex(of: UInt8(ascii: ":")) else { return nil }
+        let name = "superuser \(AuditEvent.quoted(bytes: bytes[..<colon]))"
+        let hash = SHA1.hash(bytes)
+        if let digest = settings.superDigest,
+            MessageCode.areEqual(digest, bytes[...colon] + Base64.encode(hash))
+        {
+            return name
+        }
+        guard let user = settings.authentication.superUser,
+            let password = settings.authentication.passwords[user],
+            MessageCode.areEqual(hash, SHA1.hash(Array("\(user):\(password)".utf8)))
+        else { return nil }
+        return name
+    }
+}
+
+extension ZooKeeperSettings {
+    /// Whether the operator has configured any authentication. An ACL on a node does not count: any client
+    /// can set one, and could lock the operator out of the cluster that way.
+    public var isSecured: Bool {
+        superDigest != nil || authentication.takesCertificates || !authentication.passwords.isEmpty
+            || !authentication.requiredSchemes.isEmpty
+    }
+}
