@@ -6,9 +6,9 @@ import NIOPosix
 struct HTTPProbe: Sendable {
     private let url: String
     private var place: Place
-    private let method: HTTPMethod
-    private let headers: [(String, String)]
-    private let body: String
+    private var method: HTTPMethod
+    private var headers: [(String, String)]
+    private var body: String
     private let encryption: ProbeEncryption
     private let followsMoves: Bool
 
@@ -20,7 +20,7 @@ struct HTTPProbe: Sendable {
         init?(_ url: String) {
             isEncrypted = url.hasPrefix("https://")
             guard isEncrypted || url.hasPrefix("http://") else { return nil }
-            let rest = url.dropFirst(isEncrypted ? 8 : 7)
+            let rest = url.dropFirst(isEncrypted ? 8 : 7).prefix { $0 != "#" }
             let authority = rest.prefix { $0 != "/" && $0 != "?" }
             let target = String(rest[authority.endIndex...])
             path = target.hasPrefix("/") ? target : "/" + target
@@ -35,13 +35,28 @@ struct HTTPProbe: Sendable {
             self.port = port
         }
 
-        /// Where an answer sends its client: a whole address, or a path.
+        /// The value of the `Host` header.
+        var authority: String {
+            (host.contains(":") ? "[\(host)]" : host) + (port == (isEncrypted ? 443 : 80) ? "" : ":\(port)")
+        }
+
+        /// Resolves the `Location` of a redirect against this URL (RFC 3986, 5.2).
         func moved(to location: String) -> Place? {
-            location.hasPrefix("/")
-                ? Place(
-                    "\(isEncrypted ? "https" : "http")://\(host.contains(":") ? "[\(host)]" : host):\(port)\(location)"
-                )
-                : Place(location)
+            let scheme = isEncrypted ? "https:" : "http:"
+            let reference = location.prefix { $0 != "#" }
+            if reference.hasPrefix("//") { return Place(scheme + reference) }
+            let (target, base) = (reference.prefix { $0 != "?" }, path.prefix { $0 != "?" })
+            if target.prefix(while: { $0 != "/" }).contains(":") { return Place(location) }
+            let directory = base.lastIndex(of: "/").map { base[...$0] } ?? "/"
+            let merged = target.isEmpty ? base : target.hasPrefix("/") ? target : directory + target
+            var segments: [Substring] = []
+            let parts = merged.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
+            for part in parts where part != "." {
+                if part == ".." { _ = segments.popLast() } else { segments.append(part) }
+            }
+            if parts.last == "." || parts.last == ".." { segments.append("") }
+            let query = reference[target.endIndex...]
+            return Place("\(scheme)//\(authority)/\(segments.joined(separator: "/"))\(query)")
         }
     }
 
@@ -49,7 +64,13 @@ struct HTTPProbe: Sendable {
     private struct Answer: Sendable {
         let result: Probe.Result
         var location: String?
+        /// Whether the redirect requires the same method and body, as 307 and 308 do.
+        var keepsMethod: Bool = false
     }
+
+    private static let credentialHeaders: Set<String> = [
+        "authorization", "proxy-authorization", "www-authenticate", "cookie", "cookie2", "x-consul-token",
+    ]
 
     private static let mostMoves = 10
 
@@ -74,17 +95,36 @@ struct HTTPProbe: Sendable {
         self.headers = headers
     }
 
-    /// Goes where it is sent.
+    /// Follows redirects. The timeout applies to all requests together.
     func run(on loop: any EventLoop, timeout: TimeAmount, moves: Int = 0) -> EventLoopFuture<Probe.Result> {
-        ask(on: loop, timeout: timeout).flatMap { answer in
+        let deadline = loop.now + timeout
+        return ask(on: loop, timeout: timeout).flatMap { answer in
             guard followsMoves, moves < Self.mostMoves, let place = answer.location.flatMap(place.moved)
             else {
                 return loop.makeSucceededFuture(answer.result)
             }
-            var next = self
-            next.place = place
-            return next.run(on: loop, timeout: timeout, moves: moves + 1)
+            return redirected(to: place, keepsMethod: answer.keepsMethod).run(
+                on: loop, timeout: max(.zero, deadline - loop.now), moves: moves + 1)
         }
+    }
+
+    /// The request that follows a redirect (RFC 9110, 15.4). A header that is dropped stays dropped for the
+    /// rest of the chain, so another host cannot direct credentials to a URL of its choice on the first host.
+    private func redirected(to target: Place, keepsMethod: Bool) -> HTTPProbe {
+        var next = self
+        next.place = target
+        var dropped: Set<String> = []
+        if target.host.lowercased() != place.host.lowercased() {
+            dropped = Self.credentialHeaders.union(["host"])
+        } else if place.isEncrypted, !target.isEncrypted {
+            dropped = Self.credentialHeaders
+        }
+        if !keepsMethod {
+            (next.method, next.body) = (method == .HEAD ? .HEAD : .GET, "")
+            dropped.formUnion(["content-length", "content-type", "content-encoding", "transfer-encoding"])
+        }
+        next.headers.removeAll { dropped.contains($0.0.lowercased()) }
+        return next
     }
 
     private func ask(on loop: any EventLoop, timeout: TimeAmount) -> EventLoopFuture<Answer> {
@@ -107,7 +147,7 @@ struct HTTPProbe: Sendable {
                 answer.succeed(.init(result: .init(status: "critical", output: output)))
             case .success(let channel):
                 var fields = HTTPHeaders([
-                    ("Host", port == (place.isEncrypted ? 443 : 80) ? host : "\(host):\(port)"),
+                    ("Host", place.authority),
                     ("User-Agent", "Consul Health Check"),
                     ("Connection", "close"),
                 ])
@@ -162,7 +202,11 @@ struct HTTPProbe: Sendable {
             let word = 200..<300 ~= status.code ? "passing" : status.code == 429 ? "warning" : "critical"
             let text = String(decoding: body, as: UTF8.self)
             let output = "HTTP \(request): \(status.code) \(status.reasonPhrase) Output: \(text)"
-            answer.succeed(.init(result: .init(status: word, output: output), location: location))
+            let keepsMethod = status.code == 307 || status.code == 308
+            answer.succeed(
+                .init(
+                    result: .init(status: word, output: output), location: location, keepsMethod: keepsMethod)
+            )
         }
     }
 }

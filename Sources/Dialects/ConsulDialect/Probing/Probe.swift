@@ -26,6 +26,8 @@ struct Probe: Sendable {
 
     private static let usualTimeout = TimeAmount.seconds(10)
     private static let usualScriptTimeout = TimeAmount.seconds(30)
+    /// Keeps deadlines far from the range of their integer type.
+    private static let maxTimeout: TimeAmount = .hours(24 * 365)
 
     /// As a client has registered it. Throws a sentence that says why nothing can be found out so.
     init(_ definition: JSONValue) throws(ConsulFault) {
@@ -33,7 +35,7 @@ struct Probe: Sendable {
         let span = try fields.text("Timeout").flatMap { GoDuration.nanoseconds($0) } ?? 0
         let arguments = try fields.arguments()
         let usual = arguments.isEmpty ? Self.usualTimeout : Self.usualScriptTimeout
-        timeout = span > 0 ? .nanoseconds(span) : usual
+        timeout = span > 0 ? min(.nanoseconds(span), Self.maxTimeout) : usual
         let (node, service) = (try fields.text("AliasNode") ?? "", try fields.text("AliasService") ?? "")
         if let (host, port) = try Self.address("TCP", fields) {
             way = .connection(host: host, port: port)
