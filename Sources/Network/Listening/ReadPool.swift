@@ -40,17 +40,23 @@ package final class ReadPool: Sendable {
             return true
         }
         guard startsWorker else { return }
-        // A pool that is shutting down runs its jobs as well, on the thread that submits them.
-        threads.submit { [self] _ in work() }
+        schedule(after: nil)
     }
 
-    private func work() {
-        var finished: ObjectIdentifier?
-        while let (client, job) = next(after: finished) {
+    /// Runs one job and then queues for a thread again, so that pools that share the threads take turns.
+    private func schedule(after finished: ObjectIdentifier?) {
+        guard let (client, job) = next(after: finished) else { return }
+        threads.submit { [self] state in
             // The system lets a thread that never sleeps keep its core for milliseconds, while a write waits.
             if finished != nil { sched_yield() }
             job()
-            finished = client
+            guard state == .cancelled else { return schedule(after: client) }
+            // A pool that is shutting down runs its jobs as well, on the thread that submits them.
+            var last = client
+            while let (client, job) = next(after: last) {
+                job()
+                last = client
+            }
         }
     }
 
