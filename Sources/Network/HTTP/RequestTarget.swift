@@ -31,8 +31,17 @@ package enum RequestTarget: Equatable, Sendable {
             self = .malformed
             return
         }
-        let clean = path == "*" ? path : Self.cleaned(path)
-        self = clean == path ? .path(path) : .moved(Self.encoded(clean) + query)
+        let clean = encoded == "*" ? path : Self.cleaned(path)
+        self =
+            clean == path ? .path(String(decoding: path, as: UTF8.self)) : .moved(Self.encoded(clean) + query)
+    }
+
+    /// The exact bytes of the path of a target. `path` has U+FFFD in place of bytes that are not UTF-8, so it
+    /// is the same for targets that differ only in such bytes.
+    package static func pathBytes(of text: String) -> [UInt8]? {
+        var rest = Substring(text)
+        if let authority = authority(of: rest) { rest = rest[authority...] }
+        return decoded(rest.prefix { $0 != "?" })
     }
 
     /// Whether it is a path that stands for itself, as most are.
@@ -65,8 +74,8 @@ package enum RequestTarget: Equatable, Sendable {
     }
 
     /// Nil where a percent sign is not followed by two digits.
-    private static func decoded(_ text: Substring) -> String? {
-        guard text.utf8.contains(UInt8(ascii: "%")) else { return String(text) }
+    private static func decoded(_ text: Substring) -> [UInt8]? {
+        guard text.utf8.contains(UInt8(ascii: "%")) else { return Array(text.utf8) }
         var bytes: [UInt8] = []
         var rest = text.utf8[...]
         while let byte = rest.popFirst() {
@@ -81,27 +90,24 @@ package enum RequestTarget: Equatable, Sendable {
             bytes.append(value)
             rest.removeFirst(2)
         }
-        return String(decoding: bytes, as: UTF8.self)
+        return bytes
     }
 
     /// Without empty, `.` and `..` segments; a slash at the end stays.
-    private static func cleaned(_ path: String) -> String {
-        var segments: [Substring] = []
-        let parts = path.split(separator: "/", omittingEmptySubsequences: false)
-        for part in parts {
-            switch part {
-            case "", ".": continue
-            case "..": _ = segments.popLast()
-            default: segments.append(part)
-            }
+    private static func cleaned(_ path: [UInt8]) -> [UInt8] {
+        let (slash, dot) = (UInt8(ascii: "/"), UInt8(ascii: "."))
+        var segments: [ArraySlice<UInt8>] = []
+        for part in path.split(separator: slash) where part != [dot] {
+            if part == [dot, dot] { _ = segments.popLast() } else { segments.append(part) }
         }
-        let clean = "/" + segments.joined(separator: "/")
-        return path.hasSuffix("/") && clean != "/" ? clean + "/" : clean
+        var clean = [slash]
+        clean += segments.joined(separator: [slash])
+        return path.last == slash && !segments.isEmpty ? clean + [slash] : clean
     }
 
-    private static func encoded(_ path: String) -> String {
+    private static func encoded(_ path: [UInt8]) -> String {
         var text = ""
-        for byte in path.utf8 {
+        for byte in path {
             switch byte {
             case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
                 UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "/"), UInt8(ascii: "-"),

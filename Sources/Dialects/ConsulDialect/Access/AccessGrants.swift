@@ -157,6 +157,20 @@ struct AccessGrants {
 
     /// Everything that follows from it in a datacenter.
     func rules(in datacenter: String, _ reader: CatalogReader) throws -> [AccessRules] {
+        var rules = try ownRules(in: datacenter, reader)
+        // A role can list roles, including itself.
+        var (pending, visited): ([String], Set<String>) = (roles, [])
+        while let id = pending.popLast() {
+            guard visited.insert(id).inserted, let role = try reader.document(.role, id) else { continue }
+            let grants = try AccessGrants(RequestFields(.kept(role)), in: reader, skipsAbsent: true)
+            rules += try grants.ownRules(in: datacenter, reader)
+            pending += grants.roles
+        }
+        return rules
+    }
+
+    /// The rules of the policies, identities and templates, without those of the roles.
+    private func ownRules(in datacenter: String, _ reader: CatalogReader) throws -> [AccessRules] {
         func counts(_ datacenters: [String]) -> Bool {
             datacenters.isEmpty || datacenters.contains(datacenter)
         }
@@ -174,11 +188,6 @@ struct AccessGrants {
         for template in templates where counts(template.datacenters) {
             guard let known = TemplatedPolicy.named(template.template) else { continue }
             rules.append(try AccessRules(known.rules(for: template.name)))
-        }
-        for id in roles {
-            guard let role = try reader.document(.role, id) else { continue }
-            rules += try AccessGrants(RequestFields(.kept(role)), in: reader, skipsAbsent: true).rules(
-                in: datacenter, reader)
         }
         return rules
     }

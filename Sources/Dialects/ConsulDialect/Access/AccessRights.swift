@@ -66,6 +66,17 @@ struct AccessRights: Sendable {
         tables[subject]?.level(Array(name.utf8)).map { $0.rawValue >= level.rawValue } ?? false
     }
 
+    /// Whether any rule, or the default policy, grants `level` on one of `subjects`; nil stands for all
+    /// subjects.
+    func allowsAnything(_ level: Level, of subjects: [Subject]? = nil) -> Bool {
+        allowsByDefault
+            || tables.contains { subject, table in
+                subjects?.contains(subject) ?? true
+                    && (table.names.values.contains { $0.rawValue >= level.rawValue }
+                        || table.prefixes.contains { $0.level.rawValue >= level.rawValue })
+            }
+    }
+
     /// Whether every key that begins so may be written, as there may be.
     func allowsWriting(below prefix: [UInt8]) -> Bool {
         guard !isUnlimited else { return true }

@@ -33,8 +33,9 @@ struct AccessToken {
         description = try fields.text("Description") ?? ""
         isLocal = fields.value["Local"] == .flag(true)
         method = try fields.text("AuthMethod") ?? ""
-        created = UInt64(try fields.number("Created") ?? 0)
-        expires = UInt64(try fields.number("Expires") ?? 0)
+        created = UInt64(clamping: try fields.number("Created") ?? 0)
+        // A negative time can come from a restored snapshot. It lies in the past, whereas 0 means never.
+        expires = UInt64(exactly: try fields.number("Expires") ?? 0) ?? 1
         grants = try AccessGrants(fields, in: reader, skipsAbsent: true)
     }
 

@@ -4,7 +4,18 @@ import Coordination
 struct SeenCatalog {
     /// For indexes, which are those of everything, and for what this process does itself.
     let all: CatalogReader
-    let rights: AccessRights
+    var rights: AccessRights
+    /// `all` charges its reads to this budget.
+    let budget: RequestBudget
+
+    /// - Parameter secret: the client's token; empty if it has none, and nil if ACLs do not apply to it.
+    init(_ view: any OrderedReader, for secret: String?, _ access: AccessDesk, within budget: RequestBudget)
+        throws
+    {
+        all = CatalogReader(MeteredView(view, charging: budget))
+        rights = try secret.map { [all] in try access.rights(of: $0, in: all) } ?? .unlimited
+        self.budget = budget
+    }
 
     // MARK: Keys
 
@@ -53,16 +64,35 @@ struct SeenCatalog {
         try all.services(of: node).filter { rights.allows(.read, .service, $0.name) }
     }
 
-    func checks(of node: String) throws -> [CatalogCheck] {
-        let checks = try all.checks(of: node)
-        guard checks.contains(where: { !$0.serviceID.isEmpty }) else {
-            return rights.allows(.read, .node, node) ? checks : []
+    /// The service whose ID has exactly these bytes, whether or not the client may read it.
+    func anyService(exactly id: String, on node: String) throws -> CatalogService? {
+        try all.registeredService(id, on: node).flatMap { $0.id.utf8.elementsEqual(id.utf8) ? $0 : nil }
+    }
+
+    /// The check whose ID has exactly these bytes, whether or not the client may read it.
+    func anyCheck(exactly id: String, on node: String) throws -> CatalogCheck? {
+        try all.registeredCheck(id, on: node).flatMap { $0.id.utf8.elementsEqual(id.utf8) ? $0 : nil }
+    }
+
+    /// The readable checks of a node that `isWanted` selects. A check of the node itself has no service.
+    func checks(of node: String, where isWanted: (CatalogCheck) -> Bool = { _ in true }) throws
+        -> [(check: CatalogCheck, service: CatalogService?)]
+    {
+        try all.checks(of: node).filter(isWanted).compactMap { check in
+            guard !check.serviceID.isEmpty else {
+                return rights.allows(.read, .node, node) ? (check, nil) : nil
+            }
+            guard let service = try all.registeredService(check.serviceID, on: node),
+                rights.allows(.read, .service, service.name)
+            else { return nil }
+            try charge(checks: 1, of: service)
+            return (check, service)
         }
-        let services = try services(of: node)
-        return checks.filter { check in
-            check.serviceID.isEmpty
-                ? rights.allows(.read, .node, node) : services.contains { $0.id == check.serviceID }
-        }
+    }
+
+    /// Charges for the JSON form of checks, each of which repeats the tags of its service.
+    func charge(checks count: Int, of service: CatalogService) throws {
+        try budget.charge(bytes: count * (128 + 32 * (service.tags?.count ?? 0)))
     }
 
     func offers(of name: String) throws -> [(node: CatalogNode, service: CatalogService)] {

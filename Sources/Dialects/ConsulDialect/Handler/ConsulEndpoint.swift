@@ -34,7 +34,9 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
 
     func submit(_ request: ServiceRequest, for call: ConsulCall) { shell.submit(request, for: call) }
     func awaitView(_ call: ConsulCall) { shell.awaitView(call) }
-    func flush() { shell.flush() }
+    /// Does nothing for a handler that runs on the `RequestPool`; its call flushes when it is back on the
+    /// event loop.
+    func flush() { if eventLoop.inEventLoop { shell.flush() } }
     func beginReads(in view: any OrderedReader) { statusOfView = service.status }
     func endReads() { statusOfView = nil }
 
@@ -198,7 +200,7 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
             guard index > 0 else { return nil }
             if let memberNodes, memberNodes.index == index { return memberNodes.nodes }
             let nodes = try reader.nodes().filter(MemberNodes.isMember).map { node in
-                (node, try reader.checks(of: node.name).first { $0.id == MemberNodes.check }?.status)
+                (node, try reader.registeredCheck(MemberNodes.check, on: node.name)?.status)
             }
             memberNodes = (index, nodes)
             return nodes

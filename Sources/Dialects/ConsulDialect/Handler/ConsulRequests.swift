@@ -6,48 +6,44 @@ import NIOHTTP1
 final class ConsulRequests: HTTPRequests {
     private let connection: HTTPConnection
     private let endpoint: ConsulEndpoint
-    private var body: [UInt8] = []
+    private let body: RequestBody
     private var call: ConsulCall?
 
     init(on connection: HTTPConnection, _ endpoint: ConsulEndpoint) {
         self.connection = connection
         self.endpoint = endpoint
-    }
-
-    private var bodyLimit: Int {
-        connection.head?.uri.hasPrefix("/v1/snapshot") == true
-            ? SnapshotArchive.mostBytes : endpoint.server.settings.maxBodyBytes
+        body = RequestBody(endpoint.server)
     }
 
     func onHead(_ head: HTTPRequestHead) {
-        body = []
-        let length = head.headers.first(name: "content-length").flatMap { Int($0) } ?? 0
-        guard length <= bodyLimit else { return refuseBody(length, head) }
-        if head.method == .PUT, head.uri.hasPrefix("/v1/snapshot") {
-            // Nobody else may have this process keep so much.
-            let call = ConsulCall(head, path: "/v1/snapshot", [], on: connection, endpoint)
-            do { try call.rights().demand(.write, .acl) } catch {
-                return connection.refuse(
-                    error.status, Array(error.text.utf8), type: "text/plain; charset=utf-8")
-            }
-        }
-        connection.askForBody()
+        body.reset()
+        let length = head.headers.first(name: "content-length").flatMap { UInt64($0) } ?? 0
+        if admitBody(of: Int(clamping: length), head) { connection.askForBody() }
     }
 
     func onBody(_ bytes: ByteBuffer) {
-        body += bytes.readableBytesView
-        if body.count > bodyLimit, let head = connection.head { refuseBody(body.count, head) }
+        guard let head = connection.head, admitBody(of: body.count + bytes.readableBytes, head) else {
+            return
+        }
+        body.append(bytes)
     }
 
-    /// Vault looks for these words.
-    private func refuseBody(_ count: Int, _ head: HTTPRequestHead) {
-        let limit = head.uri.hasPrefix("/v1/txn") ? "txn_max_req_len" : "kv_max_value_size"
-        let text =
-            "Request body(\(count) bytes) too large, max size: \(bodyLimit) bytes. "
-            + "See https://www.consul.io/docs/agent/options.html#\(limit)."
-        connection.refuse(
-            .payloadTooLarge, Array(text.utf8), type: "text/plain; charset=utf-8",
-            extra: [("X-Consul-Default-Acl-Policy", endpoint.server.access.settings.policy)])
+    /// Returns false if it has refused the request.
+    private func admitBody(of total: Int, _ head: HTTPRequestHead) -> Bool {
+        do throws(ConsulFault) {
+            try body.admit(total, head) { () throws(ConsulFault) in
+                var path = ""
+                if case .path(let text) = RequestTarget(head.method, head.uri) { path = text }
+                try ConsulCall(head, path: path, [], on: connection, endpoint).authorizeLargeBody(
+                    ConsulRoute(path: path), isSnapshotUpload: RequestBody.isSnapshotUpload(head))
+            }
+            return true
+        } catch {
+            connection.refuse(
+                error.status, Array(error.text.utf8), type: "text/plain; charset=utf-8",
+                extra: [("X-Consul-Default-Acl-Policy", endpoint.server.access.settings.policy)])
+            return false
+        }
     }
 
     func onEnd(of head: HTTPRequestHead) {
@@ -68,9 +64,17 @@ final class ConsulRequests: HTTPRequests {
             return connection.respond(.ok, Self.frontPage, type: "text/html; charset=utf-8")
         }
         guard let route = ConsulRoute(path: path) else { return connection.respond(.notFound, []) }
-        let call = ConsulCall(head, path: path, body, on: connection, endpoint)
+        let call = ConsulCall(head, path: path, body.take(), on: connection, endpoint)
+        // U+FFFD, which replaces invalid bytes, begins with 0xEF.
+        if path.utf8.contains(0xEF), let bytes = RequestTarget.pathBytes(of: head.uri),
+            !bytes.elementsEqual(path.utf8)
+        {
+            guard case .key = route else {
+                return connection.respondText(.badRequest, "The name in the request path is not valid UTF-8.")
+            }
+            call.binaryKey = Array(bytes.dropFirst("/v1/kv/".utf8.count))
+        }
         self.call = call
-        body = []
         call.begin(route)
     }
 
@@ -96,9 +100,13 @@ final class ConsulRequests: HTTPRequests {
 
     func onReadComplete() { endpoint.flushWithOthers() }
 
-    func onResponseEnd() { call = nil }
+    func onResponseEnd() {
+        call = nil
+        body.reset()
+    }
 
     func onAbandon() {
+        body.reset()
         let call = call
         self.call = nil
         call?.abandon()

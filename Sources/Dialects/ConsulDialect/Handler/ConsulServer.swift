@@ -26,6 +26,7 @@ public struct ConsulSettings: Sendable {
     public var stop: @Sendable () -> Void = {}
     /// Of a key, and of the operations of a transaction together.
     public var maxBodyBytes = 512 << 10
+    public var requestLimits: RequestLimits = RequestLimits()
 
     public init() {}
 }
@@ -43,6 +44,9 @@ public final class ConsulServer: Sendable {
     let access: AccessDesk
     /// For what would keep an event loop too long.
     let reads: ReadPool
+    let pool: RequestPool
+    /// The bytes that all snapshot uploads in progress have reserved.
+    let snapshotUploadBytes: Mutex<Int> = Mutex(0)
     private static var concurrentReads: Int { 4 }
     /// By which registrations of this process itself are known.
     let ownMark = String(UInt64.random(in: 0 ... .max), radix: 36)
@@ -59,6 +63,8 @@ public final class ConsulServer: Sendable {
         programs = ScriptPermission(trustsCatalog: settings.scripts == .all)
         access = AccessDesk(settings.access, datacenter: settings.datacenter)
         reads = ReadPool(background, limit: Self.concurrentReads)
+        pool = RequestPool(
+            service: service, limits: settings.requestLimits, reads: reads, threads: background)
     }
 
     /// Adds what serves a client; called on the channel's event loop.

@@ -6,6 +6,8 @@ import NIOCore
 extension ConsulServer {
     /// What every client has room for in a packet, and how many records it then gets.
     private static let (usualRoom, usualCount) = (512, 3)
+    /// The work that a query may do on the event loop: enough for a service with about 70 instances.
+    private static let eventLoopUnits: Int = 512
 
     /// Answers by what this process has applied, and by what other name servers say; nil where nobody waits for an answer.
     ///
@@ -17,7 +19,6 @@ extension ConsulServer {
         do { question = try DomainQuestion(packet) } catch {
             return loop.makeSucceededFuture(DomainAnswer.refusal(error))
         }
-        let answer = answer(to: question)
         @Sendable func encoded(_ answer: DomainAnswer) -> [UInt8] {
             guard !isWhole else { return answer.encoded(to: question, limit: Int(UInt16.max)) }
             let room = Int(question.room ?? 0)
@@ -25,35 +26,48 @@ extension ConsulServer {
                 ? answer.encoded(to: question, limit: room)
                 : answer.encoded(to: question, limit: Self.usualRoom, mostFound: Self.usualCount)
         }
-        // An address that nobody here has may be known elsewhere.
-        let isForeign = answer.code == .refused || answer.code == .noSuchName && question.name.isOfAddresses
-        guard isForeign, question.wantsRecursion, !settings.nameServers.isEmpty else {
-            return loop.makeSucceededFuture(encoded(answer))
+        @Sendable func resolve(in view: any OrderedReader, within budget: RequestBudget) throws -> Resolution
+        {
+            let answers = NameAnswers(
+                // A DNS query has no token.
+                reader: try SeenCatalog(view, for: "", access, within: budget), access: access,
+                datacenter: settings.datacenter, own: settings.nodeName,
+                serial: UInt32(truncatingIfNeeded: time(nil)))
+            let answer = try answers.answer(to: question)
+            // A recursor may know an address that is not in the catalog.
+            let isForeign =
+                answer.code == .refused || answer.code == .noSuchName && question.name.isOfAddresses
+            return isForeign && question.wantsRecursion && !settings.nameServers.isEmpty
+                ? .forward : .respond(encoded(answer))
         }
-        return NameRelay(servers: settings.nameServers).ask(packet, isWhole: isWhole, on: loop).map {
-            $0 ?? encoded(DomainAnswer(.failed))
+        return withinBudget(on: loop, resolve).recover { [service] error in
+            service.note(failedReading: error)
+            return .respond(encoded(DomainAnswer(.failed)))
+        }.flatMap { [settings] resolution in
+            if case .respond(let bytes) = resolution { return loop.makeSucceededFuture(bytes) }
+            return NameRelay(servers: settings.nameServers).ask(packet, isWhole: isWhole, on: loop).map {
+                $0 ?? encoded(DomainAnswer(.failed))
+            }
         }
     }
 
-    private func answer(to question: DomainQuestion) -> DomainAnswer {
-        let answer: DomainAnswer
-        do {
-            answer = try service.read { view in
-                let reader = CatalogReader(view)
-                // Whoever asks for names shows nothing.
-                let rights = try access.rights(of: "", in: reader)
-                let answers = NameAnswers(
-                    reader: SeenCatalog(all: reader, rights: rights), access: access,
-                    datacenter: settings.datacenter,
-                    own: settings.nodeName,
-                    serial: UInt32(truncatingIfNeeded: time(nil)))
-                return try answers.answer(to: question)
-            }
-        } catch {
-            service.note(failedReading: error)
-            answer = DomainAnswer(.failed)
-        }
-        return answer
+    private enum Resolution: Sendable {
+        case respond([UInt8])
+        /// The query goes to the recursors.
+        case forward
+    }
+
+    /// Resolves on the event loop if that is cheap, and otherwise on the pool.
+    private func withinBudget(
+        on loop: any EventLoop,
+        _ resolve: @escaping @Sendable (any OrderedReader, RequestBudget) throws -> Resolution
+    ) -> EventLoopFuture<Resolution> {
+        let budget = RequestBudget(onEventLoop: WorkAllowance(units: Self.eventLoopUnits))
+        let result = Result { try budget.enforce { try service.read { try resolve($0, budget) } } }
+        guard budget.exceeded != nil else { return loop.makeCompletedFuture(result) }
+        let promise = loop.makePromise(of: Resolution.self)
+        pool.run(in: .dns, resolve) { promise.completeWith($0) }
+        return promise.futureResult
     }
 }
 

@@ -27,7 +27,7 @@ struct NameAnswers {
         case .node(let name): return try node(name, question)
         case .query(let name):
             guard let kept = try reader.all.query(named: name) else { return nothing(.noSuchName) }
-            let prepared = PreparedQuery(kept, askedAs: name)
+            let prepared = try PreparedQuery(kept, askedAs: name, within: reader.budget)
             let instances = try prepared.instances(in: try access.reader(for: prepared, of: reader), own: own)
             return answer(instances, question, seconds: prepared.seconds)
         case .address(let bytes):

@@ -8,7 +8,7 @@ struct AliasProbe: Sendable {
 
     func result(in reader: CatalogReader, own: String) throws -> Probe.Result {
         let node = node.isEmpty ? own : node
-        if !service.isEmpty, try !reader.services(of: node).contains(where: { $0.id == service }) {
+        if !service.isEmpty, try reader.registeredService(service, on: node) == nil {
             return .init(
                 status: CatalogCheck.critical, output: "Service \(service) could not be found on node \(node)"
             )
@@ -19,7 +19,8 @@ struct AliasProbe: Sendable {
     /// - Parameter checks: all of the node.
     func result(of checks: [CatalogCheck]) -> Probe.Result {
         let checks = checks.filter { check in
-            check.type != "alias" && (check.serviceID.isEmpty || check.serviceID == service)
+            check.type != "alias"
+                && (check.serviceID.isEmpty || CatalogNames.areSame(check.serviceID, service))
         }
         for status in [CatalogCheck.critical, CatalogCheck.warning] {
             guard let check = checks.first(where: { $0.status == status }) else { continue }

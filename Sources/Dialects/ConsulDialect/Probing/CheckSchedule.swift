@@ -21,11 +21,15 @@ struct CheckSchedule {
     private static let outputInterval = TimeSpan.seconds(300)
 
     private(set) var entries: [Entry] = []
+    /// The position in `entries` for the bytes of a check's ID.
+    private var positions: [[UInt8]: Int] = [:]
 
     /// - Parameter checks: those that this node has now.
     mutating func update(_ checks: [CatalogCheck], at now: Instant) {
         entries = checks.filter { !$0.probe.isEmpty || $0.endsServiceAfter > 0 }.map { check in
-            let known = entries.first { $0.check.id == check.id && $0.check.probe == check.probe }
+            let known = positions[Array(check.id.utf8)].flatMap {
+                entries[$0].check.probe == check.probe ? entries[$0] : nil
+            }
             let interval = TimeSpan(
                 nanoseconds: UInt64(max(1_000_000_000, GoDuration.nanoseconds(check.interval) ?? 0)))
             var entry = known ?? Entry(check: check, interval: interval, next: now)
@@ -33,6 +37,9 @@ struct CheckSchedule {
             entry.check = check
             entry.criticalSince = check.status == CatalogCheck.critical ? entry.criticalSince ?? now : nil
             return entry
+        }
+        positions = Dictionary(entries.indices.map { (Array(entries[$0].check.id.utf8), $0) }) { first, _ in
+            first
         }
     }
 
@@ -66,14 +73,14 @@ struct CheckSchedule {
 
     /// Nothing was found out; it is tried again when it is due.
     mutating func onNoResult(of check: String) {
-        if let index = entries.firstIndex(where: { $0.check.id == check }) {
+        if let index = positions[Array(check.utf8)] {
             entries[index].isRunning = false
         }
     }
 
     /// Whether the catalog is to be told.
     mutating func onResult(_ result: Probe.Result, of check: String, at now: Instant) -> Bool {
-        guard let index = entries.firstIndex(where: { $0.check.id == check }) else { return false }
+        guard let index = positions[Array(check.utf8)] else { return false }
         entries[index].isRunning = false
         let (isWell, before) = (result.status != CatalogCheck.critical, entries[index].inARow)
         entries[index].inARow = (isWell, before.isWell == isWell ? before.count + 1 : 1)

@@ -216,7 +216,11 @@ extension ConsulCall {
                 throw ConsulFault("ExpirationTime cannot be less than 1m0s in the future (was 0s)")
             }
         } else if case .number(let text)? = fields.value["ExpirationTTL"] {
-            nanoseconds = Int64(text) ?? 0
+            guard let number = Int64(text) else {
+                throw ConsulFault(
+                    .badRequest, "Request decode failed: ExpirationTTL is not a 64-bit number of nanoseconds")
+            }
+            nanoseconds = number
         } else {
             let text = try fields.text("ExpirationTTL") ?? ""
             guard let span = text.isEmpty ? 0 : GoDuration.nanoseconds(text) else {
@@ -225,7 +229,7 @@ extension ConsulCall {
             nanoseconds = span
         }
         guard nanoseconds != 0 else { return 0 }
-        let text = GoDuration.text(nanoseconds)
+        let text = GoDuration.text(max(nanoseconds, -Int64.max))
         guard nanoseconds >= 60_000_000_000 else {
             throw ConsulFault("ExpirationTime cannot be less than 1m0s in the future (was \(text))")
         }

@@ -38,7 +38,7 @@ extension ConsulCall {
             try monitor()
         case .metrics:
             try rights().demand(.read, .agent, nodeName)
-            showMetrics()
+            try showMetrics()
         case .version:
             let version = JSONValue.text(ConsulServer.version)
             respond(.json(.object(["SHA": .text(""), "HumanVersion": version, "FIPS": .text("")])))
@@ -48,7 +48,9 @@ extension ConsulCall {
                 let services = try ownServices(reader).map { ($0.id, Self.json($0, in: datacenter)) }
                 return .json(
                     .members(
-                        services.filter { filter?.takes($0.1) ?? true }.map { .init(name: $0.0, value: $0.1) }
+                        try services.filter { try filter.takes($0.1, in: reader) }.map {
+                            .init(name: $0.0, value: $0.1)
+                        }
                     ))
             }
         case .service(let id): try showOwnService(id)
@@ -61,7 +63,9 @@ extension ConsulCall {
                 }
                 return .json(
                     .members(
-                        checks.filter { filter?.takes($0.1) ?? true }.map { .init(name: $0.0, value: $0.1) }))
+                        try checks.filter { try filter.takes($0.1, in: reader) }.map {
+                            .init(name: $0.0, value: $0.1)
+                        }))
             }
         case .registerService: try registerService()
         case .removeService(let id):
@@ -87,8 +91,8 @@ extension ConsulCall {
                 throw ConsulFault(.badRequest, "Invalid check status: '\(status)'")
             }
             tell(id, status, try fields.text("Output") ?? "")
-        case .health(let id): showHealth { $0.id == id }
-        case .healthOfAll(let name): showHealth(ofAllNamed: name) { $0.name == name }
+        case .health(let id): showHealth { $0.id.utf8.elementsEqual(id.utf8) }
+        case .healthOfAll(let name): showHealth(ofAllNamed: name) { $0.name.utf8.elementsEqual(name.utf8) }
         }
     }
 
@@ -98,11 +102,7 @@ extension ConsulCall {
     private func demandService(_ id: String) throws(ConsulFault) {
         guard endpoint.server.access.settings.isOn else { return }
         try now { seen in
-            guard
-                let service = try seen.all.services(of: nodeName).first(where: {
-                    CatalogNames.areSame($0.id, id)
-                })
-            else {
+            guard let service = try seen.all.registeredService(id, on: nodeName) else {
                 throw ConsulFault("Unknown service \"\(id)\"")
             }
             try demand(service: service.name, seen.rights)
@@ -113,10 +113,7 @@ extension ConsulCall {
     func demandCheck(_ id: String) throws(ConsulFault) {
         guard endpoint.server.access.settings.isOn else { return }
         try now { seen in
-            guard
-                let check = try seen.all.checks(of: nodeName).first(where: { CatalogNames.areSame($0.id, id) }
-                )
-            else {
+            guard let check = try seen.all.registeredCheck(id, on: nodeName) else {
                 throw ConsulFault("Unknown check \"\(id)\"")
             }
             try demand(check: check, seen)
@@ -128,9 +125,7 @@ extension ConsulCall {
     }
 
     func demand(check: CatalogCheck, _ seen: SeenCatalog) throws {
-        let service = try seen.all.services(of: nodeName).first {
-            CatalogNames.areSame($0.id, check.serviceID)
-        }
+        let service = try seen.all.registeredService(check.serviceID, on: nodeName)
         if let service { return try demand(service: service.name, seen.rights) }
         try seen.rights.demand(.write, .node, nodeName, ": Missing node:write on \(nodeName)")
     }
@@ -145,12 +140,10 @@ extension ConsulCall {
     }
 
     func ownChecks(_ reader: SeenCatalog) throws -> [(check: CatalogCheck, json: JSONValue)] {
-        let services = try reader.services(of: nodeName)
-        return try reader.checks(of: nodeName).filter { $0.id != MemberNodes.check }.map { check in
+        try reader.checks(of: nodeName) { $0.id != MemberNodes.check }.map { check, service in
             var shown = check
             shown.forgetIndexes()
-            let service = services.first { $0.id == check.serviceID }
-            return (check, .check(shown, on: nodeName, of: check.serviceID.isEmpty ? nil : service))
+            return (check, .check(shown, on: nodeName, of: service))
         }
     }
 
@@ -178,9 +171,7 @@ extension ConsulCall {
     private func showOwnService(_ id: String) throws(ConsulFault) {
         let (known, name, datacenter) = (query.values("hash").first, nodeName, datacenter)
         try find(beyond: known == nil ? 0 : 1) { reader, _ in
-            let service = try reader.all.services(of: name).first {
-                $0.id == id && $0.id != MemberNodes.service
-            }
+            let service = id == MemberNodes.service ? nil : try reader.anyService(exactly: id, on: name)
             guard let service, case .members(let members) = Self.json(service, in: datacenter) else {
                 throw ConsulFault(.notFound, "unknown service ID: \(id)")
             }

@@ -11,10 +11,11 @@ extension ConsulCall {
         let fields = try fields()
         let asked = try offer(in: fields)
         inspect { [self] reader in
-            let known = try reader.all.services(of: nodeName)
-            var changes = try commands(for: asked, among: known, reader)
+            var changes = try commands(for: asked, reader)
+            // Only a sidecar needs the other services of the node, to find a free port.
+            let known = fields.all("Connect").isEmpty ? [] : try reader.all.services(of: nodeName)
             if let sidecar = try fields.sidecar(of: asked.service, among: known) {
-                changes += try commands(for: try offer(in: sidecar), among: known, reader)
+                changes += try commands(for: try offer(in: sidecar), reader)
             }
             return submit(inTurn: changes[...])
         }
@@ -22,7 +23,10 @@ extension ConsulCall {
 
     /// With its sidecar. It waits for no view: a service that ends may not stay for the answer.
     func removeService(_ id: String) throws(ConsulFault) {
-        let sidecars = try now { try $0.all.services(of: nodeName).filter { $0.isSidecar(of: id) } }
+        let sidecars = try now { seen -> [CatalogService] in
+            let found = try seen.all.registeredService(CatalogService.sidecarName(of: id), on: nodeName)
+            return found.map { $0.isSidecar(of: id) ? [$0] : [] } ?? []
+        }
         submit(.deregister(node: nodeName, service: id, check: nil)) { [self] _ in
             submit(
                 inTurn: sidecars.map {
@@ -55,25 +59,25 @@ extension ConsulCall {
     }
 
     /// What registers it, where the client may.
-    private func commands(
-        for offer: Offer, among services: [CatalogService], _ reader: SeenCatalog
-    ) throws -> [CatalogCommand] {
+    private func commands(for offer: Offer, _ reader: SeenCatalog) throws -> [CatalogCommand] {
         let (service, checks) = offer
-        let before = services.first { CatalogNames.areSame($0.id, service.id) }
+        let before = try reader.all.registeredService(service.id, on: nodeName)
         for case let name? in [service.name, service.destination, before?.name] {
             try demand(service: name, reader.rights)
         }
         for check in checks { try demand(replacing: check, reader) }
-        let known = try reader.all.checks(of: nodeName).filter {
-            CatalogNames.areSame($0.serviceID, service.id)
-        }
         let replaces =
             query.values("replace-existing-checks").first.map { !["0", "false"].contains($0) } ?? false
-        let gone = replaces ? known.map(\.id).filter { id in !checks.contains { $0.id == id } } : []
+        let ids = Set(checks.map { CatalogNames.identity(of: $0.id) })
+        let gone = try (replaces ? reader.all.checks(of: nodeName) : []).filter {
+            CatalogNames.areSame($0.serviceID, service.id) && !ids.contains(CatalogNames.identity(of: $0.id))
+        }.map(\.id)
         // What is known of how well it is stays known.
-        let kept = checks.map { check in
+        let kept = try checks.map { check in
             var check = check
-            if let before = known.first(where: { $0.id == check.id }), !check.hasStatus {
+            if !check.hasStatus, let before = try reader.all.registeredCheck(check.id, on: nodeName),
+                CatalogNames.areSame(before.serviceID, service.id)
+            {
                 (check.status, check.output) = (before.status, before.output)
             }
             return check
@@ -85,7 +89,7 @@ extension ConsulCall {
 
     /// To change what has the check's id now, be it another service's.
     private func demand(replacing check: CatalogCheck, _ reader: SeenCatalog) throws {
-        let known = try reader.all.checks(of: nodeName).first { CatalogNames.areSame($0.id, check.id) }
+        let known = try reader.all.registeredCheck(check.id, on: nodeName)
         if let known { try demand(check: known, reader) }
     }
 
@@ -150,10 +154,8 @@ extension ConsulCall {
     func tell(_ id: String, _ status: String, _ output: String) {
         inspect { [self] reader in
             try demandCheck(id)
-            guard
-                try reader.all.checks(of: nodeName).contains(where: { check in
-                    check.id == id && (check.span > 0 || agent != nil && !check.probe.isEmpty)
-                })
+            guard let check = try reader.anyCheck(exactly: id, on: nodeName),
+                check.span > 0 || agent != nil && !check.probe.isEmpty
             else {
                 throw ConsulFault("CheckID \"\(id)\" does not have associated TTL")
             }
@@ -185,13 +187,13 @@ extension ConsulCall {
                 + "but no reason was provided. This is a default message."
         }
         inspect { [self, check] reader in
-            if let id, try !reader.all.services(of: nodeName).contains(where: { $0.id == id }) {
+            if let id, try reader.anyService(exactly: id, on: nodeName) == nil {
                 throw ConsulFault(.notFound, "No service registered with ID \"\(id)\"")
             }
             try demand(check: check, reader)
             if begins {
                 // The reason that was given first stays.
-                if try reader.all.checks(of: nodeName).contains(where: { $0.id == check.id }) {
+                if try reader.anyCheck(exactly: check.id, on: nodeName) != nil {
                     return ConsulAnswer()
                 }
                 register(check)

@@ -10,10 +10,13 @@ extension ConsulCall {
         let isText = query.values("format").first == "text"
         inspect { [self] reader in
             let checks = try ownChecks(reader)
+            let positions = Dictionary(grouping: checks.indices) {
+                CatalogNames.identity(of: checks[$0].check.serviceID)
+            }
             let found = try ownServices(reader).filter(isWanted).map { service in
-                let concerning = checks.filter {
-                    $0.check.serviceID.isEmpty || $0.check.serviceID == service.id
-                }
+                let concerning = ["", service.id].flatMap { positions[CatalogNames.identity(of: $0)] ?? [] }
+                    .sorted().map { checks[$0] }
+                try reader.charge(checks: concerning.count, of: service)
                 let status = Self.worst(of: concerning.map(\.check))
                 let json = JSONValue.object([
                     "AggregatedStatus": .text(status), "Service": Self.json(service, in: datacenter),
@@ -68,7 +71,7 @@ extension ConsulCall {
         -> JSONValue
     {
         let (host, port) = MemberNodes.address(of: member)
-        let check = try reader.all.checks(of: member.name).first { $0.id == MemberNodes.check }
+        let check = try reader.all.registeredCheck(MemberNodes.check, on: member.name)
         return .object([
             "Name": .text(member.name + suffix), "Addr": .text(host), "Port": .number(port),
             "Tags": .object([

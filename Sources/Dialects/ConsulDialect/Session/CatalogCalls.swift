@@ -74,22 +74,24 @@ extension ConsulCall {
             if node.map({ !wanted.keepsNode && !$0.says(theSameAs: wanted.node) }) ?? true {
                 try seen.rights.demand(.write, .node, wanted.node.name)
             }
-            let services = try seen.all.services(of: wanted.node.name)
+            func known(_ id: String) throws -> CatalogService? {
+                try seen.all.registeredService(id, on: wanted.node.name)
+            }
             if let service = wanted.service {
                 try seen.rights.demand(.write, .service, service.name)
                 if let name = service.destination { try seen.rights.demand(.write, .service, name) }
-                if let known = services.first(where: { CatalogNames.areSame($0.id, service.id) }) {
+                if let known = try known(service.id) {
                     try seen.rights.demand(.write, .service, known.name)
                 }
             }
             // What has the id of one of them now is changed as well.
-            let replaced = try seen.all.checks(of: wanted.node.name).filter { known in
-                wanted.checks.contains { CatalogNames.areSame($0.id, known.id) }
+            let replaced = try wanted.checks.compactMap {
+                try seen.all.registeredCheck($0.id, on: wanted.node.name)
             }
             for check in wanted.checks + replaced {
-                let service = (services + [wanted.service].compactMap { $0 }).first {
-                    CatalogNames.areSame($0.id, check.serviceID)
-                }
+                let service =
+                    try known(check.serviceID)
+                    ?? wanted.service.flatMap { CatalogNames.areSame($0.id, check.serviceID) ? $0 : nil }
                 if check.serviceID.isEmpty {
                     try seen.rights.demand(.write, .node, wanted.node.name)
                 } else if let service {
@@ -106,8 +108,8 @@ extension ConsulCall {
         guard endpoint.server.access.settings.isOn else { return }
         try now { seen in
             guard !seen.rights.allows(.write, .node, node) else { return }
-            let id = try service ?? seen.all.checks(of: node).first { $0.id == check }?.serviceID
-            guard let id, let known = try seen.all.services(of: node).first(where: { $0.id == id }) else {
+            let id = try service ?? check.flatMap { try seen.anyCheck(exactly: $0, on: node) }?.serviceID
+            guard let id, let known = try seen.anyService(exactly: id, on: node) else {
                 throw seen.rights.refusal(.write, .node, node)
             }
             try seen.rights.demand(.write, .service, known.name)
@@ -121,9 +123,12 @@ extension ConsulCall {
     /// There is none, and nobody there offers anything.
     var asksOtherCluster: Bool { query.values("peer").contains { !$0.isEmpty } }
 
-    func filter(of sample: JSONValue, isOfRead: Bool = true) throws(ConsulFault) -> Filter? {
-        guard let text = query.values("filter").first, !text.isEmpty else { return nil }
-        do { return try Filter(text, of: sample) } catch {
+    func filter(of sample: JSONValue, isOfRead: Bool = true) throws(ConsulFault) -> RequestFilter {
+        guard let text = query.values("filter").first, !text.isEmpty else {
+            return RequestFilter(expression: nil)
+        }
+        try charge(units: text.contains("matches") ? Pattern.compilationUnits(of: text) : text.utf8.count / 4)
+        do { return RequestFilter(expression: try Filter(text, of: sample)) } catch {
             var fault = ConsulFault("Failed to create boolean expression evaluator: \(error.text)")
             fault.isOfRead = isOfRead
             throw fault
@@ -143,9 +148,9 @@ extension ConsulCall {
     }
 
     static func has(_ service: CatalogService, tags: [String]) -> Bool {
-        tags.allSatisfy { wanted in
-            (service.tags ?? []).contains { $0.lowercased() == wanted.lowercased() }
-        }
+        guard !tags.isEmpty else { return true }
+        let present = Set((service.tags ?? []).map(CatalogNames.identity(of:)))
+        return tags.allSatisfy { present.contains(CatalogNames.identity(of: $0)) }
     }
 
     private static let sampleNode = CatalogNode(name: "", address: "")
@@ -164,7 +169,7 @@ extension ConsulCall {
                 }
                 let index = try reader.all.nodesIndex()
                 return Finding(
-                    answer: .json(.list(nodes.filter { filter?.takes($0) ?? true })), index: index,
+                    answer: .json(.list(try filter.select(nodes, in: reader))), index: index,
                     changed: index,
                     watched: CatalogKind.node.range(of: []), tells: .consistency)
             }
@@ -180,7 +185,7 @@ extension ConsulCall {
                 let offers = try nearness.sorted(wanted, in: reader, \.node.name)
                     .map { JSONValue.offer($0.node, $0.service, in: datacenter) }
                 return try Self.finding(
-                    .json(.list(offers.filter { filter?.takes($0) ?? true })), about: name, in: reader)
+                    .json(.list(try filter.select(offers, in: reader))), about: name, in: reader)
             }
         case .connect(let name), .connectHealth(let name):
             guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }
@@ -193,15 +198,15 @@ extension ConsulCall {
             }
         case .node(let name):
             let filter = try filter(of: .service(Self.sampleService))
-            try showNode(name, datacenter) { node, services in
-                let members = services.map { JSONValue.Member(name: $0.id, value: .service($0)) }
-                    .filter { filter?.takes($0.value) ?? true }
+            try showNode(name, datacenter) { node, services, reader in
+                let members = try services.map { JSONValue.Member(name: $0.id, value: .service($0)) }
+                    .filter { try filter.takes($0.value, in: reader) }
                 return node.map { .object(["Node": $0, "Services": .members(members)]) } ?? .null
             }
         case .nodeServices(let name):
             let filter = try filter(of: .service(Self.sampleService))
-            try showNode(name, datacenter) { node, services in
-                let wanted = services.map { JSONValue.service($0) }.filter { filter?.takes($0) ?? true }
+            try showNode(name, datacenter) { node, services, reader in
+                let wanted = try filter.select(services.map { JSONValue.service($0) }, in: reader)
                 return .object(["Node": node ?? .null, "Services": node == nil ? .null : .list(wanted)])
             }
         default: respond(.nothingThere)
@@ -211,19 +216,14 @@ extension ConsulCall {
     private func showServices(_ datacenter: String, _ meta: [CatalogPair]) throws(ConsulFault) {
         let filter = try filter(of: .offer(Self.sampleNode, Self.sampleService, in: ""))
         try find { reader, _ in
-            var (found, places): ([(name: String, tags: [String])], [String: Int]) = ([], [:])
-            for (node, service) in try reader.allServices()
-            where Self.has(node, meta) && filter?.takes(.offer(node, service, in: datacenter)) ?? true {
-                let place = places[service.name] ?? found.count
-                if place == found.count {
-                    places[service.name] = place
-                    found.append((service.name, []))
-                }
-                for tag in service.tags ?? [] where !found[place].tags.contains(tag) {
-                    found[place].tags.append(tag)
-                }
+            var tags: [[UInt8]: [String]] = [:]
+            for (node, service) in try reader.allServices() where Self.has(node, meta) {
+                guard try filter.takes(.offer(node, service, in: datacenter), in: reader) else { continue }
+                tags[Array(service.name.utf8), default: []] += service.tags ?? []
             }
-            found.sort { $0.name < $1.name }
+            let found = tags.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map {
+                (name: String(decoding: $0.key, as: UTF8.self), tags: $0.value.distinctByBytes())
+            }
             let index = try reader.all.servicesIndex()
             return Finding(
                 answer: .json(.members(found.map { .init(name: $0.name, value: .texts($0.tags)) })),
@@ -234,14 +234,15 @@ extension ConsulCall {
 
     private func showNode(
         _ name: String, _ datacenter: String,
-        _ form: @escaping @Sendable (JSONValue?, [CatalogService]) -> JSONValue
+        _ form: @escaping @Sendable (JSONValue?, [CatalogService], SeenCatalog) throws -> JSONValue
     ) throws(ConsulFault) {
         guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing node name") }
         try find { reader, _ in
             let node = try reader.node(name)
             let index = try reader.all.index(of: .node, name)
             return Finding(
-                answer: .json(form(node.map { .node($0, in: datacenter) }, try reader.services(of: name))),
+                answer: .json(
+                    try form(node.map { .node($0, in: datacenter) }, try reader.services(of: name), reader)),
                 index: index, changed: index,
                 watched: CatalogKind.node.place(name),
                 tells: .consistency)

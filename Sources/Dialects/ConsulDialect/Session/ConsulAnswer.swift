@@ -58,7 +58,10 @@ struct ConsulFault: Error {
 
     init(_ refusal: LedgerRefusal) {
         switch refusal {
-        case .noSpace: self.init("no space is left for what would be written: see the alarm NOSPACE")
+        case .noSpace:
+            self.init(
+                "no space is left for this write: the store is full (alarm NOSPACE) or the Consul API has reached "
+                    + "its storage quota (--api-quota-bytes); delete data or raise the quota")
         default: self.init("\(refusal)")
         }
     }

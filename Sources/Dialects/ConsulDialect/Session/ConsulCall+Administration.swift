@@ -133,7 +133,7 @@ extension ConsulCall {
         guard answer.status == .ok else {
             return audit.failed(event, because: "\(answer.status.code) \(answer.status.reasonPhrase)")
         }
-        if case .json(let value) = answer.body {
+        if let value = answer.jsonValue {
             guard value != .flag(false) else { return audit.failed(event, because: "nothing was changed") }
             if case .text(let name)? = value["AccessorID"] ?? value["Name"] ?? value["ID"] {
                 event.action += " \(AuditEvent.quoted(name))"
@@ -147,5 +147,16 @@ extension ConsulCall {
         let event = AuditEvent(
             api: ConsulAdministrators.name, action: "authenticate with a token", address: origin.address)
         endpoint.server.settings.authorizer.audit.failed(event, because: ConsulFault.noToken.text)
+    }
+}
+
+extension ConsulAnswer {
+    /// The JSON body, also if it has been encoded already.
+    fileprivate var jsonValue: JSONValue? {
+        switch body {
+        case .json(let value): value
+        case .raw(let bytes) where type == "application/json": try? JSONReader.value(in: bytes)
+        default: nil
+        }
     }
 }

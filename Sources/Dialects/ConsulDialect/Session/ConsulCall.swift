@@ -3,8 +3,14 @@ import Endpoints
 import HTTP
 import NIOCore
 import NIOHTTP1
+import Synchronization
 
 /// One request, until it is answered or its client has gone. Lives on its connection's event loop.
+///
+/// A route's handler, and a closure passed to `inspect` or `find`, runs within a `RequestBudget`. If the
+/// budget of the event loop runs out, it runs again from its start on the `RequestPool`. So a handler acts
+/// only through `respond`, `submit`, `ask`, `find` and `inspect`: these record the action, and the event loop
+/// performs it after the handler has returned. Any other side effect must come after the handler's last read.
 final class ConsulCall: ServiceCaller, TurnReader {
     /// What a read has found, and what to wait for where that is not newer than what the client knows.
     struct Finding: Sendable {
@@ -21,6 +27,25 @@ final class ConsulCall: ServiceCaller, TurnReader {
     }
 
     typealias Read = @Sendable (SeenCatalog, WorkAllowance?) throws -> Finding
+
+    /// One run of a handler.
+    private final class Attempt {
+        /// Nil if each read opens a view of its own.
+        let view: (any OrderedReader)?
+        let budget: RequestBudget
+        var actions: [() -> Void] = []
+
+        init(_ view: (any OrderedReader)?, _ budget: RequestBudget) {
+            (self.view, self.budget) = (view, budget)
+        }
+    }
+
+    /// The work that a handler may do on the event loop.
+    private static let handlerUnits: Int = 256
+    /// A request whose target or body is longer than this is parsed on the pool.
+    private static let maxEventLoopBytes: (target: Int, body: Int) = (4 << 10, 16 << 10)
+    /// Handlers compare each `tag` and `node-meta` parameter with each row.
+    private static let maxQueryParameters: Int = 256
 
     let endpoint: ConsulEndpoint
     let query: QueryParameters
@@ -49,6 +74,14 @@ final class ConsulCall: ServiceCaller, TurnReader {
     /// The index that was found first, where the answer has waited.
     private var firstIndex: Int64?
     private var hasWaited = false
+    /// The key of a `/v1/kv/` request, if it is not valid UTF-8.
+    var binaryKey: [UInt8]?
+    /// Set while a handler runs. Only the thread that runs the handler uses it.
+    private var attempt: Attempt?
+    /// Whether the request is known to be too costly for the event loop.
+    private var usesPool: Bool
+    private var poolScope: RequestPool.Scope = .all
+    private let isAbandoned: Atomic<Bool> = Atomic(false)
     /// Set while an administrative request awaits its outcome.
     var auditEvent: AuditEvent?
     /// Whether an administrator of another API has been authorized for this cluster-wide operation.
@@ -62,6 +95,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
         self.connection = connection
         self.endpoint = endpoint
         self.body = body
+        usesPool =
+            head.uri.utf8.count > Self.maxEventLoopBytes.target || body.count > Self.maxEventLoopBytes.body
         method = head.method
         self.path = path
         query = QueryParameters(uri: head.uri)
@@ -82,18 +117,20 @@ final class ConsulCall: ServiceCaller, TurnReader {
     // MARK: Rights
 
     /// The catalog as the client sees it in a view.
-    private func seen(_ view: any OrderedReader, within allowance: WorkAllowance? = nil) throws
-        -> SeenCatalog
-    {
-        let rights =
-            bypassesACLs ? .unlimited : try endpoint.server.access.rights(of: secret, in: CatalogReader(view))
-        return SeenCatalog(all: CatalogReader(view, within: allowance), rights: rights)
+    private func seen(_ view: any OrderedReader, within budget: RequestBudget) throws -> SeenCatalog {
+        try SeenCatalog(view, for: bypassesACLs ? nil : secret, endpoint.server.access, within: budget)
     }
 
     /// What stands in the catalog, as this process has applied it.
     func now<R>(_ body: (SeenCatalog) throws -> R) throws(ConsulFault) -> R {
-        do { return try endpoint.service.read { try body(try seen($0)) } } catch let fault as ConsulFault {
+        let budget = attempt?.budget ?? .unlimited
+        do {
+            if let view = attempt?.view { return try body(try seen(view, within: budget)) }
+            return try endpoint.service.read { try body(try seen($0, within: budget)) }
+        } catch let fault as ConsulFault {
             throw fault
+        } catch is WorkAllowance.Spent {
+            throw Self.overBudget
         } catch {
             endpoint.service.note(failedReading: error)
             throw ConsulFault("the store cannot be read")
@@ -120,6 +157,10 @@ final class ConsulCall: ServiceCaller, TurnReader {
             guard method != .OPTIONS, route.methods.contains(method.rawValue) else {
                 return answerMethod(route)
             }
+            guard query.pairs.count <= Self.maxQueryParameters else {
+                throw ConsulFault(
+                    .badRequest, "The request has more than \(Self.maxQueryParameters) query parameters.")
+            }
             for name in ["ns", "partition"] where query.contains(name) {
                 let thing = name == "ns" ? "Namespaces are" : "Partitions are"
                 throw ConsulFault(
@@ -135,7 +176,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
                 throw fault
             }
             try authorize(route)
-            try answer(route)
+            try dispatch(route)
         } catch { fail(error) }
     }
 
@@ -159,6 +200,90 @@ final class ConsulCall: ServiceCaller, TurnReader {
                 headers: allowed))
     }
 
+    // MARK: Running handlers
+
+    /// Ends a handler whose budget has run out. No client sees it, because `RequestBudget.enforce` replaces
+    /// it.
+    private static let overBudget: ConsulFault = ConsulFault("the request has exceeded its budget")
+
+    /// Charges for work that a handler does outside of a view of the store.
+    func charge(units: Int) throws(ConsulFault) {
+        do { try attempt?.budget.charge(units: units) } catch { throw Self.overBudget }
+    }
+
+    private func dispatch(_ route: ConsulRoute) throws(ConsulFault) {
+        if case .key = route, query.contains("keys") { poolScope = .discardingValues }
+        if case .operators(.snapshot) = route { poolScope = .unlimited }
+        guard !route.needsEventLoop else { return try answer(route) }
+        run(in: nil, within: WorkAllowance(units: Self.handlerUnits)) { [self] in try answer(route) }
+    }
+
+    private func run(
+        in view: (any OrderedReader)?, within allowance: WorkAllowance, _ handler: @escaping () throws -> Void
+    ) {
+        if !usesPool {
+            do {
+                let actions = try actions(of: handler, Attempt(view, RequestBudget(onEventLoop: allowance)))
+                for action in actions { action() }
+                return
+            } catch is WorkAllowance.Spent {} catch { return onNoView(error) }
+        }
+        runOnPool { [self] in
+            try actions(of: handler, Attempt($0, $1))
+        } then: {
+            for action in $0 { action() }
+        }
+    }
+
+    private func actions(of handler: () throws -> Void, _ attempt: Attempt) throws -> [() -> Void] {
+        self.attempt = attempt
+        defer { self.attempt = nil }
+        try attempt.budget.enforce(handler)
+        return attempt.actions
+    }
+
+    /// Runs `job` on a worker thread and `finish` on the event loop.
+    ///
+    /// While the job runs, the event loop may end the call, which changes only properties that no job reads.
+    /// The compiler cannot see this, hence `nonisolated(unsafe)`.
+    private func runOnPool<Value>(
+        _ job: @escaping (any OrderedReader, RequestBudget) throws -> Value,
+        then finish: @escaping (Value) throws -> Void
+    ) {
+        usesPool = true
+        nonisolated(unsafe) let (call, job, finish) = (self, job, finish)
+        let (eventLoop, isRead) = (endpoint.eventLoop, method == .GET)
+        endpoint.server.pool.run(
+            in: isRead ? .reads : .writes, scope: poolScope, isAdmitted: firstIndex != nil
+        ) {
+            view, budget -> Value in
+            // A write takes effect even if its client does not wait for the response.
+            if isRead, call.isAbandoned.load(ordering: .relaxed) { throw ConsulFault("the client has gone") }
+            return try job(view, budget)
+        } completion: { outcome in
+            nonisolated(unsafe) let outcome = outcome
+            eventLoop.execute {
+                do { try finish(try outcome.get()) } catch { call.onNoView(error) }
+                call.endpoint.flush()
+            }
+        }
+    }
+
+    /// Performs an action at once, or records it if a handler is running.
+    private func perform(_ action: @escaping () -> Void) {
+        if let attempt { attempt.actions.append(action) } else { action() }
+    }
+
+    /// Checks the size of a response and encodes it, so that the budget and the current thread bear the cost.
+    private func encoded(_ answer: ConsulAnswer, within budget: RequestBudget) throws -> ConsulAnswer {
+        let isPretty = query.contains("pretty")
+        try budget.check(answer, isPretty: isPretty)
+        guard case .json(let value) = answer.body else { return answer }
+        var answer = answer
+        (answer.body, answer.type) = (.raw(value.encoded(isPretty: isPretty)), "application/json")
+        return answer
+    }
+
     // MARK: Reading
 
     /// Answers with what `read` finds; it may be called several times, and on another thread.
@@ -167,9 +292,12 @@ final class ConsulCall: ServiceCaller, TurnReader {
     func find(beyond index: UInt64? = nil, _ read: @escaping Read) throws(ConsulFault) {
         var options = try ReadOptions(query)
         if let index { options.readHere(beyond: index) }
-        self.options = options
-        self.read = read
-        look(options)
+        perform { [self, options] in
+            guard !isOver else { return }
+            self.options = options
+            self.read = read
+            look(options)
+        }
     }
 
     private func look(_ options: ReadOptions) {
@@ -183,11 +311,16 @@ final class ConsulCall: ServiceCaller, TurnReader {
     func onView(_ view: any OrderedReader, within allowance: WorkAllowance) {
         if let inspection {
             self.inspection = nil
-            return answer { try inspection(try seen(view)) }
+            return run(in: view, within: allowance) { [self] in
+                if let answer = try now(inspection) { respond(answer) }
+            }
         }
         guard let read, !isOver else { return }
+        guard !usesPool else { return readInBackground(read) }
         do {
-            let finding = try read(try seen(view, within: allowance), allowance)
+            let budget = RequestBudget(onEventLoop: allowance)
+            let finding = try budget.enforce { try read(try seen(view, within: budget), allowance) }
+            try budget.check(finding.answer, isPretty: query.contains("pretty"))
             try onFinding(finding, at: try LedgerReader(view).revision())
         } catch is WorkAllowance.Spent {
             readInBackground(read)
@@ -195,30 +328,12 @@ final class ConsulCall: ServiceCaller, TurnReader {
     }
 
     private func readInBackground(_ read: @escaping Read) {
-        let kept = NIOLoopBound(self, eventLoop: endpoint.eventLoop)
-        let (service, access, secret) = (endpoint.service, endpoint.server.access, secret)
-        let isPretty = query.contains("pretty")
-        endpoint.server.reads.submit(for: ObjectIdentifier(self)) {
-            let result = Result {
-                let view = try service.openView()
-                defer { view.close() }
-                let reader = CatalogReader(view)
-                let seen = SeenCatalog(all: reader, rights: try access.rights(of: secret, in: reader))
-                var finding = try read(seen, nil)
-                if case .json(let value) = finding.answer.body {
-                    finding.answer.body = .raw(value.encoded(isPretty: isPretty))
-                    finding.answer.type = "application/json"
-                }
-                return (finding, try LedgerReader(view).revision())
-            }
-            kept.eventLoop.execute {
-                let call = kept.value
-                do {
-                    let (finding, revision) = try result.get()
-                    try call.onFinding(finding, at: revision)
-                } catch { call.onNoView(error) }
-                call.endpoint.flush()
-            }
+        runOnPool { [self] view, budget -> (finding: Finding, revision: Int64) in
+            var finding = try read(try seen(view, within: budget), nil)
+            finding.answer = try encoded(finding.answer, within: budget)
+            return (finding, try LedgerReader(view).revision())
+        } then: { [self] found in
+            try onFinding(found.finding, at: found.revision)
         }
     }
 
@@ -264,14 +379,10 @@ final class ConsulCall: ServiceCaller, TurnReader {
     ///
     /// - Parameter body: the answer; nil where it has asked for something else first.
     func inspect(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) {
-        inspection = body
-        endpoint.awaitView(self)
-    }
-
-    private func answer(_ body: () throws -> ConsulAnswer?) {
-        do {
-            if let answer = try body() { respond(answer) }
-        } catch let fault as ConsulFault { fail(fault) } catch { onNoView(error) }
+        perform { [self] in
+            inspection = body
+            endpoint.awaitView(self)
+        }
     }
 
     // MARK: Changing
@@ -280,14 +391,19 @@ final class ConsulCall: ServiceCaller, TurnReader {
     func submit(
         _ command: CatalogCommand, _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?
     ) {
-        onOutcome = body
-        endpoint.submit(.command(command.command), for: self)
+        let request = ServiceRequest.command(command.command)
+        perform { [self] in
+            if !isOver { onOutcome = body }
+            endpoint.submit(request, for: self)
+        }
     }
 
     /// Asks the member for something that is no command of the catalog.
     func ask(_ request: ServiceRequest, _ answer: @escaping () -> ConsulAnswer) {
-        onDone = answer
-        endpoint.submit(request, for: self)
+        perform { [self] in
+            if !isOver { onDone = answer }
+            endpoint.submit(request, for: self)
+        }
     }
 
     var isOver: Bool { connection == nil }
@@ -348,6 +464,12 @@ final class ConsulCall: ServiceCaller, TurnReader {
     }
 
     func respond(_ answer: ConsulAnswer) {
+        if let attempt {
+            // The budget remembers a response that is too large, and the attempt fails when the handler
+            // returns.
+            guard let answer = try? encoded(answer, within: attempt.budget) else { return }
+            return attempt.actions.append { [self] in respond(answer) }
+        }
         auditOutcome(answer)
         guard let connection = takeConnection() else { return }
         let headers =
@@ -368,7 +490,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     }
 
     func fail(_ fault: ConsulFault) {
-        if auditEvent == nil, fault.text == ConsulFault.noToken.text { auditUnknownToken() }
+        if attempt == nil, auditEvent == nil, fault.text == ConsulFault.noToken.text { auditUnknownToken() }
         let more = fault.reason.isEmpty || !query.contains("explain") ? "" : ": " + fault.reason
         var answer = ConsulAnswer(status: fault.status, body: .text(fault.text + more))
         answer.tellsNoPolicy = fault.tellsNoPolicy
@@ -386,6 +508,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     /// The client is gone.
     func abandon() {
+        isAbandoned.store(true, ordering: .relaxed)
         auditOutcome(nil)
         end()
         endpoint.flush()

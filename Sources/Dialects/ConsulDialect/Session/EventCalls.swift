@@ -17,6 +17,7 @@ extension ConsulCall {
         for (kind, text) in [
             ("node", event.nodeFilter), ("service", event.serviceFilter), ("tag", event.tagFilter),
         ] {
+            try charge(units: Pattern.compilationUnits(of: text))
             do { _ = try Pattern(text) } catch { throw ConsulFault("Invalid \(kind) filter: \(error.text)") }
         }
         guard body.count <= Self.mostPayload else {
@@ -38,7 +39,8 @@ extension ConsulCall {
         try find { reader, _ in
             let services = try reader.all.services(of: node)
             let events = try reader.events().filter {
-                (name.isEmpty || $0.name == name) && Self.isMeant($0, for: node, with: services)
+                try (name.isEmpty || $0.name.utf8.elementsEqual(name.utf8))
+                    && Self.isMeant($0, for: node, with: services, within: reader.budget)
             }
             let index = events.last?.index ?? 0
             let watched =
@@ -51,18 +53,21 @@ extension ConsulCall {
     }
 
     private static func isMeant(
-        _ event: CatalogEvent, for node: String, with services: [CatalogService]
-    ) -> Bool {
-        func fits(_ text: String, _ pattern: String) -> Bool {
-            pattern.isEmpty || (try? Pattern(pattern))?.isFound(in: text) == true
+        _ event: CatalogEvent, for node: String, with services: [CatalogService], within budget: RequestBudget
+    ) throws -> Bool {
+        func matcher(_ text: String) throws -> (String) throws -> Bool {
+            guard !text.isEmpty else { return { _ in true } }
+            try budget.charge(units: Pattern.compilationUnits(of: text))
+            let pattern = try? Pattern(text)
+            return { try pattern?.isFound(in: $0, within: budget) ?? false }
         }
-        guard fits(node, event.nodeFilter) else { return false }
-        return event.serviceFilter.isEmpty
-            || services.contains { service in
-                fits(service.name, event.serviceFilter)
-                    && (event.tagFilter.isEmpty
-                        || (service.tags ?? []).contains { fits($0, event.tagFilter) })
-            }
+        guard try matcher(event.nodeFilter)(node) else { return false }
+        guard !event.serviceFilter.isEmpty else { return true }
+        let (matchesName, matchesTag) = (try matcher(event.serviceFilter), try matcher(event.tagFilter))
+        return try services.contains { service in
+            try matchesName(service.name)
+                && (event.tagFilter.isEmpty || (service.tags ?? []).contains(where: matchesTag))
+        }
     }
 
     private static func json(_ event: CatalogEvent, time: Int64) -> JSONValue {

@@ -10,10 +10,10 @@ extension ConsulCall {
             guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing node name") }
             let filter = try filter(of: Self.sampleCheck)
             try find { reader, _ in
-                let checks = try Self.checks(of: name, in: reader).map(\.json)
+                let checks = try reader.node(name).map { try Self.checks(of: $0, in: reader) } ?? []
                 let index = try reader.all.index(of: .node, name)
                 return Finding(
-                    answer: .json(.list(checks.filter { filter?.takes($0) ?? true })),
+                    answer: .json(.list(try filter.select(checks, in: reader))),
                     index: index > 0 ? index : try reader.all.checksIndex(), changed: index,
                     watched: CatalogKind.node.place(name), tells: .consistency)
             }
@@ -23,12 +23,13 @@ extension ConsulCall {
             let (filter, meta) = (try filter(of: Self.sampleCheck), wantedMeta)
             try find { reader, _ in
                 var found: [JSONValue] = []
-                for (node, service) in try reader.offers(of: name) where Self.has(node, meta) {
-                    found += try Self.checks(of: node.name, in: reader)
-                        .filter { $0.check.serviceID == service.id }.map(\.json)
+                for instance in try reader.instances(of: name) where Self.has(instance.node, meta) {
+                    found += instance.checks.filter { !$0.serviceID.isEmpty }.map {
+                        JSONValue.check($0, on: instance.node.name, of: instance.service)
+                    }
                 }
                 return try Self.finding(
-                    .json(.list(found.filter { filter?.takes($0) ?? true })), about: name, in: reader)
+                    .json(.list(try filter.select(found, in: reader))), about: name, in: reader)
             }
         case .checks(let status):
             guard !status.isEmpty else { throw ConsulFault(.badRequest, "Missing check state") }
@@ -36,12 +37,11 @@ extension ConsulCall {
             try find { reader, _ in
                 var found: [JSONValue] = []
                 for node in try reader.nodes() where Self.has(node, meta) {
-                    found += try Self.checks(of: node.name, in: reader)
-                        .filter { status == "any" || $0.check.status == status }.map(\.json)
+                    found += try Self.checks(of: node, in: reader) { status == "any" || $0.status == status }
                 }
                 let index = try reader.all.checksIndex()
                 return Finding(
-                    answer: .json(.list(found.filter { filter?.takes($0) ?? true })), index: index,
+                    answer: .json(.list(try filter.select(found, in: reader))), index: index,
                     changed: index,
                     watched: CatalogKind.node.range(of: []), tells: .consistency)
             }
@@ -50,13 +50,10 @@ extension ConsulCall {
     }
 
     private static func checks(
-        of node: String, in reader: SeenCatalog
-    ) throws -> [(check: CatalogCheck, json: JSONValue)] {
-        guard let name = try reader.node(node)?.name else { return [] }
-        let services = try reader.services(of: node)
-        return try reader.checks(of: node).map { check in
-            let service = check.serviceID.isEmpty ? nil : services.first { $0.id == check.serviceID }
-            return (check, .check(check, on: name, of: service))
+        of node: CatalogNode, in reader: SeenCatalog, where isWanted: (CatalogCheck) -> Bool = { _ in true }
+    ) throws -> [JSONValue] {
+        try reader.checks(of: node.name, where: isWanted).map {
+            .check($0.check, on: node.name, of: $0.service)
         }
     }
 
@@ -89,7 +86,7 @@ extension ConsulCall {
                     "Node": .node(instance.node, in: datacenter), "Service": .service(instance.service),
                     "Checks": .list(checks),
                 ])
-                if filter?.takes(element) ?? true { found.append(element) }
+                if try filter.takes(element, in: reader) { found.append(element) }
             }
             return try Self.finding(.json(.list(found)), about: name, in: reader)
         }

@@ -52,8 +52,10 @@ extension ConsulCall {
         endpoint.server.settings.stop()
     }
 
-    func showMetrics() {
-        let readings = AgentMetrics.readings(of: endpoint.service)
+    func showMetrics() throws(ConsulFault) {
+        let readings =
+            try now { try AgentMetrics.readings(of: endpoint.service, in: $0.all) }
+            + AgentMetrics.readings(of: endpoint.server.pool.counters)
         guard query.values("format").first == "prometheus" else {
             return respond(.json(AgentMetrics.json(readings)))
         }
@@ -82,7 +84,17 @@ enum AgentMetrics {
         "watchers": "consul.rpc.queries_blocking", "active_peers": "consul.members.peers",
     ]
 
-    static func readings(of service: any CoordinationService) -> [Reading] {
+    static func readings(of pool: RequestPool.Counters) -> [Reading] {
+        [
+            Reading(name: "consul.pool.queued", value: .gauge(Double(pool.queued))),
+            Reading(name: "consul.pool.started", value: .counter(Double(pool.started))),
+            Reading(name: "consul.pool.refused.queue_full", value: .counter(Double(pool.refusedQueueFull))),
+            Reading(name: "consul.pool.refused.work", value: .counter(Double(pool.refusedWork))),
+            Reading(name: "consul.pool.refused.bytes", value: .counter(Double(pool.refusedBytes))),
+        ]
+    }
+
+    static func readings(of service: any CoordinationService, in reader: CatalogReader) throws -> [Reading] {
         let status = service.status
         let leads = status.leaderID != 0 && status.leaderID == status.memberID
         var readings = [
@@ -97,17 +109,13 @@ enum AgentMetrics {
                 Reading(
                     name: "consul.raft.leader.lastContact", value: .gauge(Double(contact.nanoseconds) / 1e6)))
         }
-        let counts = try? service.read { view in
-            let reader = CatalogReader(view)
-            return (try reader.nodes().count, try reader.allServices().count, try reader.sessions().count)
-        }
-        if let counts {
-            readings += [
-                Reading(name: "consul.state.nodes", value: .gauge(Double(counts.0))),
-                Reading(name: "consul.state.service_instances", value: .gauge(Double(counts.1))),
-                Reading(name: "consul.session_ttl.active", value: .gauge(Double(counts.2))),
-            ]
-        }
+        let nodes = try reader.nodes()
+        let instances = try nodes.reduce(0) { try $0 + reader.services(of: $1.name).count }
+        readings += [
+            Reading(name: "consul.state.nodes", value: .gauge(Double(nodes.count))),
+            Reading(name: "consul.state.service_instances", value: .gauge(Double(instances))),
+            Reading(name: "consul.session_ttl.active", value: .gauge(Double(try reader.sessions().count))),
+        ]
         for metric in service.metrics {
             guard let name = names[metric.name] else { continue }
             let value: Reading.Value =

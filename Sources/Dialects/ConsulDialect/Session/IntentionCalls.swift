@@ -46,9 +46,10 @@ extension ConsulCall {
             let found = try reader.all.documents(.intention).map(Self.json).filter { intention in
                 ["SourceName", "DestinationName"].contains { name in
                     reader.rights.allows(.read, .intentions, Self.text(intention, name))
-                } && filter?.takes(intention) ?? true
+                }
             }
-            return try Self.finding(.json(.list(found)), ofProxies: .intention, node, in: reader)
+            return try Self.finding(
+                .json(.list(try filter.select(found, in: reader))), ofProxies: .intention, node, in: reader)
         }
     }
 

@@ -133,7 +133,7 @@ extension ConsulCall {
         let (isKept, begun) = try now { seen in
             (try seen.all.document(.setting, name) != nil, try seen.all.node(nodeName)?.created ?? 1)
         }
-        if !isKept, index == UInt64(begun) { index = 0 }
+        if !isKept, index == UInt64(clamping: begun) { index = 0 }
         keep(Self.newDocument(.setting, name, .members(wanted)), index: index)
     }
 
@@ -153,7 +153,7 @@ extension ConsulCall {
             let leads = status.leaderID == status.memberID
             let servers = try status.members.map { member in
                 let (id, address) = try server(member, reader)
-                let check = try reader.all.checks(of: member.name).first { $0.id == MemberNodes.check }
+                let check = try reader.all.registeredCheck(MemberNodes.check, on: member.name)
                 let isWell = leads ? reached.contains(member.id) : check?.status != CatalogCheck.critical
                 return (
                     isWell,
@@ -186,7 +186,8 @@ extension ConsulCall {
         try find { reader, _ in
             let services = try reader.all.allServices().map(\.service.name)
             let usage = JSONValue.object([
-                "Nodes": .number(try reader.all.nodes().count), "Services": .number(Set(services).count),
+                "Nodes": .number(try reader.all.nodes().count),
+                "Services": .number(services.distinctByBytes().count),
                 "ServiceInstances": .number(services.count), "ConnectServiceInstances": .object([:]),
                 "BillableServiceInstances": .number(services.filter { $0 != MemberNodes.service }.count),
             ])

@@ -6,13 +6,14 @@ extension ConsulCall {
         let datacenter = datacenter
         let filter = try filter(of: .object(["Name": .null, "Tags": .null, "Nodes": .null]))
         try find { reader, _ in
-            let names = Set(try reader.allServices().map(\.service.name)).sorted()
+            let names = try reader.allServices().map(\.service.name).distinctByBytes().sorted()
+            var checks = CheckIndex()
             let found = try names.map { name in
-                let instances = try reader.instances(of: name)
+                let instances = try reader.instances(of: name, using: &checks)
                 func count(_ status: String) -> JSONValue {
                     .number(instances.flatMap(\.checks).count { $0.status == status })
                 }
-                let tags = Set(instances.flatMap { $0.service.tags ?? [] }).sorted()
+                let tags = instances.flatMap { $0.service.tags ?? [] }.distinctByBytes().sorted()
                 return JSONValue.object([
                     "Name": .text(name), "Datacenter": .text(datacenter),
                     "Tags": tags.isEmpty ? .null : .texts(tags),
@@ -26,7 +27,7 @@ extension ConsulCall {
             }
             let index = max(try reader.all.servicesIndex(), try reader.all.checksIndex())
             return Finding(
-                answer: .json(.list(found.filter { filter?.takes($0) ?? true })), index: index,
+                answer: .json(.list(try filter.select(found, in: reader))), index: index,
                 changed: index,
                 watched: CatalogKind.node.range(of: []))
         }
@@ -36,10 +37,10 @@ extension ConsulCall {
         try find { reader, _ in
             let found = try reader.nodes().map { node in
                 let services = try reader.services(of: node.name)
-                let checks = try reader.checks(of: node.name).map { check in
+                let checks = try reader.checks(of: node.name).map { check, service in
                     JSONValue.check(
                         check, on: node.name,
-                        of: services.first { $0.id == check.serviceID }.map(Self.withoutTags),
+                        of: service.map(Self.withoutTags),
                         tellsNoTags: true)
                 }
                 return JSONValue.object([

@@ -54,8 +54,14 @@ struct PreparedQuery: Sendable {
         seconds = Self.seconds(ttl)
     }
 
-    /// Reads what the catalog keeps. A template becomes the query that it is for this name.
-    init(_ kept: CatalogQuery, askedAs name: String? = nil) {
+    /// Reads a stored query for execution. A template is filled in for this name.
+    init(_ kept: CatalogQuery, askedAs name: String, within budget: RequestBudget) throws {
+        self.init(kept)
+        if kept.isTemplate { try fill(with: name, behind: kept.name, within: budget) }
+    }
+
+    /// Reads what the catalog keeps.
+    init(_ kept: CatalogQuery) {
         let whole = (try? JSONReader.value(in: Array(kept.definition.utf8))) ?? .null
         if case .text(let secret)? = whole["Token"] { token = secret } else { token = "" }
         definition = whole
@@ -67,7 +73,6 @@ struct PreparedQuery: Sendable {
         } else {
             seconds = 0
         }
-        if kept.isTemplate, let name { fill(with: name, behind: kept.name) }
     }
 
     /// As the catalog keeps it.
@@ -86,21 +91,25 @@ struct PreparedQuery: Sendable {
 
     // MARK: Templates
 
-    private mutating func fill(with name: String, behind prefix: String) {
+    private mutating func fill(with name: String, behind prefix: String, within budget: RequestBudget) throws
+    {
         guard case .members(let members) = definition else { return }
         var groups: [String] = []
         if case .text(let pattern)? = definition["Template"]?["Regexp"], !pattern.isEmpty {
-            groups = (try? Pattern(pattern))?.groups(in: name) ?? []
+            try budget.charge(units: Pattern.compilationUnits(of: pattern))
+            groups = try (try? Pattern(pattern))?.groups(in: name, within: budget) ?? []
         }
         let values = [
             "name.full": name, "name.prefix": prefix, "name.suffix": String(name.dropFirst(prefix.count)),
             "agent.segment": "",
         ]
-        func filled(_ text: String) -> String {
+        func filled(_ text: String) throws -> String {
             var (result, rest) = ("", text[...])
             while let start = rest.firstRange(of: "${"),
                 let end = rest[start.upperBound...].firstIndex(of: "}")
             {
+                // No placeholder expands to more than the whole name.
+                try budget.charge(bytes: name.utf8.count)
                 result += rest[..<start.lowerBound]
                 let word = rest[start.upperBound..<end].filter { $0 != " " }
                 if word.hasPrefix("match("), word.hasSuffix(")"),
@@ -114,19 +123,19 @@ struct PreparedQuery: Sendable {
             }
             return result + rest
         }
-        func filled(_ value: JSONValue) -> JSONValue {
+        func filled(_ value: JSONValue) throws -> JSONValue {
             switch value {
-            case .text(let text): .text(filled(text))
-            case .list(let values): .list(values.map { filled($0) })
+            case .text(let text): .text(try filled(text))
+            case .list(let values): .list(try values.map { try filled($0) })
             case .members(let members):
-                .members(members.map { .init(name: $0.name, value: filled($0.value)) })
+                .members(try members.map { .init(name: $0.name, value: try filled($0.value)) })
             default: value
             }
         }
         let isWithoutEmpty = definition["Template"]?["RemoveEmptyTags"] == .flag(true)
         definition = .members(
-            members.map { member in
-                guard member.name == "Service", case .members(let fields) = filled(member.value) else {
+            try members.map { member in
+                guard member.name == "Service", case .members(let fields) = try filled(member.value) else {
                     return member
                 }
                 return .init(
@@ -170,11 +179,18 @@ struct PreparedQuery: Sendable {
         let ignored = texts("IgnoreCheckIDs")
         let wanted = texts("Tags").filter { !$0.hasPrefix("!") }
         let unwanted = texts("Tags").filter { $0.hasPrefix("!") }.map { String($0.dropFirst()) }
+        let (nodeMeta, serviceMeta) = (pairs("NodeMeta"), pairs("ServiceMeta"))
+        let excluded = Set(unwanted.map(CatalogNames.identity(of:)))
         let found = try reader.instances(of: service).filter { instance in
-            ConsulCall.has(instance.service, tags: wanted)
-                && !unwanted.contains { ConsulCall.has(instance.service, tags: [$0]) }
-                && ConsulCall.has(instance.node, pairs("NodeMeta"))
-                && pairs("ServiceMeta").allSatisfy { (instance.service.meta ?? []).contains($0) }
+            var comparisons = 16 * wanted.count + ignored.count * instance.checks.count
+            comparisons += nodeMeta.count * (instance.node.meta?.count ?? 0)
+            comparisons += serviceMeta.count * (instance.service.meta?.count ?? 0)
+            try reader.budget.charge(steps: comparisons)
+            let tags = excluded.isEmpty ? [] : instance.service.tags ?? []
+            return ConsulCall.has(instance.service, tags: wanted)
+                && excluded.isDisjoint(with: tags.map(CatalogNames.identity(of:)))
+                && ConsulCall.has(instance.node, nodeMeta)
+                && serviceMeta.allSatisfy { (instance.service.meta ?? []).contains($0) }
                 && instance.isWell(onlyPassing: onlyPassing, ignoring: ignored)
         }.shuffled()
         let first = near ?? text("Near")
@@ -187,6 +203,8 @@ extension AccessDesk {
     /// What the query may see that has a token of its own.
     func reader(for query: PreparedQuery, of reader: SeenCatalog) throws -> SeenCatalog {
         guard !query.token.isEmpty else { return reader }
-        return SeenCatalog(all: reader.all, rights: try rights(of: query.token, in: reader.all))
+        var reader = reader
+        reader.rights = try rights(of: query.token, in: reader.all)
+        return reader
     }
 }

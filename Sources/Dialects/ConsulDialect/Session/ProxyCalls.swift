@@ -63,7 +63,7 @@ extension ConsulCall {
                 }
                 .map(Self.json)
             return try Self.finding(
-                .json(.list(found.filter { filter?.takes($0) ?? true })), ofProxies: .proxySetting, node,
+                .json(.list(try filter.select(found, in: reader))), ofProxies: .proxySetting, node,
                 in: reader)
         }
     }

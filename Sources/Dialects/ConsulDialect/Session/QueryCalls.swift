@@ -41,6 +41,9 @@ extension ConsulCall {
         _ id: UniqueID, isNew: Bool, _ answer: @escaping () -> ConsulAnswer
     ) throws(ConsulFault) {
         let fields = try fields()
+        if case .text(let pattern)? = fields.value["Template"]?["Regexp"] {
+            try charge(units: Pattern.compilationUnits(of: pattern))
+        }
         let prepared = try PreparedQuery(fields)
         let (name, session) = (try fields.text("Name") ?? "", try fields.text("Session") ?? "")
         var query = CatalogQuery(id: id)
@@ -126,7 +129,7 @@ extension ConsulCall {
         let access = endpoint.server.access
         try find { reader, _ in
             let kept = try Self.query(name, in: reader)
-            let prepared = PreparedQuery(kept, askedAs: name)
+            let prepared = try PreparedQuery(kept, askedAs: name, within: reader.budget)
             var members: [JSONValue.Member] = []
             if explains {
                 members.append(.init(name: "Query", value: Self.json(kept, prepared, for: reader.rights)))

@@ -17,8 +17,8 @@ public enum RemoteAgent {
     ) throws -> [(node: CatalogNode, check: CatalogCheck)] {
         try reader.nodes().compactMap { node -> (node: CatalogNode, check: CatalogCheck)? in
             guard !members.contains(where: { $0.name == node.name }) else { return nil }
-            let found = try reader.all.checks(of: node.name).first { $0.id == Self.check && $0.span > 0 }
-            return found.map { (node, $0) }
+            let found = try reader.all.registeredCheck(Self.check, on: node.name)
+            return found.flatMap { $0.span > 0 ? (node, $0) : nil }
         }
     }
 }

@@ -4,11 +4,12 @@ extension ConsulCall {
     /// Hands a request to what answers its path.
     func answer(_ route: ConsulRoute) throws(ConsulFault) {
         switch route {
-        case .key(let key):
+        case .key(let text):
+            let key = binaryKey ?? Array(text.utf8)
             switch method {
-            case .GET: try readKey(Array(key.utf8))
-            case .PUT: try putKey(Array(key.utf8))
-            default: try deleteKey(Array(key.utf8))
+            case .GET: try readKey(key)
+            case .PUT: try putKey(key)
+            default: try deleteKey(key)
             }
         case .transaction: try transact()
         case .register: try register()
@@ -21,7 +22,7 @@ extension ConsulCall {
         case .renewSession(let id): try renewSession(id)
         case .session(let id): try showSession(id)
         case .sessions: try showSessions { _ in true }
-        case .sessionsOfNode(let node): try showSessions { $0.node == node }
+        case .sessionsOfNode(let node): try showSessions { CatalogNames.areSame($0.node, node) }
         case .fireEvent(let name): try fire(name)
         case .events: try showEvents()
         case .queries(let id): try answerQueries(id)
@@ -31,6 +32,18 @@ extension ConsulCall {
         case .leader: respond(.json(.text(endpoint.leaderAddress)))
         case .peers: respond(.json(.texts(endpoint.memberAddresses)))
         case .datacenters: respond(.json(.texts([endpoint.server.settings.datacenter])))
+        }
+    }
+}
+
+extension ConsulRoute {
+    /// Whether the handler uses the connection or the event loop directly, and so cannot run on the
+    /// `RequestPool`. Such a handler must do little work itself. The reads that it passes to `find` still
+    /// move to the pool.
+    var needsEventLoop: Bool {
+        switch self {
+        case .key, .operators(.snapshot), .agent(.monitor), .agent(.leave): true
+        default: false
         }
     }
 }

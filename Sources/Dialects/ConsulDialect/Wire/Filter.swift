@@ -46,32 +46,48 @@ indirect enum Filter: Sendable {
         }
     }
 
-    func takes(_ element: JSONValue) -> Bool {
+    /// Evaluates the filter without a limit. Use `RequestFilter` for a filter that a client has sent.
+    func takes(_ element: JSONValue) -> Bool { (try? takes(element, within: .unlimited)) ?? false }
+
+    func takes(_ element: JSONValue, within budget: RequestBudget) throws -> Bool {
         switch self {
-        case .not(let filter): return !filter.takes(element)
-        case .all(let filters): return filters.allSatisfy { $0.takes(element) }
-        case .any(let filters): return filters.contains { $0.takes(element) }
+        case .not(let filter): return try !filter.takes(element, within: budget)
+        case .all(let filters): return try filters.allSatisfy { try $0.takes(element, within: budget) }
+        case .any(let filters): return try filters.contains { try $0.takes(element, within: budget) }
         case .matches(let selector, let test):
-            let found = Self.values(selector[...], in: element)
+            let found = try Self.values(selector[...], in: element, budget)
             switch test {
             case .isEmpty: return found.allSatisfy(Self.isEmpty)
-            case .equals(let text): return found.contains { Self.text($0) == text }
-            case .contains(let text): return found.contains { Self.contains($0, text) }
+            case .equals(let text): return found.contains { Self.equals($0, text) }
+            case .contains(let text): return try found.contains { try Self.contains($0, text, budget) }
             case .resembles(let pattern):
-                return found.contains { Self.text($0).map(pattern.isFound) ?? false }
+                return try found.compactMap(Self.text).contains {
+                    try pattern.isFound(in: $0, within: budget)
+                }
             }
         }
     }
 
     /// Of a list those of every element.
-    private static func values(_ selector: ArraySlice<String>, in value: JSONValue) -> [JSONValue] {
+    private static func values(_ selector: ArraySlice<String>, in value: JSONValue, _ budget: RequestBudget)
+        throws
+        -> [JSONValue]
+    {
+        try budget.charge(steps: 8)
         guard let name = selector.first else { return [value] }
         switch value {
-        case .list(let elements): return elements.flatMap { values(selector, in: $0) }
+        case .list(let elements): return try elements.flatMap { try values(selector, in: $0, budget) }
         case .members(let members):
-            return members.first { $0.name == name }.map { values(selector.dropFirst(), in: $0.value) } ?? []
+            try budget.charge(steps: members.count)
+            guard let member = members.first(where: { $0.name == name }) else { return [] }
+            return try values(selector.dropFirst(), in: member.value, budget)
         default: return []
         }
+    }
+
+    /// Compares bytes, because `String` treats different Unicode normal forms as equal.
+    private static func equals(_ value: JSONValue, _ text: String) -> Bool {
+        Self.text(value)?.utf8.elementsEqual(text.utf8) ?? false
     }
 
     private static func text(_ value: JSONValue) -> String? {
@@ -92,12 +108,19 @@ indirect enum Filter: Sendable {
         }
     }
 
-    private static func contains(_ value: JSONValue, _ text: String) -> Bool {
+    private static func contains(_ value: JSONValue, _ text: String, _ budget: RequestBudget) throws -> Bool {
         switch value {
-        case .list(let elements): elements.contains { Self.text($0) == text }
-        case .members(let members): members.contains { $0.name == text }
-        case .text(let whole): whole.contains(text)
-        default: false
+        case .list(let elements):
+            try budget.charge(steps: elements.count)
+            return elements.contains { equals($0, text) }
+        case .members(let members):
+            try budget.charge(steps: members.count)
+            return members.contains { $0.name.utf8.elementsEqual(text.utf8) }
+        case .text(let whole):
+            // At worst the search compares the whole text at every position.
+            try budget.charge(steps: whole.utf8.count * (2 + text.utf8.count / 8))
+            return whole.contains(text)
+        default: return false
         }
     }
 }
@@ -110,9 +133,12 @@ private struct FilterParser {
     }
 
     private static let deepest = 50
+    /// Bounds the memory of the compiled regular expressions of one filter.
+    private static let maxPatternSteps: Int = 20_000
 
     private var tokens: [Token] = []
     private var place = 0
+    private var patternSteps: Int = 0
     private var broken: String?
 
     init(_ text: String) {
@@ -221,12 +247,20 @@ private struct FilterParser {
             test = .contains(try self.value())
         } else if take(.word("matches")) {
             let text = try self.value()
-            do { test = .resembles(try Pattern(text)) } catch {
+            let pattern: Pattern
+            do { pattern = try Pattern(text) } catch {
                 throw Filter.Fault(
                     text:
                         "Failed to compile regular expression for match expression value: \(text): \(error.text)"
                 )
             }
+            patternSteps += pattern.stepCount
+            guard patternSteps <= Self.maxPatternSteps else {
+                throw Filter.Fault(
+                    text:
+                        "the regular expressions compile to more than \(Self.maxPatternSteps) steps in total")
+            }
+            test = .resembles(pattern)
         } else {
             throw fault("\"==\", \"!=\", \"in\", \"contains\", \"is\" or \"matches\"")
         }

@@ -25,16 +25,36 @@ struct Pattern: Sendable {
         var isInverted = false
         var ignoresCase = false
 
-        func has(_ scalar: Unicode.Scalar) -> Bool {
-            var forms = [scalar.value]
-            if ignoresCase {
-                let properties = scalar.properties
-                for mapping in [properties.lowercaseMapping, properties.uppercaseMapping]
-                where mapping.unicodeScalars.count == 1 {
-                    forms += mapping.unicodeScalars.map(\.value)
-                }
+        fileprivate func has(_ forms: CaseForms) -> Bool {
+            for range in ranges
+            where range.contains(forms.exact)
+                || ignoresCase && (range.contains(forms.lower) || range.contains(forms.upper))
+            {
+                return !isInverted
             }
-            return ranges.contains { range in forms.contains { range.contains($0) } } != isInverted
+            return isInverted
+        }
+    }
+
+    /// A character of the text in both letter cases. It is computed once for all threads.
+    fileprivate struct CaseForms {
+        let exact: UInt32
+        private(set) var lower: UInt32
+        private(set) var upper: UInt32
+
+        init(_ scalar: Unicode.Scalar) {
+            (exact, lower, upper) = (scalar.value, scalar.value, scalar.value)
+            if scalar.isASCII {
+                if exact | 0x20 >= 0x61, exact | 0x20 <= 0x7A {
+                    (lower, upper) = (exact | 0x20, exact & ~0x20)
+                }
+                return
+            }
+            func single(_ mapping: String) -> UInt32? {
+                mapping.unicodeScalars.count == 1 ? mapping.unicodeScalars.first?.value : nil
+            }
+            lower = single(scalar.properties.lowercaseMapping) ?? lower
+            upper = single(scalar.properties.uppercaseMapping) ?? upper
         }
     }
 
@@ -42,20 +62,38 @@ struct Pattern: Sendable {
 
     private let steps: [Step]
     private let groups: Int
+    /// The cost of one step, in steps of a `RequestBudget`. It grows with the largest character class.
+    private let stepCost: Int
+
+    var stepCount: Int { steps.count }
+
+    /// An upper estimate of the work to compile `text`, in which a repetition visits its operand up to 1,000
+    /// times.
+    static func compilationUnits(of text: String) -> Int { text.utf8.count * 4 }
 
     init(_ text: String) throws(Fault) {
         var parser = PatternParser(text)
         steps = try parser.whole()
         groups = parser.groups
+        stepCost = steps.reduce(1) { cost, step in
+            if case .take(let characters) = step { max(cost, characters.ranges.count / 8) } else { cost }
+        }
     }
 
     /// Whether it is found anywhere in the text.
-    func isFound(in text: String) -> Bool { find(in: text, notes: []) != nil }
+    func isFound(in text: String) -> Bool { (try? isFound(in: text, within: .unlimited)) ?? false }
+
+    func isFound(in text: String, within budget: RequestBudget) throws -> Bool {
+        try find(in: text, notes: [], budget) != nil
+    }
 
     /// The whole match and what its groups have taken, as Go's first match has them; nil where there is none.
-    func groups(in text: String) -> [String]? {
+    func groups(in text: String) -> [String]? { try? groups(in: text, within: .unlimited) }
+
+    func groups(in text: String, within budget: RequestBudget) throws -> [String]? {
         let scalars = Array(text.unicodeScalars)
-        guard let notes = find(in: text, notes: Array(repeating: -1, count: 2 * (groups + 1))) else {
+        guard let notes = try find(in: text, notes: Array(repeating: -1, count: 2 * (groups + 1)), budget)
+        else {
             return nil
         }
         return stride(from: 0, to: notes.count, by: 2).map { place in
@@ -65,7 +103,8 @@ struct Pattern: Sendable {
     }
 
     /// - Parameter empty: what a thread begins with; without any the first end that is found will do.
-    private func find(in text: String, notes empty: [Int]) -> [Int]? {
+    private func find(in text: String, notes empty: [Int], _ budget: RequestBudget) throws -> [Int]? {
+        try budget.charge(steps: 32 + text.utf8.count / 4 + steps.count / 16)
         let scalars = Array(text.unicodeScalars)
         var (threads, next) = (Threads(count: steps.count), Threads(count: steps.count))
         var found: [Int]?
@@ -78,9 +117,13 @@ struct Pattern: Sendable {
             }
             if found != nil, empty.isEmpty || threads.open.isEmpty { return found }
             guard place < scalars.count else { break }
+            // A thread that passes a group boundary copies its notes.
+            let characterCost = scalars[place].isASCII ? 1 : 16
+            try budget.charge(steps: characterCost + threads.visitedCount * (stepCost + empty.count / 16))
+            let forms = CaseForms(scalars[place])
             next.removeAll()
             for (step, notes) in threads.open {
-                guard case .take(let characters) = steps[step], characters.has(scalars[place]) else {
+                guard case .take(let characters) = steps[step], characters.has(forms) else {
                     continue
                 }
                 if let end = add(step + 1, notes, to: &next, scalars, place + 1) {
@@ -97,10 +140,14 @@ struct Pattern: Sendable {
     /// Threads that wait for a character, the ones that count more first.
     private struct Threads {
         var open: [(step: Int, notes: [Int])] = []
+        /// The stack of `add`, which is kept here so that its memory is reused.
+        var pending: [(step: Int, notes: [Int])] = []
         private var seen: [Bool]
         private var places: [Int] = []
 
         init(count: Int) { seen = Array(repeating: false, count: count) }
+
+        var visitedCount: Int { places.count }
 
         mutating func isNew(_ step: Int) -> Bool {
             guard !seen[step] else { return false }
@@ -120,8 +167,9 @@ struct Pattern: Sendable {
     private func add(
         _ first: Int, _ notes: [Int], to threads: inout Threads, _ text: [Unicode.Scalar], _ place: Int
     ) -> [Int]? {
-        var open = [(first, notes)]
-        while let (step, before) = open.popLast() {
+        threads.pending.removeAll(keepingCapacity: true)
+        threads.pending.append((first, notes))
+        while let (step, before) = threads.pending.popLast() {
             guard threads.isNew(step) else { continue }
             var notes = before
             let goesOn: Bool
@@ -133,7 +181,8 @@ struct Pattern: Sendable {
                 if !notes.isEmpty { notes[1] = place }
                 return notes
             case .fork(let one, let other):
-                open += [(other, notes), (one, notes)]
+                threads.pending.append((other, notes))
+                threads.pending.append((one, notes))
                 goesOn = false
             case .note(let number):
                 if !notes.isEmpty { notes[number] = place }
@@ -145,7 +194,7 @@ struct Pattern: Sendable {
                 let after = place < text.count && Self.isOfWord(text[place])
                 goesOn = (before != after) == isWanted
             }
-            if goesOn { open.append((step + 1, notes)) }
+            if goesOn { threads.pending.append((step + 1, notes)) }
         }
         return nil
     }
