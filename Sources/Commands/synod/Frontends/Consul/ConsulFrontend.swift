@@ -8,7 +8,7 @@ import TextForms
 
 /// Consul's clients.
 struct ConsulFrontend: Frontend {
-    static var flags: [ServerFlag] { consulFlags }
+    static var flags: [ServerFlag] { consulFlags + RequestLimits.flags }
     static var api: APIFlags? {
         APIFlags(name: "consul", listenFlags: ["listen-consul", "listen-consul-https", "listen-consul-dns"])
     }
@@ -59,6 +59,7 @@ struct ConsulFrontend: Frontend {
             server.nameServers.append(try Self.nameServer(text))
         }
         server.stop = { kill(getpid(), SIGTERM) }
+        server.requestLimits = try RequestLimits(values)
     }
 
     /// An address of IPv4 or IPv6, which has brackets where a port follows.

@@ -1,0 +1,42 @@
+import ConsulDialect
+
+extension RequestLimits {
+    static var flags: [ServerFlag] {
+        let defaults = RequestLimits()
+        return [
+            ServerFlag(
+                name: "consul-max-request-work", section: .consul, kind: .unsigned,
+                standard: "\(defaults.maxWorkUnits)",
+                help:
+                    "Maximum work of one Consul request or DNS query. A unit is one row of the store, 256 bytes of it, "
+                    + "or 64 steps of a filter."),
+            ServerFlag(
+                name: "consul-max-response-bytes", section: .consul, kind: .unsigned,
+                standard: "\(defaults.maxResponseBytes)",
+                help:
+                    "Maximum bytes that one Consul request may load from the store or return. Snapshots are exempt."
+            ),
+            ServerFlag(
+                name: "consul-max-queued-requests", section: .consul, kind: .unsigned,
+                standard: "\(defaults.maxQueuedRequests)",
+                help:
+                    "Maximum number of costly Consul reads that wait for a worker thread. Writes and DNS queries may "
+                    + "each queue an eighth of it."),
+        ]
+    }
+
+    init(_ values: FlagValues) throws(UsageError) {
+        // Lower limits would have no effect on the requests that an event loop serves by itself.
+        func number(_ flag: String, atLeast minimum: Int) throws(UsageError) -> Int {
+            let number = try values.number(flag)
+            guard number >= minimum else {
+                throw UsageError(message: "--\(flag) must be at least \(minimum)")
+            }
+            return number
+        }
+        self.init()
+        maxWorkUnits = try number("consul-max-request-work", atLeast: 1000)
+        maxResponseBytes = try number("consul-max-response-bytes", atLeast: 256 << 10)
+        maxQueuedRequests = try number("consul-max-queued-requests", atLeast: 1)
+    }
+}
