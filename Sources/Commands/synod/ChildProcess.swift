@@ -7,9 +7,11 @@ struct ChildProcess {
     /// - Parameters:
     ///   - words: a command and its arguments, which a shell reads as one line if it is used.
     ///   - input: a descriptor that it reads from, and which stays with the caller.
-    init(_ words: [String], usesShell: Bool, adding variables: [(String, String)], input: Int32)
-        throws(UsageError)
-    {
+    ///   - leadsGroup: whether it starts a new process group, whose ID is then `id`.
+    init(
+        _ words: [String], usesShell: Bool, adding variables: [(String, String)], input: Int32,
+        leadsGroup: Bool = false
+    ) throws(UsageError) {
         let shell = ServeCommand.environment["SHELL"].flatMap { $0.isEmpty ? nil : $0 } ?? "/bin/sh"
         let arguments = usesShell ? [shell, "-c", words.joined(separator: " ")] : words
         let environment = ServeCommand.environment.merging(variables) { $1 }.map { "\($0.key)=\($0.value)" }
@@ -27,7 +29,8 @@ struct ChildProcess {
         sigaddset(&usual, SIGPIPE)
         posix_spawnattr_setsigmask(&attributes, &none)
         posix_spawnattr_setsigdefault(&attributes, &usual)
-        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
+        let flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (leadsGroup ? POSIX_SPAWN_SETPGROUP : 0)
+        posix_spawnattr_setflags(&attributes, Int16(flags))
         var argv: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]
         var envp: [UnsafeMutablePointer<CChar>?] = environment.map { strdup($0) } + [nil]
         defer { for pointer in argv + envp { free(pointer) } }
@@ -48,10 +51,15 @@ struct ChildProcess {
             let ended = waitpid(id, &status, isAwaited ? 0 : WNOHANG)
             if ended < 0, errno == EINTR { continue }
             guard ended == id else { return ended == 0 ? nil : "" }
-            let signal = status & 0x7f
-            if signal != 0 { return "signal: \(String(cString: strsignal(signal)).lowercased())" }
-            let code = (status >> 8) & 0xff
-            return code == 0 ? "" : "exit status \(code)"
+            return Self.describe(status)
         }
+    }
+
+    /// Describes a status from waitpid(2) in Go's words; empty for success.
+    static func describe(_ status: Int32) -> String {
+        let signal = status & 0x7f
+        if signal != 0 { return "signal: \(String(cString: strsignal(signal)).lowercased())" }
+        let code = (status >> 8) & 0xff
+        return code == 0 ? "" : "exit status \(code)"
     }
 }

@@ -1,7 +1,6 @@
 import ArgumentParser
 import ChubbyProtocol
 import Glibc
-import NIOPosix
 import SynodClient
 
 /// `synod chubby`: a cell's files and locks from a shell.
@@ -142,37 +141,28 @@ struct ChubbyCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Hold a file's lock while a command runs, or until a signal comes.",
             discussion:
-                "The command finds the sequencer in SYNOD_SEQUENCER and its generation in SYNOD_FENCE. It gets SIGTERM if the lock is lost."
+                "The command finds the sequencer in SYNOD_SEQUENCER and its generation in SYNOD_FENCE. "
+                + "It runs in its own process group, which gets SIGTERM and then SIGKILL before the lock can pass "
+                + "to another client."
         )
         @OptionGroup var options: CellOptions
         @Flag(help: "Together with other readers.") var shared = false
         @Option(help: "Seconds for which nobody gets the lock if this client fails with it.") var delay:
             UInt16 = 0
+        @Option(help: "Seconds between SIGTERM and SIGKILL when the command has to stop.") var grace: UInt16 =
+            LockedJob.defaultGraceSeconds
         @Argument var path: String
         @Argument(parsing: .postTerminator) var command: [String] = []
 
         func run() throws {
+            guard command.isEmpty else { return try ChubbyJobLock().run(self) }
             try options.run("chubby lock", for: path) { [self] cell in
                 try await cell.withLock(path, shared: shared, lockDelay: .seconds(delay)) {
-                    try await hold($0)
+                    sequencer -> Void in
+                    writeAll("\(sequencer)\n", to: 1)
+                    while true { try await Task.sleep(for: .seconds(3600)) }
                 }
             }
-        }
-
-        private func hold(_ sequencer: Sequencer) async throws {
-            guard !command.isEmpty else {
-                writeAll("\(sequencer)\n", to: 1)
-                while true { try await Task.sleep(for: .seconds(3600)) }
-            }
-            let variables = [("SYNOD_SEQUENCER", "\(sequencer)"), ("SYNOD_FENCE", "\(sequencer.generation)")]
-            let child = try ChildProcess(command, usesShell: false, adding: variables, input: 0)
-            // The lock is given back only when the child has ended.
-            let code = await withTaskCancellationHandler {
-                await child.exitCode()
-            } onCancel: {
-                kill(child.id, SIGTERM)
-            }
-            if code != 0 { throw ExitCode(code) }
         }
     }
 
@@ -233,16 +223,3 @@ struct ChubbyCommand: ParsableCommand {
 }
 
 extension Sequencer: ExpressibleByArgument {}
-
-extension ChildProcess {
-    /// As a shell tells it.
-    fileprivate func exitCode() async -> Int32 {
-        await withCheckedContinuation { waiter in
-            NIOThreadPool.singleton.submit { [id] _ in
-                var status: Int32 = 0
-                while waitpid(id, &status, 0) < 0, errno == EINTR {}
-                waiter.resume(returning: status & 0x7F == 0 ? (status >> 8) & 0xFF : 128 + (status & 0x7F))
-            }
-        }
-    }
-}

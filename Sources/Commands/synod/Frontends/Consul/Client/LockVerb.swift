@@ -12,6 +12,7 @@ enum LockVerb {
             "Run CHILD as soon as, and as long as, the lock below PREFIX is held. It finds CONSUL_LOCK_HELD=true.",
         flags: [
             .option("child-exit-code", .bool, "Exit with 2 where the child failed."),
+            .option("grace", .duration, "Time between SIGTERM and SIGKILL when the child has to stop; 5s."),
             .option(
                 "monitor-retry", .unsigned,
                 "How often the server may fail to answer before the lock counts as lost; 3."),
@@ -23,24 +24,28 @@ enum LockVerb {
             .option("try", .duration, "As -timeout."), .option("verbose", .bool, "Say what is done."),
         ], body: run)
 
-    private static let timeToLive = 15
-    /// Between the request to end and the end.
-    private static let graceSeconds = 5
+    fileprivate static let timeToLive = 15
 
     private static func run(_ line: VerbLine, _ caller: ConsulCaller) throws {
         guard line.words.count > 1 else {
             throw UsageError(message: "Key prefix and child command must be specified")
         }
-        let signals = Signals([SIGINT, SIGTERM, SIGHUP, SIGCHLD])
+        let signals = LockedJob.blockSignals()
         let (prefix, words) = (String(line.words[0].trimmingSlashes()), Array(line.words.dropFirst()))
         let limit = max(1, Int(line.text("n") ?? "") ?? 1)
         func say(_ text: String) { if line.has("verbose") { writeAll(text + "\n", to: 1) } }
         let name =
             line.text("name") ?? "Consul lock for '\(words.joined(separator: " "))' at '\(line.words[0])'"
-        let request = JSONValue.object([
-            "Name": .text(name), "TTL": .text("\(timeToLive)s"),
-            "Behavior": .text(limit == 1 ? SoleHolder.behavior : SeveralHolders.behavior),
-        ])
+        // A failed node check would end the session early. A lock-delay covers that for a sole holder, but a
+        // semaphore has none, so its sessions depend on their TTL alone.
+        let checks: [JSONValue.Member] =
+            limit == 1
+            ? [] : [.init(name: "Checks", value: .list([])), .init(name: "NodeChecks", value: .list([]))]
+        let request = JSONValue.members(
+            JSONValue.object([
+                "Name": .text(name), "TTL": .text("\(timeToLive)s"), "LockDelay": .text("\(timeToLive)s"),
+                "Behavior": .text(limit == 1 ? SoleHolder.behavior : SeveralHolders.behavior),
+            ]).fields + checks)
         say("Setting up lock at path: \(prefix)/.lock")
         let failure = "Lock acquisition failed"
         let created = try caller.ask(
@@ -51,29 +56,33 @@ enum LockVerb {
             ? SoleHolder(key: "\(prefix)/.lock", session: session, caller: caller)
             : SeveralHolders(prefix: prefix, limit: limit, session: session, caller: caller)
         let watch = LockWatch(holders, session, caller, retries: Int(line.text("monitor-retry") ?? "") ?? 3)
+        // Without a reachable server, each further request would only wait for its timeout.
+        var isCutOff = false
         defer {
             watch.end()
-            _ = try? caller.ask("session/destroy/\(session)", .PUT)
+            if !isCutOff { _ = try? caller.ask("session/destroy/\(session)", .PUT) }
         }
         say("Attempting lock acquisition")
-        do { try acquire(line, holders, session, caller, signals) } catch let error as UsageError {
+        do { try acquire(line, holders, watch, signals) } catch let error as UsageError {
             throw error.exitCode == 1 && error.message != abandoned
                 ? UsageError(message: "\(failure): \(error.message)") : error
         }
         watch.begin()
         say("Starting handler")
-        let result: Result<String, UsageError>
+        let result: Result<LockedJob.Outcome, UsageError>
         do throws(UsageError) { result = .success(try runChild(words, line, watch, signals)) } catch {
             result = .failure(error)
         }
         say("Child terminated, releasing lock")
         watch.end()
+        isCutOff = (try? result.get())?.interruption == .lockExpiring
         do {
-            say(try holders.release() ? "Cleanup aborted, lock in use" : "Cleanup succeeded")
+            if !isCutOff { say(try holders.release() ? "Cleanup aborted, lock in use" : "Cleanup succeeded") }
         } catch { writeAll("Lock release failed: \((error as? UsageError)?.message ?? "\(error)")\n", to: 2) }
         let text =
             switch result {
-            case .success(let end): end.isEmpty ? "" : "Error running handler: \(end)"
+            case .success(let outcome):
+                outcome.status == 0 ? "" : "Error running handler: \(ChildProcess.describe(outcome.status))"
             case .failure(let error): error.message
             }
         guard !text.isEmpty else { return }
@@ -84,8 +93,7 @@ enum LockVerb {
     private static let abandoned = "Shutdown triggered or timeout during lock acquisition"
 
     private static func acquire(
-        _ line: VerbLine, _ holders: any LockHolders, _ session: String, _ caller: ConsulCaller,
-        _ signals: Signals
+        _ line: VerbLine, _ holders: any LockHolders, _ watch: LockWatch, _ signals: Signals
     ) throws {
         let limit = (line.text("timeout") ?? line.text("try")).flatMap(GoDuration.nanoseconds) ?? 0
         let start = ContinuousClock.now
@@ -94,33 +102,34 @@ enum LockVerb {
                 limit > 0 ? .nanoseconds(limit) - (ContinuousClock.now - start) : .seconds(timeToLive)
             let left = min(rest, .seconds(timeToLive / 3))
             guard left > .zero else { throw UsageError(message: abandoned) }
-            if try holders.acquire(waiting: max(1, Int(left / .milliseconds(1)))) { return }
-            if let signal = signals.wait(milliseconds: 0), signal != SIGCHLD {
+            let isHeld = try holders.acquire(waiting: max(1, Int(left / .milliseconds(1))))
+            // The job starts with a full TTL, however long the last attempt took.
+            try watch.renew()
+            if isHeld { return }
+            if LockedJob.terminationSignal(from: signals, milliseconds: 0) != nil {
                 throw UsageError(message: abandoned)
             }
-            _ = try caller.ask("session/renew/\(session)", .PUT)
         }
     }
 
-    /// How the child ended. It is asked to end where the lock is lost or somebody ends this program, and made to after a while.
     private static func runChild(
         _ words: [String], _ line: VerbLine, _ watch: LockWatch, _ signals: Signals
-    ) throws(UsageError) -> String {
+    ) throws(UsageError) -> LockedJob.Outcome {
         let nothing = open("/dev/null", O_RDONLY | O_CLOEXEC)
         defer { close(nothing) }
-        let child = try ChildProcess(
-            words, usesShell: line.usesShell, adding: [("CONSUL_LOCK_HELD", "true")],
-            input: line.has("pass-stdin") ? 0 : nothing)
-        var askedAt: ContinuousClock.Instant?
-        while true {
-            if let end = child.end() { return end }
-            let signal = signals.wait(milliseconds: 200)
-            if askedAt == nil, watch.isLost || (signal != nil && signal != SIGCHLD) {
-                if watch.isLost { writeAll("Lock lost, killing child\n", to: 2) }
-                kill(child.id, SIGTERM)
-                askedAt = .now
+        let grace = line.text("grace").flatMap(GoDuration.nanoseconds).map {
+            Duration.nanoseconds(max(0, $0))
+        }
+        let job = LockedJob(
+            words: words, usesShell: line.usesShell, variables: [("CONSUL_LOCK_HELD", "true")],
+            input: line.has("pass-stdin") ? 0 : nothing,
+            grace: grace ?? .seconds(LockedJob.defaultGraceSeconds))
+        return try job.run(under: watch.status, signals: signals) { interruption in
+            if interruption == .lockLost {
+                writeAll("Lock lost, killing child\n", to: 2)
+            } else if interruption == .lockExpiring {
+                writeAll("Lock lost, killing child: the session cannot be renewed\n", to: 2)
             }
-            if let askedAt, ContinuousClock.now - askedAt > .seconds(graceSeconds) { kill(child.id, SIGKILL) }
         }
     }
 }
@@ -131,24 +140,31 @@ private final class LockWatch: Sendable {
     private let session: String
     private let caller: ConsulCaller
     private let retries: Int
-    private let state = Mutex((isLost: false, isOver: false))
+    private let isOver: Mutex<Bool> = Mutex(false)
+    let status: LockStatus = LockStatus()
 
     init(_ holders: any LockHolders, _ session: String, _ caller: ConsulCaller, retries: Int) {
         (self.holders, self.session, self.caller, self.retries) = (holders, session, caller, retries)
     }
 
-    var isLost: Bool { state.withLock { $0.isLost } }
+    func end() { isOver.withLock { $0 = true } }
 
-    func end() { state.withLock { $0.isOver = true } }
+    func renew() throws {
+        let now = ContinuousClock.now
+        _ = try caller.ask("session/renew/\(session)", .PUT)
+        // The session now lasts for its TTL. If it is invalidated earlier, its equally long lock-delay runs.
+        // The margin covers clock drift and lets SIGKILL take effect. Renewals are at most 5.4 s apart.
+        status.extend(to: now + .seconds(LockVerb.timeToLive) - .milliseconds(400), warning: .seconds(5))
+    }
 
     func begin() { NIOThreadPool.singleton.submit { _ in self.watch() } }
 
     private func watch() {
         var failures = 0
-        while !state.withLock({ $0.isOver }) {
+        while !isOver.withLock({ $0 }) {
             do {
                 guard try holders.isHeld(waiting: 5000) else { break }
-                _ = try caller.ask("session/renew/\(session)", .PUT)
+                try renew()
                 failures = 0
             } catch {
                 failures += 1
@@ -156,7 +172,7 @@ private final class LockWatch: Sendable {
                 ConsulCaller.pause(seconds: 1)
             }
         }
-        state.withLock { $0.isLost = !$0.isOver }
+        status.markLost()
     }
 }
 

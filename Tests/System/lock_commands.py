@@ -1,0 +1,159 @@
+#!/usr/bin/env python3
+"""`synod chubby lock` and `synod consul lock` stop the job's whole process group before the lock passes on.
+
+With `--long`, the test also waits 45 s for the next holder of a Consul lock whose holder is cut off.
+"""
+
+import contextlib
+import os
+import pty
+import select
+import shlex
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+from harness import places
+from harness.cells import Cell
+from harness.relay import Relay
+from harness.report import Report, expect
+from harness.servers import free_port, until
+from harness.terminal import Terminal
+
+# Ignores the signals that ask it to stop, and holds a file lock for as long as it lives.
+WORKER = """
+import fcntl, os, signal, sys, time
+signal.signal(signal.SIGTERM, lambda *_: os.write(1, b"asked\\n"))
+signal.signal(signal.SIGHUP, signal.SIG_IGN)
+file = open(sys.argv[1], "w")
+fcntl.flock(file, fcntl.LOCK_EX)
+file.write("working"); file.flush()
+os.write(1, b"working\\n")
+time.sleep(90)
+"""
+# Exits with an error if a worker still lives.
+PROBE = "import fcntl, sys; fcntl.flock(open(sys.argv[1]), fcntl.LOCK_EX | fcntl.LOCK_NB); print('alone')"
+
+# Makes the command that runs a shell line under the lock of that name, through that port.
+LockCommand = Callable[[str, str, int], list[str]]
+
+
+def chubby_lock(name: str, line: str, port: int) -> list[str]:
+    return [places.synod(), "chubby", "lock", f"--endpoints=127.0.0.1:{port}", "--grace=1", f"/ls/local/{name}",
+            "--", "sh", "-c", line]
+
+
+def consul_lock(name: str, line: str, port: int) -> list[str]:
+    return [places.synod(), "consul", "lock", f"-http-addr=127.0.0.1:{port}", "-grace=1s", "-pass-stdin", "-shell=false",
+            name, "sh", "-c", line]
+
+
+def python(program: str, path: str) -> str:
+    return shlex.join([sys.executable, "-c", program, path])
+
+
+@contextlib.contextmanager
+def holder(lock: LockCommand, port: int, then: str = "wait") -> Iterator[tuple[Terminal, str, str]]:
+    """A holder whose job has a worker in the background; also the lock's name and the probe's shell line."""
+    with tempfile.NamedTemporaryFile(prefix="job") as file:
+        name = os.path.basename(file.name)
+        with Terminal(None, *lock(name, f"{python(WORKER, file.name)} & {then}", port)) as first:
+            first.wait("^working")
+            yield first, name, python(PROBE, file.name)
+
+
+def expect_alone(command: list[str]) -> None:
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90)
+    expect(done.stdout == "alone\n", f"the next job ran beside the first: {done.stderr[-200:]}")
+
+
+def signalled(lock: LockCommand, port: int, number: int) -> None:
+    with holder(lock, port) as (first, name, probe):
+        first.process.send_signal(number)
+        expect_alone(lock(name, probe, port))
+        first.process.wait(30)
+        until(10, lambda: "asked" in first.lines, f"the worker got no SIGTERM: {first.lines}")
+
+
+def leader_exits(lock: LockCommand, port: int) -> None:
+    with holder(lock, port, then="read line; echo got $line") as (first, name, probe):
+        first.type("input")
+        expect_alone(lock(name, probe, port))
+        expect(first.process.wait(30) == 0, f"the command failed: {first.lines}")
+        until(10, lambda: "got input" in first.lines, f"the job did not read its standard input: {first.lines}")
+
+
+def killed(lock: LockCommand, port: int) -> None:
+    with holder(lock, port) as (first, _, probe):
+        first.kill()
+        until(20, lambda: subprocess.run(["sh", "-c", probe], capture_output=True).returncode == 0, "the job outlives its holder")
+
+
+def cut_off(lock: LockCommand, port: int, relay: Relay, relay_port: int) -> None:
+    with holder(lock, relay_port) as (first, name, probe):
+        relay.fall_silent()
+        if lock is chubby_lock or "--long" in sys.argv:
+            expect_alone(lock(name, probe, port))
+        first.process.wait(40)
+        expect_alone(["sh", "-c", probe])
+        until(10, lambda: "asked" in first.lines and "renew" in "".join(first.lines), f"no SIGTERM or no reason: {first.lines}")
+
+
+def on_terminal(lock: LockCommand, port: int, is_in_script: bool) -> None:
+    """At a shell prompt the job reads the terminal, Ctrl-Z suspends it, `fg` resumes it, and Ctrl-C stops it."""
+    line = shlex.join(lock(f"terminal{is_in_script}", "while read line; do echo got-$line; done", port))
+    if is_in_script:
+        line = shlex.join(["sh", "-c", f"{line}; read line; echo script-$line"])
+    main_side, shell_side = pty.openpty()
+    shell = subprocess.Popen(["setsid", "--ctty", "bash", "--norc", "--noediting", "-i"], stdin=shell_side, stdout=shell_side,
+                             stderr=shell_side, env={**os.environ, "PS1": "prompt>", "HISTFILE": "/dev/null"})
+    os.close(shell_side)
+
+    def enter(text: str, expected: str) -> None:
+        os.write(main_side, text.encode())
+        seen = ""
+        while expected not in seen:
+            expect(select.select([main_side], [], [], 30)[0], f"no {expected} after {text!r}: {seen}")
+            seen += os.read(main_side, 4096).decode()
+
+    try:
+        enter("", "prompt>")
+        enter(f"{line}\none\n", "got-one")
+        enter("\x1a", "prompt>")
+        enter("fg\ntwo\n", "got-two")
+        if is_in_script:
+            enter("\x04three\n", "script-three")
+        else:
+            enter("\x03", "prompt>")
+    finally:
+        os.close(main_side)
+        shell.kill()
+        shell.wait()
+
+
+def main() -> int:
+    report = Report("lock commands")
+    consul_port, chubby_relay_port, consul_relay_port = free_port(), free_port(), free_port()
+    with Cell(1, "--chubby-lease=6s", f"--listen-consul=127.0.0.1:{consul_port}") as cell:
+        chubby_port = int(cell.cell_endpoints.split(":")[1])
+        # The waits of the two cut-off holders overlap with the other tests.
+        with ThreadPoolExecutor(2) as pool:
+            kinds = (("chubby", chubby_lock, chubby_port, chubby_relay_port), ("consul", consul_lock, consul_port, consul_relay_port))
+            for kind, lock, port, relay_port in kinds:
+                pool.submit(report.check, f"{kind}: a holder that is cut off stops its job in time", cut_off, lock, port,
+                            Relay(relay_port, port), relay_port)
+            for kind, lock, port, _ in kinds:
+                for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+                    report.check(f"{kind}: {number.name} stops the whole job first", signalled, lock, port, number)
+                report.check(f"{kind}: processes that the command leaves behind are stopped first", leader_exits, lock, port)
+                report.check(f"{kind}: the job dies with a holder that is killed", killed, lock, port)
+                report.check(f"{kind}: the job uses the terminal", on_terminal, lock, port, False)
+                report.check(f"{kind}: the job uses the terminal of a script and returns it", on_terminal, lock, port, True)
+    return report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
