@@ -119,7 +119,7 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
     func variables() throws {
         #expect(
             try values(environment: ["SYNOD_NMAE": "b"]).notices == [
-                "unrecognized environment variable SYNOD_NMAE=b"
+                "unrecognized environment variable SYNOD_NMAE"
             ])
         #expect(try !values(environment: ["SYNOD_NAME": ""]).isGiven("name"))
         #expect(complaint { _ = try values(environment: ["SYNOD_SNAPSHOT_COUNT": "x"]) } != nil)

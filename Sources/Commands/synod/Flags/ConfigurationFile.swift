@@ -40,7 +40,7 @@ struct ConfigurationFile {
         }
         guard let flag = flags.first(where: { $0.names.contains(name) }), name != "config-file" else {
             let hint = NearestName.hint(name, in: flags.flatMap(\.names) + Self.groups.keys.sorted())
-            throw UsageError(message: "\(path): unknown key \(name)\(hint)")
+            throw UsageError(message: "\(path): unknown key \(Secrets.keyName(name))\(hint)")
         }
         guard var value = try text(of: node, name) else { return }
         switch flag.kind {
@@ -105,7 +105,7 @@ struct ConfigurationFile {
         }
         guard let flag = group.flags[key] else {
             let hint = NearestName.hint(key, in: group.flags.keys.sorted())
-            throw UsageError(message: "\(path): unknown key \(key) in \(name)\(hint)")
+            throw UsageError(message: "\(path): unknown key \(Secrets.keyName(key)) in \(name)\(hint)")
         }
         if !flag.isEmpty { return try take(flag, node) }
         guard !Self.asksForSomething(node) else {

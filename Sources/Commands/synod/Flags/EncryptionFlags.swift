@@ -31,6 +31,7 @@ struct EncryptionFlags {
     func settings(
         _ values: FlagValues, for urls: [ServerURL], _ notices: inout [String]
     ) throws(UsageError) -> TLSSettings? {
+        try refuseUnenforcedVerification(values, for: urls)
         let identity: TLSSettings.Identity
         if let stored = try Self.identity(certificate, key, values) {
             identity = stored
@@ -58,6 +59,36 @@ struct EncryptionFlags {
         settings.clientLimits.revocationList = path(revocationList)
         settings.clientLimits.hostNames = values.list(hostNames)
         settings.clientLimits.commonNames = commonNames.map(values.list) ?? []
+        try Self.applyVersionsAndCipherSuites(values, to: &settings)
+        return settings
+    }
+
+    /// Throws if a flag restricts the clients' certificates although no client would be asked for one.
+    private func refuseUnenforcedVerification(_ values: FlagValues, for urls: [ServerURL]) throws(UsageError)
+    {
+        guard let url = urls.first else { return }
+        let request =
+            values.isTrue(wantsCertificates)
+            ? wantsCertificates : values[authorities].isEmpty ? nil : authorities
+        let restriction = [revocationList, hostNames, commonNames].compactMap(\.self).first {
+            !values[$0].isEmpty
+        }
+        if let flag = request ?? restriction, !urls.contains(where: \.isEncrypted) {
+            throw UsageError(
+                message: "--\(flag) is not enforced on \(url.text), which has no TLS; use an https URL with "
+                    + "--\(certificate) and --\(key), or remove the flag")
+        }
+        if let restriction, request == nil {
+            throw UsageError(
+                message: "--\(restriction) is not enforced unless clients must present a certificate; "
+                    + "set --\(authorities) or remove the flag")
+        }
+    }
+
+    /// Applies `--tls-min-version`, `--tls-max-version` and `--cipher-suites`.
+    static func applyVersionsAndCipherSuites(_ values: FlagValues, to settings: inout TLSSettings)
+        throws(UsageError)
+    {
         let least: TLSSettings.Version = values["tls-min-version"] == "TLS1.3" ? .tls13 : .tls12
         let most: TLSSettings.Version = values["tls-max-version"] == "TLS1.2" ? .tls12 : .tls13
         guard least <= most else {
@@ -73,6 +104,5 @@ struct EncryptionFlags {
             )
         }
         if !suites.isEmpty { settings.cipherSuites = suites }
-        return settings
     }
 }

@@ -2,6 +2,7 @@
 ///
 /// The order is etcd's: a configuration file overrides everything else; a flag given both on the command
 /// line and in the environment is an error, because one of the two is not what the operator thinks.
+/// Unlike etcd, the server does not start if the file would override a security setting.
 struct FlagValues: Equatable, Sendable {
     /// By the flag's own name; only what was given.
     private(set) var given: [String: String] = [:]
@@ -22,7 +23,9 @@ struct FlagValues: Equatable, Sendable {
         standards = Dictionary((serverFlags + flags).map { ($0.name, $0.standard) }) { $1 }
         let line = try GoSyntax.parse(arguments, flags: flags)
         if let stray = line.rest.first {
-            throw UsageError(message: "'\(stray)' is not a valid flag")
+            // A space after the equals sign separates a secret from its flag.
+            let previous = arguments.dropLast(line.rest.count).last ?? ""
+            throw UsageError(message: "'\(Secrets.display(stray, of: previous + stray))' is not a valid flag")
         }
         let environmentValues = try Self.values(
             in: environment, prefix: prefix, flags: flags, notices: &notices)
@@ -43,6 +46,17 @@ struct FlagValues: Equatable, Sendable {
                     "the configuration file overrides these flags: \(ignored.joined(separator: ", "))")
             }
             let file = try ConfigurationFile(text: try read(path), path: path, flags: flags)
+            for flag in flags where flag.isSecuritySetting {
+                guard let value = given[flag.name],
+                    !flag.isEquivalent(value, file.values[flag.name] ?? flag.standard)
+                else { continue }
+                let source =
+                    line.values[flag.name] == nil && environmentValues[flag.name] != nil
+                    ? "\(prefix)_\(ServerFlag.environmentSuffix(flag.name))" : "--\(flag.name)"
+                throw UsageError(
+                    message: "\(source) is a security setting that the configuration file would override; "
+                        + "set \(flag.name) in \(path) and nowhere else")
+            }
             given = file.values
             notices += file.notices
         }
@@ -73,7 +87,16 @@ struct FlagValues: Equatable, Sendable {
                     flag.names.contains { ServerFlag.environmentSuffix($0) == suffix }
                 })
             else {
-                notices.append("unrecognized environment variable \(variable)=\(value)")
+                let names = flags.filter(\.isSecuritySetting).flatMap(\.names).map(
+                    ServerFlag.environmentSuffix)
+                if !value.isEmpty, let meant = names.first(where: { Typo.isTypo(suffix, of: $0) }) {
+                    throw UsageError(
+                        message:
+                            "unrecognized environment variable \(variable) resembles the security setting "
+                            + "\(prefix)_\(meant); correct or unset it", exitCode: 2)
+                }
+                // The value is left out, because it may be a secret.
+                notices.append("unrecognized environment variable \(variable)")
                 continue
             }
             // Where an empty flag means nothing, an empty variable is an unset one; to etcd's scripts it always is.
@@ -94,16 +117,17 @@ struct FlagValues: Equatable, Sendable {
     private mutating func judge(_ flags: [ServerFlag]) throws(UsageError) {
         for flag in flags {
             guard let value = given[flag.name] else { continue }
+            let shown = Secrets.display(value, of: flag.name)
             switch flag.standing {
             case .used: break
             case .accepted(let reason):
                 if value != flag.standard {
-                    notices.append("--\(flag.name)=\(value) has no effect: \(reason)")
+                    notices.append("--\(flag.name)=\(shown) has no effect: \(reason)")
                 }
             case .refused(let harmless, let reason):
                 let normal = flag.kind == .bool ? GoSyntax.bool(value).map { "\($0)" } ?? value : value
                 if !harmless.contains(normal) {
-                    throw UsageError(message: "--\(flag.name)=\(value): \(reason)")
+                    throw UsageError(message: "--\(flag.name)=\(shown): \(reason)")
                 }
             }
         }

@@ -34,14 +34,16 @@ enum GoSyntax {
             if argument == "--" { break }
             let body = argument.dropFirst(argument.hasPrefix("--") ? 2 : 1)
             guard let first = body.first, first != "-", first != "=" else {
-                throw UsageError(message: "bad flag syntax: \(argument)", exitCode: 2)
+                let shown = Secrets.isSecret(argument) ? Secrets.keyName(argument) : argument
+                throw UsageError(message: "bad flag syntax: \(shown)", exitCode: 2)
             }
             let equals = body.firstIndex(of: "=")
             let name = String(body[..<(equals ?? body.endIndex)])
             var value = equals.map { String(body[body.index(after: $0)...]) }
             guard let flag = flags.first(where: { $0.names.contains(name) }) else {
                 let hint = NearestName.hint("--\(name)", in: flags.flatMap(\.names).map { "--\($0)" })
-                throw UsageError(message: "flag provided but not defined: -\(name)\(hint)", exitCode: 2)
+                throw UsageError(
+                    message: "flag provided but not defined: -\(Secrets.keyName(name))\(hint)", exitCode: 2)
             }
             if value == nil, flag.kind == .bool { value = "true" }
             if value == nil, index < arguments.count {

@@ -12,7 +12,18 @@ enum YAMLNode {
     /// Aliases can make a short text endless.
     private static let limits = (nodes: 100_000, depth: 32)
 
-    /// The first document of the text; null where there is none. `path` is for messages.
+    /// Whether anything but empty documents follows the one that the parser has loaded.
+    private static func hasFurtherContent(_ parser: UnsafeMutablePointer<yaml_parser_t>) -> Bool {
+        while true {
+            var document = yaml_document_t()
+            guard yaml_parser_load(parser, &document) == 1 else { return true }
+            defer { yaml_document_delete(&document) }
+            guard let root = yaml_document_get_root_node(&document)?.pointee else { return false }
+            if root.type != YAML_SCALAR_NODE || root.data.scalar.length > 0 { return true }
+        }
+    }
+
+    /// The only document of the text; null where there is none. `path` is for messages.
     init(_ text: String, path: String) throws(UsageError) {
         var (parser, document) = (yaml_parser_t(), yaml_document_t())
         // The parser keeps its own address.
@@ -21,7 +32,11 @@ enum YAMLNode {
             defer { yaml_parser_delete(parser) }
             return (Array(text.utf8) + [0]).withUnsafeBufferPointer { bytes in
                 yaml_parser_set_input_string(parser, bytes.baseAddress, bytes.count - 1)
-                guard yaml_parser_load(parser, &document) != 1 else { return nil }
+                if yaml_parser_load(parser, &document) == 1 {
+                    if !Self.hasFurtherContent(parser) { return nil }
+                    yaml_document_delete(&document)
+                    return "the settings after the first YAML document would be ignored; remove the --- line"
+                }
                 let words = [parser.pointee.context, parser.pointee.problem].compactMap(\.self)
                 return "line \(parser.pointee.problem_mark.line + 1): "
                     + words.map { String(cString: $0) }.joined(separator: ": ")

@@ -81,6 +81,10 @@ struct ServeCommand: Sendable {
         while case let count = fread(&chunk, 1, chunk.count, file), count > 0 {
             bytes += chunk[..<count]
         }
+        // A directory opens like a file, and must not count as an empty configuration.
+        guard ferror(file) == 0 else {
+            throw UsageError(message: "cannot read \(path): \(String(cString: strerror(errno)))")
+        }
         return text(of: bytes)
     }
 

@@ -48,10 +48,12 @@ struct ChubbyFrontend: Frontend {
         lease = TimeSpan(nanoseconds: UInt64(TimeAmount(span).nanoseconds))
         let authorities = values["chubby-ca-file"]
         if let identity = try EncryptionFlags.identity("chubby-cert-file", "chubby-key-file", values) {
-            encryption = TLSSettings(
+            var settings = TLSSettings(
                 identity: identity, authorities: authorities.isEmpty ? nil : .init(path: authorities))
-            encryption?.clientCertificates = authorities.isEmpty ? .none : .need
-            encryption?.protocols = ["h2", "http/1.1"]
+            settings.clientCertificates = authorities.isEmpty ? .none : .need
+            settings.protocols = ["h2", "http/1.1"]
+            try EncryptionFlags.applyVersionsAndCipherSuites(values, to: &settings)
+            encryption = settings
         } else if !authorities.isEmpty {
             throw UsageError(message: "--chubby-ca-file needs --chubby-cert-file and --chubby-key-file")
         }

@@ -62,12 +62,16 @@ struct ZooConfiguration {
         if ZooKey.truthValues.contains(name), !isAmong(["true", "false"]) {
             throw fail("\(name)=\(value): expected true or false")
         }
+        if let meant = ZooKey.securityKey(mistypedAs: name) {
+            throw fail("unknown key \(name) resembles the security setting \(meant); correct or remove it")
+        }
+        let shown = Secrets.display(value, of: name)
         switch ZooKey.named(name) {
         case .used, .idle: break
         case .noted(let harmless, let reason):
-            if !isAmong(harmless) { notices.append("\(path): \(name)=\(value) has no effect: \(reason)") }
+            if !isAmong(harmless) { notices.append("\(path): \(name)=\(shown) has no effect: \(reason)") }
         case .refused(let harmless, let reason):
-            if !isAmong(harmless) { throw fail("\(name)=\(value): \(reason)") }
+            if !isAmong(harmless) { throw fail("\(name)=\(shown): \(reason)") }
         case nil: notices.append("\(path): unknown key \(name)\(NearestName.hint(name, in: ZooKey.names))")
         }
     }

@@ -37,7 +37,7 @@ enum ZooKeeperCommand {
                 // Nothing in the file tells a server that joins from one that begins.
                 settings.joinsWhatRuns = true
                 settings.adjust(ZooKeeperFrontend.self) { frontend in
-                    frontend.installation.initialConfiguration = text
+                    frontend.installation.initialConfiguration = JavaProperties.hidingSecrets(in: text)
                     frontend.server.ensemble = file.ensemble
                     frontend.inheritance = inheritance
                     frontend.installation.initLimit = file.initLimit

@@ -29,24 +29,62 @@ extension ZooKey {
             ["ssl.context.supplier.class"],
             .refused(unless: [], because: "it is a class of Java's: name the files instead")
         ),
-        (["ssl.authProvider"], .noted(unless: ["x509"], because: "clients are known by x509")),
+        (["ssl.authProvider"], .refused(unless: ["x509"], because: "only x509 is supported; remove the key")),
+        (
+            ["requireClientAuthScheme"],
+            .refused(
+                unless: [""],
+                because: "this key is not enforced; use enforce.auth.enabled and enforce.auth.schemes instead"
+            )
+        ),
+        (
+            ["quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl"],
+            .refused(
+                unless: ["false"],
+                because: "members do not use SASL; remove the key, and restrict the peer port with a firewall"
+            )
+        ),
+        (
+            ["metricsProvider.httpsPort", "metricsProvider.ssl."],
+            .refused(unless: [""], because: "metrics are served without TLS; remove the key")
+        ),
         (
             ["authProvider."],
-            .noted(
+            .refused(
                 unless: [
                     "org.apache.zookeeper.server.auth.X509AuthenticationProvider",
                     "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
                     "org.apache.zookeeper.server.auth.DigestAuthenticationProvider",
                     "org.apache.zookeeper.server.auth.IPAuthenticationProvider",
                 ],
-                because: "clients are known by address, digest, certificate and SASL alone")
+                because: "only the ip, digest, x509 and sasl providers are supported; remove the key")
         ),
         (["allowSaslFailedClients"], .noted(unless: ["false"], because: "who fails is not served")),
         (
-            ["ssl.hostnameVerification", "ssl.handshakeDetectionTimeoutMillis", "ssl.quorum."],
+            [
+                "ssl.hostnameVerification", "ssl.handshakeDetectionTimeoutMillis", "ssl.quorum.",
+                "ssl.sslProvider", "ssl.allowReverseDnsLookup",
+            ],
             .idle(because: "it is about connections that a server makes, or about other members")
         ),
         (["log.", "root.logger", "console."], .idle(because: "it is about the log of a JVM")),
-        (["ssl."], .noted(unless: [], because: "it is not known here")),
+        (
+            ["ssl."],
+            .refused(unless: ["", "false"], because: "this TLS setting is unknown; correct or remove it")
+        ),
     ]
+
+    /// The security key that an unknown key was probably meant to be; nil for a known or unrelated key.
+    ///
+    /// A key that has the `zookeeper.` prefix of a system property counts as mistyped too.
+    static func securityKey(mistypedAs name: String) -> String? {
+        guard !names.contains(name) else { return nil }
+        let bare = name.hasPrefix("zookeeper.") ? String(name.dropFirst("zookeeper.".count)) : name
+        let others = [
+            "4lw.commands.whitelist", "admin.enableServer", "admin.forceHttps", "admin.needClientAuth",
+            "admin.serverAddress", "clientPortAddress", "maxClientCnxns", "quorum.auth.enableSasl",
+            "sslQuorum",
+        ]
+        return (security.flatMap(\.names) + others).first { !$0.hasSuffix(".") && Typo.isTypo(bare, of: $0) }
+    }
 }
