@@ -4,22 +4,27 @@ import NIOSSL
 /// Encrypts connections that this process makes to others of its kind, and shows them its own certificate.
 public final class TLSDialler: Sendable {
     private let identity: TLSIdentity
+    private let requiredName: String?
 
-    /// Throws `TLSFailure`. Of the settings those that are about clients mean nothing here.
+    /// Throws `TLSFailure`. The settings about clients are ignored, except for `clientLimits.hostNames`: the
+    /// other side's certificate must have the first of these names in place of the host that is dialled.
     ///
     /// - Parameter notice: is told of files that cannot be used later on.
     public init(_ settings: TLSSettings, notice: @escaping @Sendable (String) -> Void) throws(TLSFailure) {
         identity = try TLSIdentity(settings, on: .dialling, notice: notice)
+        requiredName = settings.clientLimits.hostNames.first
     }
 
     /// Before the handlers that the channel has already; called on its event loop. What goes wrong they hear as `TLSFailure`.
     ///
     /// - Parameter host: a name or an address, for which the other's certificate must be.
     public func encrypt(_ channel: any Channel, host: String) throws {
+        let host = requiredName ?? host
         let encryption = try NIOSSLClientHandler(
             context: identity.current.context, serverHostname: SelfSigned.isAddress(host) ? nil : host)
         try channel.pipeline.syncOperations.addHandlers(
             [encryption, FailureTranslator(encryption, host)], position: .first)
+        if let requiredName { try ServerNameCheck.add(to: channel, name: requiredName) }
     }
 }
 

@@ -7,6 +7,8 @@ extension ServeSettings {
             return
         }
         var dialling = listening
+        // The allowed names apply to incoming connections. An outgoing one verifies the host of the peer URL.
+        dialling.clientLimits.hostNames = []
         if let other = try EncryptionFlags.identity("peer-client-cert-file", "peer-client-key-file", values) {
             dialling.identity = other
         }

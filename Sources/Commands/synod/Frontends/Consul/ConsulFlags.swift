@@ -6,7 +6,7 @@ let consulFlags: [ServerFlag] = [
     ServerFlag(
         name: "listen-consul", section: .consul, kind: .text, standard: "127.0.0.1:8500",
         help:
-            "Addresses for Consul's clients over HTTP, HOST:PORT, separated by commas; empty for none. The standard one is "
+            "Addresses for Consul's clients over HTTP, HOST:PORT or unix://PATH, separated by commas; empty for none. The standard one is "
             + "passed over where somebody else has it, and under the names of other servers.",
         emptyMeansNone: true),
     ServerFlag(
@@ -52,4 +52,9 @@ let consulFlags: [ServerFlag] = [
     ServerFlag(
         name: "consul-acl-key-lists", section: .consul, kind: .bool, standard: "false",
         help: "Whether listing keys takes a right of its own, list."),
+    ServerFlag(
+        name: "consul-max-body-bytes", section: .consul, kind: .unsigned, standard: "524288",
+        help:
+            "Maximum size of a Consul request body, such as a KV value or a transaction, from 4096 to 8388608 bytes. "
+            + "Use the same value on every member."),
 ]

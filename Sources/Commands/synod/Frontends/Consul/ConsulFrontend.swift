@@ -13,6 +13,8 @@ struct ConsulFrontend: Frontend {
         APIFlags(name: "consul", listenFlags: ["listen-consul", "listen-consul-https", "listen-consul-dns"])
     }
 
+    static let bodyBytesRange: ClosedRange<Int> = 4096...(8 << 20)
+
     var addresses: [ServerURL] = []
     /// Whether an address that is taken stops the start: the standard one does not.
     let needsAddresses: Bool
@@ -22,6 +24,7 @@ struct ConsulFrontend: Frontend {
     var names: [ServerURL] = []
     let needsNames: Bool
     var server = ConsulSettings()
+    var restrictions: HTTPRestrictions = HTTPRestrictions()
     /// What the node has from the beginning; see `AgentSettings`.
     var registrations: [(path: String, body: String)] = []
 
@@ -30,7 +33,7 @@ struct ConsulFrontend: Frontend {
     init(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError) {
         needsAddresses = values.isGiven("listen-consul")
         if needsAddresses || context.personality == .synod {
-            addresses = try values.socketAddresses("listen-consul")
+            addresses = try Self.httpAddresses(values.list("listen-consul"), "--listen-consul")
         }
         needsNames = values.isGiven("listen-consul-dns")
         if needsNames || context.personality == .synod {
@@ -58,8 +61,25 @@ struct ConsulFrontend: Frontend {
         for text in values["consul-recursors"].split(separator: ",").map(trimmed) where !text.isEmpty {
             server.nameServers.append(try Self.nameServer(text))
         }
+        server.maxBodyBytes = try values.number("consul-max-body-bytes")
+        guard Self.bodyBytesRange.contains(server.maxBodyBytes) else {
+            throw UsageError(
+                message: "--consul-max-body-bytes must be from \(Self.bodyBytesRange.lowerBound) to "
+                    + "\(Self.bodyBytesRange.upperBound)")
+        }
         server.stop = { kill(getpid(), SIGTERM) }
         server.requestLimits = try RequestLimits(values)
+    }
+
+    /// Parses addresses of the form `HOST:PORT` or `unix://PATH`. Error messages name `setting`.
+    static func httpAddresses(_ texts: [String], _ setting: String) throws(UsageError) -> [ServerURL] {
+        try texts.map { text throws(UsageError) in
+            let url = try ServerURL(text.hasPrefix("unix://") ? text : "http://" + text)
+            guard url.canBeBound else {
+                throw UsageError(message: "\(setting): expected an IP address (\(text))")
+            }
+            return url
+        }
     }
 
     /// An address of IPv4 or IPv6, which has brackets where a port follows.
@@ -81,7 +101,14 @@ struct ConsulFrontend: Frontend {
 
     private mutating func takeEncryption(_ values: FlagValues) throws(UsageError) {
         secureAddresses = try values.socketAddresses("listen-consul-https")
-        guard !secureAddresses.isEmpty else { return }
+        guard !secureAddresses.isEmpty else {
+            let files = ["consul-ca-file", "consul-cert-file", "consul-key-file"]
+            guard let flag = files.first(where: { !values[$0].isEmpty }) else { return }
+            throw UsageError(
+                message:
+                    "--\(flag) is not enforced without an HTTPS listener; set --listen-consul-https or remove the flag"
+            )
+        }
         guard let identity = try EncryptionFlags.identity("consul-cert-file", "consul-key-file", values)
         else {
             throw UsageError(message: "--listen-consul-https needs --consul-cert-file and --consul-key-file")
@@ -91,6 +118,7 @@ struct ConsulFrontend: Frontend {
             identity: identity, authorities: authorities.isEmpty ? nil : .init(path: authorities))
         settings.clientCertificates = authorities.isEmpty ? .none : .need
         settings.protocols = ["http/1.1"]
+        try EncryptionFlags.applyVersionsAndCipherSuites(values, to: &settings)
         encryption = settings
     }
 

@@ -10,6 +10,11 @@ import Runtime
 enum AgentCommand {
     static let abstract = "Serve Consul's clients on a machine without data, by handing on what they ask."
 
+    /// Marks the requests that the agent sends to its own listener, which `http_config` does not restrict.
+    private static let ownRequestHeader: (name: String, value: String) = (
+        "X-Synod-Own-Request", String(UInt64.random(in: 0 ... .max), radix: 36)
+    )
+
     private static var help: String {
         """
         usage: synod agent --join=HOST[:PORT],… [flags]
@@ -41,7 +46,7 @@ enum AgentCommand {
     /// Returns when it is asked to end.
     static func run(_ plan: AgentPlan) throws {
         // Before the first thread, which would not have the mask.
-        let signals = Signals([SIGTERM, SIGINT])
+        let signals = Signals([SIGTERM, SIGINT, SIGHUP])
         signal(SIGPIPE, SIG_IGN)
         var plan = plan
         if plan.address.isEmpty { plan.address = ownAddress(towards: plan.servers[0].url) ?? "127.0.0.1" }
@@ -56,22 +61,22 @@ enum AgentCommand {
             throw UsageError(message: "--listen names no address")
         }
         let host = own.ipAddress.map { ["0.0.0.0", "::"].contains($0) ? "127.0.0.1" : $0 } ?? "127.0.0.1"
-        let caller = try ConsulCaller(
-            VerbLine(
-                given: [
-                    (
-                        "http-addr",
-                        host.contains(":") ? "[\(host)]:\(own.port ?? 0)" : "\(host):\(own.port ?? 0)"
-                    ), ("token", plan.token),
-                ], words: []),
-            environment: [:])
+        let address =
+            own.pathname.map { "unix://\($0)" }
+            ?? "\(host.contains(":") ? "[\(host)]" : host):\(own.port ?? 0)"
+        var caller = try ConsulCaller(
+            VerbLine(given: [("http-addr", address), ("token", plan.token)], words: []), environment: [:])
+        caller.headers.append(ownRequestHeader)
         let node = AgentNode(plan, by: caller, as: marks, notice: notice)
         node.begin()
         print(
-            "Serving Consul's clients on \(host):\(own.port ?? 0), by \(plan.servers.map(\.url.text).joined(separator: ", "))"
+            "Serving Consul's clients on \(address), by \(plan.servers.map(\.url.text).joined(separator: ", "))"
         )
         fflush(nil)
-        _ = signals.wait()
+        while signals.wait() == SIGHUP {
+            notice("received SIGHUP and reloaded nothing; restart the agent to apply a changed configuration")
+        }
+        signal(SIGHUP, SIG_IGN)
         signals.release()
         node.leave()
         try loops.any().makeFutureWithTask {
@@ -94,7 +99,9 @@ enum AgentCommand {
                 to: try plan.clients.map { try $0.address }, group: loops
             ) {
                 try $0.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
-                try $0.pipeline.syncOperations.addHandler(RequestRelay(choice, marks))
+                let relay = RequestRelay(choice, marks)
+                try $0.pipeline.syncOperations.addHandler(relay)
+                try plan.restrictions.apply(to: $0, before: relay, exemption: ownRequestHeader)
             }
             guard !plan.names.isEmpty else { return (clients, nil) }
             let servers = plan.servers.compactMap { server in

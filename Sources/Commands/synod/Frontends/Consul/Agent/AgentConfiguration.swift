@@ -9,16 +9,18 @@ struct AgentConfiguration {
 
     /// - Parameters:
     ///   - read: reads a file, or throws a sentence that says why it cannot.
-    ///   - names: those in a directory.
+    ///   - names: lists the files in a directory, or throws if it cannot be read.
     init(
-        _ arguments: [String], read: (String) throws(UsageError) -> String, names: (String) -> [String]
+        _ arguments: [String], read: (String) throws(UsageError) -> String,
+        names: (String) throws(UsageError) -> [String]
     ) throws(UsageError) {
         var (index, texts, own): (Int, [JSONValue], [JSONValue]) = (0, [], [])
         while index < arguments.count {
             let argument = arguments[index]
             index += 1
             guard argument.hasPrefix("-") else {
-                throw UsageError(message: "Unexpected extra arguments: \(argument)")
+                // The word is not quoted, because it may be a key that a space has separated from its flag.
+                throw UsageError(message: "Unexpected extra arguments: argument \(index) is not a flag")
             }
             let body = argument.drop { $0 == "-" }
             let equals = body.firstIndex(of: "=")
@@ -36,8 +38,10 @@ struct AgentConfiguration {
             case "config-file": documents.append(try Self.document(at: try value(), read))
             case "config-dir":
                 let directory = try value()
-                for file in names(directory).sorted() where file.hasSuffix(".json") || file.hasSuffix(".hcl")
-                {
+                // With -config-format, Consul reads every file, whatever its extension.
+                let readsAll = arguments.contains { $0.drop { $0 == "-" }.hasPrefix("config-format") }
+                for file in try names(directory).sorted()
+                where readsAll || file.hasSuffix(".json") || file.hasSuffix(".hcl") {
                     documents.append(try Self.document(at: "\(directory)/\(file)", read))
                 }
             case "hcl": texts.append(try Self.document(try value(), "-hcl"))
@@ -62,7 +66,12 @@ struct AgentConfiguration {
 
     private static func document(_ text: String, _ source: String) throws(UsageError) -> JSONValue {
         do { return try HCLReader.value(in: text) } catch {
-            throw UsageError(message: "Error parsing \(source): \(error.description)")
+            // These two messages quote a word of the file, which may be a token without its quotes.
+            var reason = error.description
+            if let quote = reason.firstRange(of: "Unknown token") ?? reason.firstRange(of: "key '") {
+                reason = reason[..<quote.lowerBound] + "expected KEY = VALUE, with strings in quotes"
+            }
+            throw UsageError(message: "Error parsing \(source): \(reason)")
         }
     }
 
@@ -108,7 +117,7 @@ struct AgentConfiguration {
 
     func text(_ paths: String...) -> String? {
         for path in paths {
-            switch values(path).last {
+            switch values(path).last(where: { $0 != .null }) {
             case .text(let text)?, .number(let text)?: return text
             case .flag(let flag)?: return "\(flag)"
             default: continue
@@ -116,6 +125,9 @@ struct AgentConfiguration {
         }
         return nil
     }
+
+    /// The first of these keys that has a value other than the empty string.
+    func nonEmptyText(_ paths: String...) -> String? { paths.compactMap { text($0) }.first { !$0.isEmpty } }
 
     func isTrue(_ paths: String...) -> Bool { paths.contains { text($0) == "true" } }
 

@@ -84,7 +84,8 @@ final class AgentNode: Sendable {
         _ = try caller.ask("agent/check/register", .PUT, body: check.encoded())
         for (path, body) in plan.registrations {
             let registration = try? JSONReader.value(in: Array(body.utf8))
-            let token = registration?.string("Token") ?? ""
+            let own = registration?.string("Token") ?? ""
+            let token = own.isEmpty ? plan.registrationToken : own
             let query = [(mark, "")] + (token.isEmpty ? [] : [("token", token)])
             do { _ = try caller.ask("agent/\(path)", .PUT, query, body: Array(body.utf8)) } catch let error
                 as UsageError

@@ -35,9 +35,17 @@ struct AgentPlan: Sendable {
     var scripts = ConsulSettings.Scripts.none
     /// JSON, with the path behind `/v1/agent/` that takes it.
     var registrations: [(path: String, body: String)] = []
+    /// The token for registrations from files that have none of their own; empty for the agent's token.
+    var registrationToken: String = ""
+    var restrictions: HTTPRestrictions = HTTPRestrictions()
+    /// The values of the resource limit flags, by flag name.
+    var limits: [String: String] = [:]
 
     init(_ line: VerbLine, hostName: String) throws(UsageError) {
-        if let word = line.words.first { throw UsageError(message: "unexpected \"\(word)\"", exitCode: 2) }
+        if !line.words.isEmpty {
+            throw UsageError(
+                message: "unexpected argument: expected only flags, as --NAME=VALUE", exitCode: 2)
+        }
         func text(_ flag: String, _ standard: String) -> String { line.text(flag) ?? standard }
         try take(
             servers: text("join", "").split(separator: ",").map(trimmed), authorities: line.text("ca-file"))
@@ -56,29 +64,27 @@ struct AgentPlan: Sendable {
 
     /// As the files and flags say that start a Consul's agent.
     init(_ configuration: AgentConfiguration, hostName: String) throws(UsageError) {
+        let security = try AgentSecurity(configuration, isServer: false)
         let servers = (configuration.texts("retry_join") + configuration.texts("start_join")).map { text in
             // Behind it stands the port of gossip.
             text.split(separator: ":").count == 2 ? String(text.prefix { $0 != ":" }) : text
         }
-        let authorities = configuration.text("tls.defaults.ca_file", "ca_file")
-        try take(servers: servers, authorities: authorities)
+        try take(servers: servers, security)
         node = configuration.text("node_name") ?? hostName
         let bound = configuration.text("bind_addr") ?? ""
         address = configuration.text("advertise_addr") ?? (bound == "0.0.0.0" ? "" : bound)
-        let host = configuration.text("client_addr") ?? "127.0.0.1"
-        func place(_ name: String, _ standard: Int) throws(UsageError) -> [ServerURL] {
-            let port = configuration.text("ports.\(name)").flatMap { Int($0) } ?? standard
-            guard port > 0 else { return [] }
-            let hosts = host.split(separator: " ").map {
-                $0.contains(":") ? "[\($0)]:\(port)" : "\($0):\(port)"
-            }
-            return try Self.addresses(hosts.joined(separator: ","), "client_addr")
-        }
-        clients = try place("http", 8500)
-        names = try place("dns", 8600)
+        clients = try ConsulFrontend.httpAddresses(
+            try security.listenAddresses("http", defaultPort: 8500), "client_addr")
+        names = try Self.addresses(
+            try security.listenAddresses("dns", defaultPort: 8600).joined(separator: ","), "client_addr")
+        try refuseUnenforced(security)
+        restrictions = security.restrictions
+        limits["max-connections-per-address"] = try security.connectionsPerAddress()
         token =
-            configuration.text("acl.tokens.agent", "acl.tokens.default", "acl_agent_token", "acl_token") ?? ""
-        clientToken = configuration.text("acl.tokens.default", "acl_token") ?? ""
+            configuration.nonEmptyText(
+                "acl.tokens.agent", "acl_agent_token", "acl.tokens.default", "acl_token") ?? ""
+        clientToken = configuration.nonEmptyText("acl.tokens.default", "acl_token") ?? ""
+        registrationToken = configuration.text("acl.tokens.config_file_service_registration") ?? ""
         scripts =
             configuration.isTrue("enable_script_checks")
             ? .all : configuration.isTrue("enable_local_script_checks") ? .fromFiles : .none
@@ -86,18 +92,28 @@ struct AgentPlan: Sendable {
     }
 
     private mutating func take(servers texts: [String], authorities: String?) throws(UsageError) {
+        try take(servers: texts, scheme: "http", port: 8500) { () throws(TLSFailure) in
+            try TLSCaller(authorities: authorities, certificate: nil, key: nil)
+        }
+    }
+
+    /// - Parameters:
+    ///   - scheme: applies to a server that is given without one, and `port` likewise.
+    ///   - makeCaller: is called for each server that is reached over HTTPS.
+    mutating func take(
+        servers texts: [String], scheme: String, port: Int, makeCaller: () throws(TLSFailure) -> TLSCaller
+    ) throws(UsageError) {
         guard !texts.isEmpty else {
             throw UsageError(message: "expected members to hand requests to, as in --join=10.0.0.1,10.0.0.2")
         }
         for text in texts {
-            var address = text.contains("://") ? text : "http://\(text)"
+            var address = text.contains("://") ? text : "\(scheme)://\(text)"
             let host = address.drop { $0 != "/" }.dropFirst(2)
-            if !host.contains(":") || host.hasSuffix("]") { address += ":8500" }
+            if !host.contains(":") || host.hasSuffix("]") { address += ":\(port)" }
             let url = try ServerURL(address)
             var encryption: TLSCaller?
             if url.isEncrypted {
-                do { encryption = try TLSCaller(authorities: authorities, certificate: nil, key: nil) } catch
-                {
+                do { encryption = try makeCaller() } catch {
                     throw UsageError(message: "\(error)")
                 }
             }

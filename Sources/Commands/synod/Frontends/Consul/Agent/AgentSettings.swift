@@ -16,17 +16,21 @@ struct AgentSettings {
     private(set) var registrations: [(path: String, body: String)] = []
     private(set) var ownTokens: [String: String] = [:]
 
+    let security: AgentSecurity
+
     private let configuration: AgentConfiguration
 
     init(_ configuration: AgentConfiguration, _ surroundings: Surroundings) throws(UsageError) {
         self.configuration = configuration
+        security = try AgentSecurity(configuration, isServer: true)
         let isForTrying = configuration.isTrue("dev")
+        registrations = Self.registrations(in: configuration)
         try refuse()
         try takeDirectory(isForTrying, surroundings)
         try takeClients()
         try takeMembers(surroundings)
-        takeAccess()
-        registrations = Self.registrations(in: configuration)
+        try takeAccess()
+        try takeLimits()
         note()
     }
 
@@ -37,21 +41,16 @@ struct AgentSettings {
     // MARK: What is not as it says
 
     private static let used: Set<String> = [
-        "acl", "acl_datacenter", "acl_default_policy", "acl_master_token", "advertise_addr", "bind_addr",
-        "bootstrap",
-        "bootstrap_expect", "ca_file", "cert_file", "check", "checks", "client_addr", "data_dir",
-        "datacenter", "dev",
-        "dns_config", "domain", "encrypt", "key_file", "limits", "log_level", "node_name", "ports",
-        "primary_datacenter", "recursors", "enable_script_checks", "enable_local_script_checks",
-        "retry_join", "server", "service", "services", "start_join", "tls", "verify_incoming",
-        "verify_incoming_https",
-        "verify_incoming_rpc", "verify_outgoing", "verify_server_hostname",
+        "advertise_addr", "bootstrap", "bootstrap_expect", "check", "checks", "data_dir", "datacenter", "dev",
+        "domain", "log_level", "node_name", "primary_datacenter", "recursors", "retry_join", "server",
+        "service",
+        "services", "start_join",
     ]
     /// Passed over without a word, as nothing that an operator relies on depends on it.
     private static let idle: Set<String> = [
         "autopilot", "bootstrap", "connect", "disable_anonymous_signature", "disable_host_node_id",
         "disable_keyring_file", "disable_update_check", "discovery_max_stale", "enable_debug",
-        "enable_syslog", "http_config",
+        "enable_syslog",
         "leave_on_terminate", "log_file", "log_json", "node_id", "node_meta", "performance", "pid_file",
         "protocol",
         "raft_protocol", "rejoin_after_leave", "retry_interval", "retry_max", "skip_leave_on_interrupt",
@@ -64,23 +63,17 @@ struct AgentSettings {
 
     private mutating func note() {
         for name in Set(configuration.names).sorted()
-        where !Self.used.contains(name) && !Self.idle.contains(name) {
+        where !Self.used.contains(name) && !Self.idle.contains(name)
+            && !AgentConfiguration.isSecuritySetting(name)
+        {
             let hint = NearestName.hint(name, in: (Self.used.union(Self.idle)).sorted())
-            notices.append("\(name) has no effect here\(hint)")
+            notices.append("\(Secrets.keyName(name)) has no effect here\(hint)")
         }
     }
 
     private func refuse() throws(UsageError) {
         if let domain = configuration.text("domain"), !["consul", "consul."].contains(domain) {
             throw UsageError(message: "domain=\(domain): names are answered below consul. alone")
-        }
-        let isEncrypted =
-            configuration.text("tls.internal_rpc.cert_file", "tls.defaults.cert_file", "cert_file") != nil
-        if configuration.text("encrypt") ?? "" != "", servers.count > 1, !isEncrypted {
-            throw UsageError(
-                message:
-                    "encrypt: members speak TLS to each other and no gossip: name cert_file, key_file and ca_file"
-            )
         }
     }
 
@@ -110,16 +103,15 @@ struct AgentSettings {
     }
 
     private mutating func takeClients() throws(UsageError) {
-        let hosts = (configuration.text("client_addr") ?? "127.0.0.1").split(separator: " ").map(String.init)
-        if let template = hosts.first(where: { $0.contains("{") }) {
-            throw UsageError(message: "client_addr: expected an address and not a template: \(template)")
+        let http = try security.listenAddresses("http", defaultPort: 8500)
+        if http.first?.hasPrefix("unix://") == true, !registrations.isEmpty {
+            throw UsageError(
+                message: "addresses.http: a server registers the services and checks of its files over TCP; "
+                    + "add 127.0.0.1 to the Unix socket, or register them through the API")
         }
-        func addresses(_ port: Int) -> String {
-            port <= 0
-                ? "" : hosts.map { "\($0.contains(":") ? "[\($0)]" : $0):\(port)" }.joined(separator: ",")
-        }
-        flags["listen-consul"] = addresses(port("http", 8500))
-        flags["listen-consul-dns"] = addresses(port("dns", 8600))
+        flags["listen-consul"] = http.joined(separator: ",")
+        flags["listen-consul-dns"] = try security.listenAddresses("dns", defaultPort: 8600).joined(
+            separator: ",")
         if let datacenter = configuration.text("datacenter") {
             flags["consul-datacenter"] = datacenter.lowercased()
         }
@@ -130,24 +122,31 @@ struct AgentSettings {
         } else if configuration.isTrue("enable_local_script_checks") {
             flags["consul-script-checks"] = "local"
         }
-        guard port("https", -1) > 0 else { return }
-        flags["listen-consul-https"] = addresses(port("https", -1))
-        for (flag, key) in [("consul-cert-file", "cert_file"), ("consul-key-file", "key_file")] {
-            flags[flag] = configuration.text("tls.https.\(key)", "tls.defaults.\(key)", key)
+        if security.requiresTLS13 { flags["tls-min-version"] = "TLS1.3" }
+        flags["cipher-suites"] = try security.cipherSuites()?.joined(separator: ",")
+        try takeHTTPS()
+    }
+
+    private mutating func takeHTTPS() throws(UsageError) {
+        let addresses = try security.listenAddresses("https", defaultPort: -1)
+        guard !addresses.isEmpty else { return }
+        let tls = security.https
+        guard tls.certFile != nil else {
+            throw UsageError(message: "ports.https needs cert_file and key_file")
         }
-        let verifies = configuration.isTrue(
-            "tls.https.verify_incoming", "tls.defaults.verify_incoming", "verify_incoming",
-            "verify_incoming_https")
-        if verifies {
-            guard let authorities = configuration.text("tls.https.ca_file", "tls.defaults.ca_file", "ca_file")
-            else {
-                throw UsageError(
-                    message:
-                        "verify_incoming: ca_file must name the file of who may vouch for clients; a directory of them is not read"
-                )
-            }
-            flags["consul-ca-file"] = authorities
+        flags["listen-consul-https"] = addresses.joined(separator: ",")
+        (flags["consul-cert-file"], flags["consul-key-file"]) = (tls.certFile, tls.keyFile)
+        guard tls.verifiesIncoming else { return }
+        guard let caFile = tls.caFile else {
+            throw UsageError(message: "verify_incoming: ca_file is required to verify client certificates")
         }
+        flags["consul-ca-file"] = caFile
+    }
+
+    private mutating func takeLimits() throws(UsageError) {
+        flags["max-connections-per-address"] = try security.connectionsPerAddress()
+        let bodyBytes = try security.bodyBytes()
+        if bodyBytes != AgentSecurity.defaultBodyBytes { flags["consul-max-body-bytes"] = "\(bodyBytes)" }
     }
 
     // MARK: The other servers
@@ -180,14 +179,12 @@ struct AgentSettings {
         }
         guard servers.count > 1 || expected > 1 else {
             flags["name"] = node
-            let url = "http://127.0.0.1:\(port)"
+            // A single server listens for peers on loopback, and uses TLS only if it must verify them.
+            let isEncrypted = peerVerificationSetting == nil ? false : try takePeerEncryption()
+            let url = "http\(isEncrypted ? "s" : "")://127.0.0.1:\(port)"
             for flag in ["listen-peer-urls", "initial-advertise-peer-urls"] { flags[flag] = url }
             flags["initial-cluster"] = "\(node)=\(url)"
             return
-        }
-        if let cloud = servers.first(where: { $0.contains("provider=") }) {
-            throw UsageError(
-                message: "retry_join: expected addresses, and no cloud is asked for them: \(cloud)")
         }
         guard servers.count >= expected else {
             throw UsageError(
@@ -205,7 +202,7 @@ struct AgentSettings {
                     "retry_join does not name this server, which is \(node) at \(advertised): it must name every server "
                     + "in the same words on each")
         }
-        let isEncrypted = takePeerEncryption()
+        let isEncrypted = try takePeerEncryption()
         func url(_ host: String) -> String {
             "http\(isEncrypted ? "s" : "")://\(host.contains(":") ? "[\(host)]" : host):\(port)"
         }
@@ -222,32 +219,58 @@ struct AgentSettings {
         }
     }
 
-    private mutating func takePeerEncryption() -> Bool {
-        func file(_ key: String) -> String? {
-            configuration.text("tls.internal_rpc.\(key)", "tls.defaults.\(key)", key)
+    /// The first setting that requires servers to verify each other's certificates; nil if there is none.
+    private var peerVerificationSetting: String? {
+        security.internalRPC.verifiesIncoming ? "verify_incoming" : security.outgoingTLSSetting
+    }
+
+    /// Returns whether the servers use TLS between each other.
+    private mutating func takePeerEncryption() throws(UsageError) -> Bool {
+        let tls = security.internalRPC
+        if let setting = peerVerificationSetting ?? (security.hasGossipKey ? "encrypt" : nil),
+            tls.certFile == nil || tls.caFile == nil
+        {
+            throw UsageError(
+                message: "\(setting): servers protect their traffic with mutual TLS only; "
+                    + "set cert_file, key_file and ca_file")
         }
-        guard let certificate = file("cert_file"), let key = file("key_file") else { return false }
-        flags["peer-cert-file"] = certificate
-        flags["peer-key-file"] = key
-        flags["peer-trusted-ca-file"] = file("ca_file")
+        guard tls.certFile != nil else { return false }
+        (flags["peer-cert-file"], flags["peer-key-file"]) = (tls.certFile, tls.keyFile)
+        flags["peer-trusted-ca-file"] = tls.caFile
+        flags["peer-cert-allowed-hostname"] = security.serverName
         return true
     }
 
     // MARK: Rights and registrations
 
-    private mutating func takeAccess() {
-        guard configuration.isTrue("acl.enabled") || configuration.text("acl_datacenter") != nil else {
-            return
+    private mutating func takeAccess() throws(UsageError) {
+        let policy = configuration.nonEmptyText("acl.default_policy", "acl_default_policy") ?? "allow"
+        guard configuration.isTrue("acl.enabled") || configuration.nonEmptyText("acl_datacenter") != nil
+        else {
+            guard policy == "deny", configuration.text("acl.enabled") == nil else { return }
+            throw UsageError(
+                message:
+                    "acl.default_policy is deny, but ACLs are not enabled; set acl.enabled to true or false")
         }
-        flags["consul-acl"] =
-            configuration.text("acl.default_policy", "acl_default_policy") == "deny" ? "deny" : "allow"
-        flags["consul-acl-key-lists"] = configuration.isTrue("acl.enable_key_list_policy") ? "true" : nil
-        flags["consul-acl-token"] = configuration.text(
+        let datacenter = flags["consul-datacenter"] ?? "dc1"
+        for key in ["primary_datacenter", "acl_datacenter"] {
+            guard let primary = configuration.nonEmptyText(key), primary.lowercased() != datacenter else {
+                continue
+            }
+            throw UsageError(
+                message:
+                    "\(key): the ACLs of \(primary) would not apply, because ACLs are not replicated between "
+                    + "datacenters; set it to \(datacenter) and bootstrap ACLs here")
+        }
+        flags["consul-acl"] = policy
+        flags["consul-acl-key-lists"] =
+            configuration.isTrue("acl.enable_key_list_policy", "acl_enable_key_list_policy") ? "true" : nil
+        flags["consul-acl-token"] = configuration.nonEmptyText(
             "acl.tokens.initial_management", "acl.tokens.master", "acl_master_token")
-        for name in ["default", "agent", "agent_recovery", "replication", "config_file_service_registration"]
-        {
+        for name in ["agent", "agent_recovery", "replication", "config_file_service_registration"] {
             ownTokens[name] = configuration.text("acl.tokens.\(name)")
         }
+        ownTokens["default"] = configuration.nonEmptyText("acl.tokens.default", "acl_token")
     }
 
     /// Services and checks that a configuration has.

@@ -28,12 +28,27 @@ enum ConsulCommand {
         return "Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n\(verbs)"
     }
 
+    /// An unreadable directory is an error, because the agent would start without the settings in it.
+    private static func files(in directory: String) throws(UsageError) -> [String] {
+        guard access(directory, R_OK | X_OK) == 0 else {
+            throw UsageError(
+                message: "cannot read -config-dir \(directory): \(String(cString: strerror(errno)))")
+        }
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: directory) else {
+            throw UsageError(
+                message: "cannot list -config-dir \(directory); use -config-file for a single file")
+        }
+        return names.filter { name in
+            var status = stat()
+            return stat("\(directory)/\(name)", &status) != 0 || status.st_mode & S_IFMT != S_IFDIR
+        }
+    }
+
     private static func start(_ arguments: [String]) -> Int32 {
         let serve = ServeCommand(personality: .consul)
         do throws(UsageError) {
             let configuration = try AgentConfiguration(
-                arguments, read: ServeCommand.contents,
-                names: { (try? FileManager.default.contentsOfDirectory(atPath: $0)) ?? [] })
+                arguments, read: ServeCommand.contents, names: files(in:))
             guard configuration.isTrue("dev") || configuration.isTrue("server") else {
                 let plan = try AgentPlan(configuration, hostName: AgentSettings.Surroundings.system.hostName)
                 do { try AgentCommand.run(plan) } catch {
@@ -45,9 +60,12 @@ enum ConsulCommand {
             try serve.start([], beneath: agent.flags) { settings in
                 settings.notices = agent.notices + settings.notices
                 settings.joinsWhatRuns = true
+                settings.peerEncryption?.dialling.clientLimits.hostNames =
+                    agent.security.serverName.map { [$0] } ?? []
                 settings.adjust(ConsulFrontend.self) { frontend in
                     frontend.server.access.ownTokens = agent.ownTokens
                     frontend.registrations = agent.registrations
+                    frontend.restrictions = agent.security.restrictions
                 }
             }
         } catch {

@@ -9,6 +9,8 @@ final class ServerChoice: Sendable {
         let url: ServerURL
         /// Where its address says `https`.
         let encryption: TLSCaller?
+        /// The DNS name that its certificate must have, in place of the host of its URL.
+        var requiredName: String?
     }
 
     private static let patience = TimeAmount.seconds(3)
@@ -36,7 +38,8 @@ final class ServerChoice: Sendable {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try initialize(channel)
-                    try server.encryption?.encrypt(channel, host: server.url.host)
+                    try server.encryption?.encrypt(channel, host: server.requiredName ?? server.url.host)
+                    if let name = server.requiredName { try ServerNameCheck.add(to: channel, name: name) }
                 }
             }
             .connect(host: server.url.host, port: Int(server.url.port))

@@ -31,7 +31,8 @@ struct ConsulCaller: Sendable {
     private static let graceSeconds: Int64 = 60
 
     private let call: MemberCall
-    private let headers: [(String, String)]
+    /// Sent with every request.
+    var headers: [(String, String)]
     private let places: [(String, String)]
 
     /// The environment speaks where the command line does not.

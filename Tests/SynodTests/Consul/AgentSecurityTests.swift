@@ -1,0 +1,118 @@
+import Testing
+
+@testable import synod
+
+@Suite("Security settings of a Consul agent") struct AgentSecurityTests {
+    private static let certificates: String = #"cert_file = "c" key_file = "k" ca_file = "a" "#
+    private static let cluster: String = #"retry_join = ["host", "other"] "#
+
+    private func configuration(_ texts: [String]) throws(UsageError) -> AgentConfiguration {
+        try AgentConfiguration(texts.map { "-hcl=\($0)" }, read: { _ in "" }, names: { _ in [] })
+    }
+
+    private func server(_ texts: String...) throws(UsageError) -> AgentSettings {
+        try AgentSettings(
+            try configuration(texts + [#"data_dir = "/d""#]),
+            .init(hostName: "host", temporaryDirectory: { () throws(UsageError) in "/t" }))
+    }
+
+    private func client(_ text: String) throws(UsageError) -> AgentPlan {
+        try AgentPlan(try configuration([text, #"retry_join = ["10.0.0.1"]"#]), hostName: "host")
+    }
+
+    @Test(
+        "servers and client agents refuse these settings by name, without quoting a secret",
+        arguments: [
+            (#"acl { enabled = true default_polcy = "deny" }"#, "did you mean default_policy?"),
+            (#"acl { enable = true }"#, "acl.enable is not"), (#"acl { enabled = "yes" }"#, "acl.enabled"),
+            (#"acl { enabled = 1 }"#, "acl.enabled"), (#"acl = true"#, "acl has an invalid value"),
+            (#"acl.enabled = true"#, "nested blocks"), (#"ACL { enabled = true }"#, "did you mean acl?"),
+            (#"alc { enabled = true }"#, "alc is not"), (#"default_policy = "deny""#, "default_policy"),
+            (#"acl_default_polcy = "deny""#, "acl_default_polcy"),
+            (#"acl { tokens { master = ["s3cret"] } }"#, "acl.tokens.master"),
+            (#"acl { tokens { dns = "s3cret" } }"#, "acl.tokens.dns"),
+            (#"acl_master_token = s3cret"#, "Error parsing"),
+            (#"verify_incomming = true"#, "verify_incomming"),
+            (#"tls { default { verify_incoming = true } }"#, "tls.default is not"),
+            (#"tls { defaults { tls_min_version = "1.3" } }"#, "tls_min_version"),
+            (#"tls_cipher_suites = "NONE""#, "tls_cipher_suites"), (#"cert_file = "c""#, "key_file"),
+            (#"ca_path = "/ca""#, "ca_path"), (#"verify_outgoing = true"#, "verify_outgoing"),
+            (#"verify_server_hostname = true"#, "verify_server_hostname"),
+            (#"auto_encrypt { allow_tls = true }"#, "auto_encrypt.allow_tls"),
+            (#"auto_config { enabled = true }"#, "auto_config.enabled"),
+            (#"addresses { htpp = "127.0.0.1" }"#, "addresses.htpp"),
+            (#"addresses { http = "{{ GetPrivateIP }}" }"#, "addresses.http"),
+            (#"addresses { dns = "unix:///s" }"#, "addresses.dns"),
+            (#"ports { http = "off" }"#, "ports.http"),
+            (#"unix_sockets { mode = "0700" }"#, "unix_sockets.mode"),
+            (#"http_config { allow_write_http_from = ["10.0.0.0/33"] }"#, "allow_write_http_from"),
+            (#"http_config { block_endpoints = ["v1/acl"] }"#, "block_endpoints"),
+            (#"http_config { response_headers { A = "1\r\nB: 2" } }"#, "response_headers"),
+            (#"limits { rpc_rate = 0.5 }"#, "limits.rpc_rate"),
+            (#"limits { request_limits { mode = "enforcing" } }"#, "limits.request_limits.mode"),
+            (#"limits { kv_max_value_size = 9223372036854775807 }"#, "limits.kv_max_value_size"),
+            (#"limits { txn_max_req_len = 1000000 }"#, "limits.txn_max_req_len"),
+            (#"serf_lan_allowed_cidrs = ["10.0.0.0/8"]"#, "serf_lan_allowed_cidrs"),
+        ])
+    func refusedByBoth(text: String, named: String) {
+        let errors = [
+            #expect(throws: UsageError.self) { try server(text) },
+            #expect(throws: UsageError.self) { try client(text) },
+        ]
+        for message in errors.map({ $0?.message ?? "" }) {
+            #expect(message.contains(named) && !message.contains("s3cret"), "\(message)")
+        }
+    }
+
+    @Test(
+        "a server refuses settings that would leave it open",
+        arguments: [
+            (#"acl { default_policy = "deny" }"#, "acl.enabled"),
+            (#"acl { enabled = true } datacenter = "b" primary_datacenter = "a""#, "primary_datacenter"),
+            (cluster + #"encrypt = "k" cert_file = "c" key_file = "k""#, "encrypt"),
+            (cluster + "verify_incoming_rpc = true", "verify_incoming"),
+        ])
+    func refusedByServer(text: String, named: String) {
+        let error = #expect(throws: UsageError.self) { try server(text) }
+        #expect(error?.message.contains(named) == true)
+    }
+
+    @Test("values that ask for nothing do not stop the start")
+    func defaults() throws {
+        let text = """
+            acl { enabled = false default_policy = "deny" down_policy = "extend-cache" tokens { dns = "" } }
+            encrypt = "" verify_incoming = false verify_outgoing = false verify_server_hostname = false
+            ca_file = "" cert_file = "" key_file = "" tls_min_version = "tls12" tls_cipher_suites = ""
+            auto_encrypt { tls = false allow_tls = false } audit { enabled = false } addresses { http = "" }
+            http_config { block_endpoints = [] response_headers {} } ports { https = -1 grpc = 8502 }
+            limits { rpc_rate = -1 rpc_max_burst = 1000 https_handshake_timeout = "5s" txn_max_req_len = 524288 }
+            serf_lan_allowed_cidrs = []
+            """
+        let settings = try server(text)
+        #expect(settings.flags["consul-acl"] == nil && settings.notices.isEmpty)
+        #expect(try client(text).servers.map(\.url.text) == ["http://10.0.0.1:8500"])
+    }
+
+    @Test("a null in a later file does not turn a setting off")
+    func null() throws {
+        let settings = try server(
+            #"acl { enabled = true default_policy = "deny" }"#,
+            #"{"acl": {"enabled": null, "default_policy": null}}"#)
+        #expect(settings.flags["consul-acl"] == "deny")
+    }
+
+    @Test("TLS settings and limits become the server's flags")
+    func flags() throws {
+        let flags = try server(
+            "tls { defaults { \(Self.certificates) verify_incoming = true } https { verify_incoming = false } }",
+            #"tls { internal_rpc { verify_server_hostname = true } } datacenter = "East" ports { https = 8501 }"#,
+            "limits { http_max_conns_per_client = 7 }"
+        ).flags
+        #expect(
+            flags["peer-cert-allowed-hostname"] == "server.east.consul"
+                && flags["peer-trusted-ca-file"] == "a")
+        #expect(flags["listen-peer-urls"] == "https://127.0.0.1:8300")
+        #expect(flags["consul-cert-file"] == "c" && flags["consul-ca-file"] == nil)
+        #expect(flags["max-connections-per-address"] == "7")
+    }
+}
