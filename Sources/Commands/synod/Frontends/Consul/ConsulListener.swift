@@ -27,6 +27,7 @@ struct ConsulListener: FrontDoor {
         ) { addresses in
             try await ClientListener.bind(to: addresses, group: loops, options: listening) {
                 try slot.server.configure($0)
+                try slot.server.restrict($0, to: settings.restrictions)
             }
         }
         var secureClients: ClientListener?
@@ -37,6 +38,7 @@ struct ConsulListener: FrontDoor {
                 ) { addresses in
                     try await ClientListener.bind(to: addresses, group: loops, options: listening) {
                         try slot.server.configure($0)
+                        try slot.server.restrict($0, to: settings.restrictions)
                         try encryption.encrypt($0)
                     }
                 }

@@ -1,0 +1,237 @@
+#!/usr/bin/env python3
+"""Security settings are enforced or stop the start, and no secret reaches a message."""
+
+import contextlib
+import http.client
+import json
+import os
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from typing import Any
+
+from harness import places
+from harness.certificates import Authority
+from harness.report import Report, expect
+from harness.servers import free_port, until
+from harness.terminal import Terminal
+
+SECRET = "hunter2-1234"
+SERVER_NAME = "server.dc1.consul"
+
+
+def agent_command(folder: str, settings: dict[str, Any]) -> tuple[list[str], dict[str, int]]:
+    """The command of a Consul agent with these settings, and its ports, which are free ones unless given."""
+    ports = {"http": free_port(), "server": free_port(), "dns": -1, **settings.get("ports", {})}
+    name = f"node{free_port()}"
+    path = os.path.join(folder, f"{name}.json")
+    with open(path, "w", encoding="utf-8") as file:
+        json.dump({"node_name": name, "data_dir": os.path.join(folder, name), "bind_addr": "127.0.0.1", **settings,
+                   "ports": ports}, file)
+    return [places.synod(), "consul", "agent", f"-config-file={path}"], ports
+
+
+@contextlib.contextmanager
+def agent(folder: str, **settings: Any) -> Iterator[tuple[Terminal, dict[str, int]]]:
+    command, ports = agent_command(folder, settings)
+    with Terminal(folder, *command) as process:
+        yield process, ports
+
+
+def request(address: int | tuple[str, int] | str, method: str, path: str, body: str | None = None,
+            source: str = "127.0.0.1") -> tuple[int, str, Any]:
+    """Status, body and headers. The address is a port on 127.0.0.1, a host and a port, or a Unix socket."""
+    if isinstance(address, str):
+        link = http.client.HTTPConnection("localhost", timeout=20)
+        link.sock = socket.socket(socket.AF_UNIX)
+    else:
+        host, port = ("127.0.0.1", address) if isinstance(address, int) else address
+        link = http.client.HTTPConnection(host, port, timeout=20, source_address=(source, 0))
+    with contextlib.closing(link):
+        if isinstance(address, str):
+            link.sock.connect(address)
+        link.request(method, path, body)
+        response = link.getresponse()
+        return response.status, response.read().decode(), response.headers
+
+
+def is_closed(host: str, port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex((host, port)) != 0
+
+
+def expect_refusal(command: list[str], folder: str, named: str, **variables: str) -> None:
+    done = subprocess.run(command, cwd=folder, env={**os.environ, **variables}, capture_output=True, text=True, timeout=15)
+    expect(done.returncode in (1, 2) and named in done.stderr, f"{named} is not refused by name: {done}")
+    expect(SECRET not in done.stdout + done.stderr, f"a secret is printed: {done.stderr}")
+
+
+def consul_refusals(folder: str) -> None:
+    server, client = {"server": True}, {"retry_join": [f"http://127.0.0.1:{free_port()}"]}
+    for settings, named in (
+        ({**server, "acl": {"enabled": True, "default_policy": "Deny"}}, "acl.default_policy"),
+        ({**server, "acl": {"enabled": True, "tokens": {"inital_management": SECRET}}}, "acl.tokens.inital_management"),
+        ({**server, "verify_incoming": True}, "verify_incoming"),
+        ({**server, "retry_join": [f"provider=none secret_access_key={SECRET}"]}, "retry_join"),
+        ({**client, "encrypt": SECRET}, "encrypt"),
+        ({**client, "auto_encrypt": {"tls": True}}, "auto_encrypt.tls"),
+    ):
+        expect_refusal(agent_command(folder, settings)[0], folder, named)
+    command = agent_command(folder, server)[0]
+    expect_refusal([*command, "-config-dir=missing.d"], folder, "missing.d")
+    expect_refusal([*command, f"-config-file={folder}"], folder, folder)
+    expect_refusal([*command, f"-hcl=acl_master_token = {SECRET}"], folder, "-hcl")
+
+
+def configuration_file(folder: str) -> None:
+    client, peer = f"http://127.0.0.1:{free_port()}", f"http://127.0.0.1:{free_port()}"
+    with open(os.path.join(folder, "c.yaml"), "w", encoding="utf-8") as file:
+        file.write(f"listen-client-urls: {client}\nadvertise-client-urls: {client}\nlisten-peer-urls: {peer}\n"
+                   "listen-consul: ''\nlisten-consul-dns: ''\nlisten-zookeeper: ''\nlisten-chubby: ''\n"
+                   f"discovery-password: {SECRET}\n")
+    serve = [places.synod(), "serve", "--config-file=c.yaml"]
+    expect_refusal([*serve, "--consul-acl=deny"], folder, "--consul-acl")
+    expect_refusal(serve, folder, "SYNOD_CONSUL_ACL_TOKEN", SYNOD_CONSUL_ACL_TOKEN=SECRET)
+    expect_refusal(serve, folder, "SYNOD_CONSUL_ACL_TOKN", SYNOD_CONSUL_ACL_TOKN=SECRET)
+    with Terminal(folder, "env", f"SYNOD_MANAGEMENT={SECRET}", *serve, "--client-cert-auth=false") as process:
+        process.wait("SYNOD_MANAGEMENT")
+        process.wait("discovery-password")
+        process.wait("ready to serve")
+        expect(SECRET not in "".join(process.lines), f"a secret is logged: {process.lines}")
+
+
+def zookeeper_passwords(folder: str) -> None:
+    admin = free_port()
+    with open(os.path.join(folder, "zoo.cfg"), "w", encoding="utf-8") as file:
+        file.write(f"dataDir={folder}/zoo\nclientPortAddress=127.0.0.1\nclientPort={free_port()}\nadmin.serverPort={admin}\n"
+                   f"#ssl.keyStore.password={SECRET}\nssl.trustStore.password={SECRET}\n"
+                   f"DigestAuthenticationProvider.superDigest=super:{SECRET}\n")
+    with Terminal(folder, places.synod(), "zookeeper", "zoo.cfg") as process:
+        until(30, lambda: "dataDir" in request(admin, "GET", "/commands/initial_configuration")[1], "no configuration")
+        for command in ("initial_configuration", "configuration", "environment", "system_properties"):
+            body = request(admin, "GET", f"/commands/{command}")[1]
+            expect(SECRET not in body, f"{command} shows a secret: {body}")
+        expect(SECRET not in "".join(process.lines), f"a secret is logged: {process.lines}")
+
+
+def expect_http_config(port: int) -> None:
+    expect(request(port, "PUT", "/v1/kv/a", "x", source="127.0.0.9")[0] == 200, "an allowed network cannot write")
+    for source in ("127.0.0.7", "127.0.0.12"):
+        expect(request(port, "PUT", "/v1/kv/a", "y", source=source)[0] == 403, f"{source} can write")
+    status, body, headers = request(port, "GET", "/v1/kv/a?raw", source="127.0.0.7")
+    expect((status, body, headers["X-Frame-Options"]) == (200, "x", "DENY"), f"{status} {body} {headers}")
+    for path in ("/v1/session/list", "/v1/%73ession/list", "http://localhost/v1/session/list"):
+        expect(request(port, "GET", path, source="127.0.0.9")[0] == 403, f"{path} is not blocked")
+
+
+HTTP_CONFIG = {"allow_write_http_from": ["127.0.0.8/30"], "block_endpoints": ["/v1/session"],
+               "response_headers": {"X-Frame-Options": "DENY"}}
+
+
+def server_http_config(folder: str) -> None:
+    with agent(folder, server=True, http_config=HTTP_CONFIG, service={"name": "web"}) as (_, ports):
+        until(30, lambda: "web" in request(ports["http"], "GET", "/v1/catalog/services")[1],
+              "the server cannot register its own service")
+        expect_http_config(ports["http"])
+
+
+def addresses_and_client(folder: str) -> None:
+    path = os.path.join(folder, "http.sock")
+    with agent(folder, server=True, client_addr="127.0.0.3", addresses={"http": f"unix://{path} 127.0.0.2"},
+               limits={"kv_max_value_size": 1 << 20}) as (_, ports):
+        server = ("127.0.0.2", ports["http"])
+        until(30, lambda: request(path, "PUT", "/v1/kv/large", "x" * 900_000)[0] == 200, "no large value over the Unix socket")
+        expect(len(request(server, "GET", "/v1/kv/large?raw")[1]) == 900_000, "the value is not stored")
+        expect(is_closed("127.0.0.3", ports["http"]), "HTTP is also served on client_addr")
+        with agent(folder, retry_join=[f"http://127.0.0.2:{ports['http']}"], http_config=HTTP_CONFIG) as (client, own):
+            client.wait("this machine is node")
+            expect_http_config(own["http"])
+            client.process.send_signal(signal.SIGHUP)
+            client.wait("SIGHUP")
+            expect(request(own["http"], "GET", "/v1/kv/a")[0] == 200, "the client agent does not serve after SIGHUP")
+
+
+def tls_settings(authority: Authority, name: str) -> dict[str, Any]:
+    return {"ca_file": authority.path, "cert_file": authority.file(f"{name}.pem"), "key_file": authority.file(f"{name}.key"),
+            "verify_incoming": True, "verify_outgoing": True, "verify_server_hostname": True}
+
+
+def bytes_sent_to_agent_certificate(authority: Authority, listener: socket.socket) -> bytes:
+    """Accepts one connection with a client agent's certificate, which is valid for this address."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(authority.file("client.both.pem"))
+    listener.settimeout(30)
+    with listener.accept()[0] as link:
+        link.settimeout(30)
+        with context.wrap_socket(link, server_side=True) as encrypted:
+            try:
+                return encrypted.recv(4096)
+            except (ConnectionError, ssl.SSLError):
+                return b""
+
+
+def client_over_tls(folder: str, authority: Authority) -> None:
+    with agent(folder, server=True, ports={"http": -1, "https": free_port()}, tls_min_version="tls13",
+               **tls_settings(authority, "server")) as (_, ports):
+        with agent(folder, retry_join=[f"https://127.0.0.1:{ports['https']}"], **tls_settings(authority, "client")) as (client, _):
+            client.wait("this machine is node")
+        old = authority.context("client")
+        old.maximum_version = ssl.TLSVersion.TLSv1_2
+        with socket.create_connection(("127.0.0.1", ports["https"])) as link:
+            try:
+                old.wrap_socket(link, server_hostname=SERVER_NAME).close()
+            except (ssl.SSLError, ConnectionError):
+                pass
+            else:
+                raise AssertionError("tls_min_version is ignored")
+    port = free_port()
+    with (socket.create_server(("127.0.0.1", port)) as listener,
+          agent(folder, retry_join=[f"https://127.0.0.1:{port}"], acl={"tokens": {"agent": SECRET}},
+                **tls_settings(authority, "client"))):
+        expect(bytes_sent_to_agent_certificate(authority, listener) == b"", "a client agent's certificate passes for a server's")
+
+
+def servers_over_tls(folder: str, authority: Authority) -> None:
+    port, hosts = free_port(), ["127.0.0.1", "127.0.0.2"]
+
+    def server(host: str) -> Any:
+        return agent(folder, server=True, bootstrap_expect=2, retry_join=hosts, bind_addr=host, ports={"server": port},
+                     **tls_settings(authority, "server"))
+
+    with server(hosts[1]) as (process, ports):
+        with socket.create_server((hosts[0], port)) as listener:
+            expect(bytes_sent_to_agent_certificate(authority, listener) == b"", "a server talks to a client agent's certificate")
+        until(30, lambda: not is_closed(hosts[1], port), "the server does not listen for peers")
+        with authority.context("client").wrap_socket(socket.create_connection((hosts[1], port)), server_hostname=SERVER_NAME):
+            process.wait(f"no encryption with .*: its certificate is not for {SERVER_NAME}")
+        with server(hosts[0]):
+            until(40, lambda: request(ports["http"], "PUT", "/v1/kv/a", "x")[0] == 200, "two servers form no cluster")
+
+
+def main() -> int:
+    report = Report("security settings")
+    with tempfile.TemporaryDirectory() as folder:
+        report.check("a Consul agent names the setting that it cannot enforce", consul_refusals, folder)
+        report.check("a configuration file overrides no security setting", configuration_file, folder)
+        report.check("ZooKeeper's AdminServer shows no password", zookeeper_passwords, folder)
+        report.check("a server enforces http_config", server_http_config, folder)
+        report.check("addresses and limits apply; a client agent enforces http_config and survives SIGHUP",
+                     addresses_and_client, folder)
+
+        def with_certificates(test: Any) -> None:
+            authority = Authority(folder)
+            authority.sign("server", names=f"subjectAltName=DNS:{SERVER_NAME}")
+            authority.sign("client", names="subjectAltName=DNS:client.dc1.consul,IP:127.0.0.1")
+            test(folder, authority)
+
+        report.check("a client agent verifies its servers", with_certificates, client_over_tls)
+        report.check("servers verify each other's name", with_certificates, servers_over_tls)
+    return report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
