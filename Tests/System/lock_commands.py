@@ -102,6 +102,16 @@ def cut_off(lock: LockCommand, port: int, relay: Relay, relay_port: int) -> None
         until(10, lambda: "asked" in first.lines and "renew" in "".join(first.lines), f"no SIGTERM or no reason: {first.lines}")
 
 
+def suspended(port: int) -> None:
+    with holder(chubby_lock, port) as (first, name, probe):
+        first.process.send_signal(signal.SIGTSTP)
+        subprocess.run(chubby_lock(name, "true", port), check=True, timeout=90)
+        first.process.send_signal(signal.SIGCONT)
+        expect(first.process.wait(30) == 1, f"the holder does not report the loss: {first.lines}")
+        expect_alone(["sh", "-c", probe])
+        expect("asked" not in first.lines, "the job ran again without its lock")
+
+
 def on_terminal(lock: LockCommand, port: int, is_in_script: bool) -> None:
     """At a shell prompt the job reads the terminal, Ctrl-Z suspends it, `fg` resumes it, and Ctrl-C stops it."""
     line = shlex.join(lock(f"terminal{is_in_script}", "while read line; do echo got-$line; done", port))
@@ -139,8 +149,9 @@ def main() -> int:
     consul_port, chubby_relay_port, consul_relay_port = free_port(), free_port(), free_port()
     with Cell(1, "--chubby-lease=6s", f"--listen-consul=127.0.0.1:{consul_port}") as cell:
         chubby_port = int(cell.cell_endpoints.split(":")[1])
-        # The waits of the two cut-off holders overlap with the other tests.
-        with ThreadPoolExecutor(2) as pool:
+        # The tests that wait for a lease to expire overlap with the others.
+        with ThreadPoolExecutor(3) as pool:
+            pool.submit(report.check, "chubby: a suspended job is not resumed after its lock has expired", suspended, chubby_port)
             kinds = (("chubby", chubby_lock, chubby_port, chubby_relay_port), ("consul", consul_lock, consul_port, consul_relay_port))
             for kind, lock, port, relay_port in kinds:
                 pool.submit(report.check, f"{kind}: a holder that is cut off stops its job in time", cut_off, lock, port,

@@ -2,10 +2,11 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 
-/// Requires the certificate of a server to be issued for one DNS name, and sends nothing before it has seen that.
+/// Requires the certificate of a server to be issued for one DNS name, and sends nothing before it has seen
+/// that.
 ///
-/// NIOSSL also accepts a certificate that lists the IP address it connected to. That is not enough where the name
-/// states a role, as `server.dc1.consul` does, because certificates of other roles may list any address.
+/// NIOSSL also accepts a certificate that lists the IP address it connected to. That is not enough where the
+/// name states a role, as `server.dc1.consul` does, because certificates of other roles may list any address.
 package final class ServerNameCheck: ChannelDuplexHandler, RemovableChannelHandler {
     package typealias InboundIn = ByteBuffer
     package typealias OutboundIn = NIOAny
@@ -19,8 +20,8 @@ package final class ServerNameCheck: ChannelDuplexHandler, RemovableChannelHandl
         self.name = name
     }
 
-    /// Adds the check to an outgoing connection that already has its TLS handler. Call it on the channel's event
-    /// loop. A mismatch reaches the later handlers as `TLSFailure` and closes the connection.
+    /// Adds the check to an outgoing connection that already has its TLS handler. Call it on the channel's
+    /// event loop. A mismatch reaches the later handlers as `TLSFailure` and closes the connection.
     package static func add(to channel: any Channel, name: String) throws {
         let pipeline = channel.pipeline.syncOperations
         let encryption = try pipeline.handler(type: NIOSSLClientHandler.self)

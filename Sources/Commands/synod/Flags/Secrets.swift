@@ -14,8 +14,8 @@ enum Secrets {
         return words.contains { lowered.firstRange(of: $0) != nil }
     }
 
-    /// Returns an unknown key for display. A wrong separator can make the value part of the key, so the result ends
-    /// before the first character that no key contains.
+    /// Returns an unknown key for display. A wrong separator can make the value part of the key, so the
+    /// result ends before the first character that no key contains.
     static func keyName(_ key: String) -> String {
         let name = key.prefix { $0.isLetter || $0.isNumber || "-_.".contains($0) }
         return name.count == key.count ? key : name + "…"

@@ -15,8 +15,8 @@ struct JobTerminal: ~Copyable {
 
     deinit { if descriptor >= 0 { close(descriptor) } }
 
-    /// Whether the user typed this command at a shell prompt, outside a pipeline. In a script or a pipeline, other
-    /// processes share the terminal, so the job gets it only when it tries to use it.
+    /// Whether the user typed this command at a shell prompt, outside a pipeline. In a script or a pipeline,
+    /// other processes share the terminal, so the job gets it only when it tries to use it.
     var isInteractive: Bool { getpgrp() == getpid() && isatty(0) == 1 && isatty(1) == 1 }
 
     /// Moves the job to the foreground if this process is there, and returns whether the job is there now.

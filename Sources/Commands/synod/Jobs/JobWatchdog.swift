@@ -1,8 +1,8 @@
 import CLinux
 import Glibc
 
-/// Kills a job's process group if this process dies first, for example by SIGKILL. The lock would otherwise expire
-/// while the job runs on.
+/// Kills a job's process group if this process dies first, for example by SIGKILL. The lock would otherwise
+/// expire while the job runs on.
 ///
 /// The watchdog is a shell in a process group of its own that waits for the end of a pipe from this process.
 struct JobWatchdog {

@@ -1,7 +1,7 @@
 import Synchronization
 
-/// Tells a running job for how long its lock is certain to be held. The code that renews the lock writes it, and
-/// `LockedJob` reads it on another thread.
+/// Tells a running job for how long its lock is certain to be held. The code that renews the lock writes it,
+/// and `LockedJob` reads it on another thread.
 final class LockStatus: Sendable {
     struct Snapshot: Sendable {
         /// The earliest instant at which the servers could grant the lock to another client.

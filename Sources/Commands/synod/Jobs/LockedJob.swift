@@ -2,8 +2,8 @@ import Glibc
 
 /// Runs a command under a lock, for `synod chubby lock` and `synod consul lock`.
 ///
-/// The command leads a process group of its own, and `run` returns only when no process of that group is left. The
-/// group gets SIGTERM, and SIGKILL after the grace period, when
+/// The command leads a process group of its own, and `run` returns only when no process of that group is
+/// left. The group gets SIGTERM, and SIGKILL after the grace period, when
 /// - this process receives SIGTERM, SIGINT, SIGHUP or SIGQUIT,
 /// - the lock is lost, or would expire because it cannot be renewed, or
 /// - the command exits and leaves other processes of the group behind.
@@ -53,7 +53,8 @@ struct LockedJob {
             [SIGTERM, SIGINT, SIGQUIT, SIGCHLD, SIGTSTP, SIGTTOU] + (isUnderNohup ? [] : [SIGHUP]))
     }
 
-    /// Waits while no job runs, and returns the signal if one asks this process to exit. SIGCHLD ends the wait early.
+    /// Waits while no job runs, and returns the signal if one asks this process to exit. SIGCHLD ends the
+    /// wait early.
     static func terminationSignal(from signals: Signals, milliseconds: Int) -> Int32? {
         guard let signal = signals.wait(milliseconds: milliseconds) else { return nil }
         if signal == SIGTSTP { raise(SIGSTOP) }
@@ -123,11 +124,13 @@ struct LockedJob {
             }
             isSuspended = signal == SIGTSTP || stopSignal == SIGTSTP
             if isSuspended {
-                // Ctrl-Z also stops the renewals, so the job continues only after the lock has been checked again.
+                // Ctrl-Z also stops the renewals, so the job continues only after the lock has been checked
+                // again.
                 group.send(SIGSTOP)
                 let hadTerminal = terminal.reclaim()
                 wantsTerminal = wantsTerminal || hadTerminal
-                // The terminal's signal reached only the job, and the shell waits for this process group to stop.
+                // The terminal's signal reached only the job, and the shell waits for this process group to
+                // stop.
                 if hadTerminal { kill(0, SIGSTOP) } else { raise(SIGSTOP) }
             }
             signal = signals.wait(milliseconds: Self.pollMilliseconds)

@@ -2,8 +2,8 @@ import HTTP
 import NIOCore
 import NIOHTTP1
 
-/// Applies `HTTPRestrictions` to one connection. A refused request never reaches the later handlers, its body is not
-/// buffered, and the connection closes after the response.
+/// Applies `HTTPRestrictions` to one connection. A refused request never reaches the later handlers, its body
+/// is not buffered, and the connection closes after the response.
 final class HTTPRestrictionHandler: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias InboundOut = HTTPServerRequestPart
@@ -67,7 +67,8 @@ final class HTTPRestrictionHandler: ChannelDuplexHandler {
 }
 
 extension ConsulServer {
-    /// Applies `http_config` to a connection that `configure` has set up. Call it on the channel's event loop.
+    /// Applies `http_config` to a connection that `configure` has set up. Call it on the channel's event
+    /// loop.
     package func restrict(_ channel: any Channel, to restrictions: HTTPRestrictions) throws {
         try restrictions.apply(
             to: channel, before: try channel.pipeline.syncOperations.handler(type: HTTPConnection.self),

@@ -1,8 +1,8 @@
 extension JavaProperties {
     /// Returns the text of a properties file without the values of its passwords and digests.
     ///
-    /// A file that mentions no secret is returned unchanged. Any other file is rewritten from its entries, which also
-    /// drops comments that contain an earlier password.
+    /// A file that mentions no secret is returned unchanged. Any other file is rewritten from its entries,
+    /// which also drops comments that contain an earlier password.
     static func hidingSecrets(in text: String) -> String {
         let entries = JavaProperties(text).entries
         guard Secrets.isSecret(text) || entries.contains(where: { Secrets.isSecret($0.name) }) else {

@@ -103,7 +103,8 @@ final class ChubbyJobLock: Sendable {
         do {
             try await cell.withLock(command.path, shared: command.shared, lockDelay: delay) {
                 [self] sequencer in
-                // The lock may have been granted during a fail-over, before the new master has renewed the lease.
+                // The lock may have been granted during a fail-over, before the new master has renewed the
+                // lease.
                 while case let lock = status.snapshot, ContinuousClock.now >= lock.expiry - lock.warning {
                     try await Task.sleep(for: Self.pollInterval)
                 }
@@ -122,7 +123,8 @@ final class ChubbyJobLock: Sendable {
         await cell.close()
     }
 
-    /// Keeps `status` up to date. Another client gets the lock no earlier than the lock-delay after the lease.
+    /// Keeps `status` up to date. Another client gets the lock no earlier than the lock-delay after the
+    /// lease.
     private func trackLease(of cell: Cell, lockDelay: Duration) async throws {
         // The master's clock may run 1 % faster than this one.
         let delay = lockDelay * 0.99
@@ -132,7 +134,8 @@ final class ChubbyJobLock: Sendable {
             let remaining = Duration.nanoseconds(await cell.remainingLease.nanoseconds)
             if remaining > .zero {
                 lease = max(lease, remaining)
-                // A session is renewed long before the last eighth of its lease. The margin lets SIGKILL take effect.
+                // A session is renewed long before the last eighth of its lease. The margin lets SIGKILL take
+                // effect.
                 let margin = min(.milliseconds(250), lease / 16)
                 status.extend(to: now + remaining + delay - margin, warning: delay + lease / 8 - margin)
             }

@@ -1,7 +1,8 @@
 import ConsulDialect
 import TextForms
 
-// Checks a configuration against the table of security settings. No message contains a value, which may be a secret.
+// Checks a configuration against the table of security settings. No message contains a value, which may be a
+// secret.
 extension AgentConfiguration {
     private static let securityPrefixes: [String] = ["acl", "verify", "tls", "encrypt", "auto_encrypt"]
 

@@ -1,9 +1,10 @@
 import TLS
 
-// A client agent forwards HTTP requests and DNS queries to the servers. These rules make sure that it does so only in
-// ways that its security settings allow.
+// A client agent forwards HTTP requests and DNS queries to the servers. These rules make sure that it does so
+// only in ways that its security settings allow.
 extension AgentPlan {
-    /// Takes the servers to forward to. With `verify_outgoing` they are reached over HTTPS, on port 8501 by default.
+    /// Takes the servers to forward to. With `verify_outgoing` they are reached over HTTPS, on port 8501 by
+    /// default.
     mutating func take(servers texts: [String], _ security: AgentSecurity) throws(UsageError) {
         let (tls, setting) = (security.internalRPC, security.outgoingTLSSetting)
         if let setting, tls.caFile == nil {

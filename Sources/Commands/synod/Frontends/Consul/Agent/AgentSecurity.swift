@@ -1,7 +1,8 @@
 import ConsulDialect
 import TLS
 
-/// The security settings of a Consul agent, validated and resolved in the same way for servers and client agents.
+/// The security settings of a Consul agent, validated and resolved in the same way for servers and client
+/// agents.
 struct AgentSecurity {
     /// The TLS settings of one protocol, after `tls.PROTOCOL`, `tls.defaults` and the legacy keys are merged.
     struct TLSOptions {
@@ -108,8 +109,8 @@ struct AgentSecurity {
 
     // MARK: Listeners
 
-    /// The addresses of the `http`, `https` or `dns` listener as `HOST:PORT` or `unix://PATH`, with Unix sockets
-    /// last. The list is empty if the port is turned off.
+    /// The addresses of the `http`, `https` or `dns` listener as `HOST:PORT` or `unix://PATH`, with Unix
+    /// sockets last. The list is empty if the port is turned off.
     func listenAddresses(_ listener: String, defaultPort: Int) throws(UsageError) -> [String] {
         let port = configuration.text("ports.\(listener)").flatMap { Int($0) } ?? defaultPort
         guard port > 0 else { return [] }

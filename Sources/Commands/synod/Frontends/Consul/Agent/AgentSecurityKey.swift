@@ -1,7 +1,8 @@
-/// A security setting in the configuration of a Consul agent, with the form of its value and what Synod does with it.
+/// A security setting in the configuration of a Consul agent, with the form of its value and what Synod does
+/// with it.
 ///
-/// Servers and client agents share this table. `AgentSecurity` checks every configuration against it before anything
-/// starts, so a key that is missing here stops the start if it lies in one of the table's blocks.
+/// Servers and client agents share this table. `AgentSecurity` checks every configuration against it before
+/// anything starts, so a key that is missing here stops the start if it lies in one of the table's blocks.
 struct AgentSecurityKey: Sendable {
     enum Form: Sendable {
         case bool, integer, text, textList
