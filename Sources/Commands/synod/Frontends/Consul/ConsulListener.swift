@@ -81,7 +81,7 @@ struct ConsulListener: FrontDoor {
     var welcome: Welcome? {
         guard let address = (clients ?? secureClients)?.localAddresses.first else { return nil }
         return Welcome(
-            clients: "Consul's clients", address: "\(address.ipAddress ?? ""):\(address.port ?? 0)",
+            clients: "Consul's clients", address: address.hostAndPort,
             example: "consul kv put greeting hello")
     }
 
