@@ -26,6 +26,8 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     private(set) var view: TreeView?
     /// Of the view of the latest turn, and of all that is applied.
     private(set) var treeRevision: Int64 = 0
+    /// The result of `appliedTreeRevision` for the batch of deliveries that is being handled.
+    private var batchTreeRevision: Int64?
     var revision: Int64 { service.status.revision }
     /// What the watches here have heard of: every change of the tree up to this revision.
     var told: Int64 { feed.told }
@@ -95,6 +97,14 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
 
     func endReads() { view = nil }
 
+    /// The revision of a tree that contains everything the service has delivered so far. `treeRevision` may
+    /// be older, because only reads advance it. The store is read at most once per batch of deliveries.
+    func appliedTreeRevision() throws -> Int64 {
+        let revision = try batchTreeRevision ?? service.read { try TreeReader($0).revision() }
+        batchTreeRevision = revision
+        return revision
+    }
+
     func onFlush() {
         let touched = withOutput
         withOutput.removeAll(keepingCapacity: true)
@@ -126,6 +136,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     func onDeliveries(_ deliveries: [ServiceDelivery]) {
         guard !shell.isClosed else { return }
         traffic.readClock()
+        batchTreeRevision = nil
         for delivery in deliveries {
             switch delivery {
             case .answer(let token, let answer): shell.answer(token, answer)

@@ -6,14 +6,28 @@ extension ClientConnection {
         guard let question = requests.question(number) else { return }
         switch (question, answer) {
         case (.sync(let path), .ready):
-            requests.answer(number, .path(path), revision: endpoint.treeRevision)
+            pendingSyncs -= 1
+            guard let revision = appliedTreeRevision() else { return }
+            requests.answer(number, .path(path), revision: revision)
         case (_, .outcome(let outcome as TreeOutcome, _)):
-            guard let (reply, revision) = reply(to: question, outcome) else { return end() }
+            guard case (let reply, var revision)? = reply(to: question, outcome) else { return end() }
+            // The ledger's refusals carry a revision that counts all APIs. Watch events may never reach it.
+            if case .refused(.ledger, _, _) = outcome { revision = min(revision, appliedTreeRevision() ?? 0) }
             if !pendingACLChanges.isEmpty { auditACLChange(number, reply) }
             requests.answer(number, reply, revision: revision, endsConnection: question.isLast)
         default: return end()
         }
         advance()
+    }
+
+    /// The revision for a response that must follow the watch events of all applied changes.
+    /// If the store cannot be read, this closes the connection and returns nil.
+    func appliedTreeRevision() -> Int64? {
+        do { return try endpoint.appliedTreeRevision() } catch {
+            endpoint.note(failedReading: error)
+            end()
+            return nil
+        }
     }
 
     /// Nil where the connection is to end instead.

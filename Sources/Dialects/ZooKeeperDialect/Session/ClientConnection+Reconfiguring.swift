@@ -44,7 +44,7 @@ extension ClientConnection {
     /// refused where the client has named the configuration that it means.
     private func planAgain(_ status: ServiceStatus) {
         guard let wanted = reconfiguring?.wanted else { return }
-        guard wanted.version == nil else { return settle(.refused(.badVersion), revision: 0) }
+        guard wanted.version == nil else { return settle(refusing: .badVersion) }
         do {
             let node = try endpoint.server.service.read {
                 try TreeReader($0).node(at: ClusterConfiguration.path)
@@ -52,7 +52,7 @@ extension ClientConnection {
             reconfiguring?.run.begin(try plan(wanted, status, node), from: status.configurationEpoch)
             carryOut(reconfiguring!.run.next)
         } catch let error as ZooKeeperError {
-            settle(.refused(error), revision: 0)
+            settle(refusing: error)
         } catch {
             endpoint.note(failedReading: error)
             end()
@@ -82,7 +82,7 @@ extension ClientConnection {
                 $0.id != id && $0.peerURLs.sorted() == server.peerURLs.sorted()
             }
             // Another client has taken the same server in meanwhile. The place that it has twice goes with the next change.
-            guard !isTaken else { return settle(.refused(.reconfigurationInProgress), revision: 0) }
+            guard !isTaken else { return settle(refusing: .reconfigurationInProgress) }
             let command = LedgerCommand.publishMember(
                 id: id, name: "server.\(server.number)", peerURLs: server.peerURLs, clientURLs: [])
             ask(.command(command.command))
@@ -111,12 +111,17 @@ extension ClientConnection {
                 endpoint.note(failedReading: error)
                 end()
             }
-        case .refuse(let error): settle(.refused(error), revision: 0)
+        case .refuse(let error): settle(refusing: error)
         case .giveUp: end()
         }
     }
 
     private func ask(_ request: ServiceRequest) { endpoint.submit(request, for: self, Self.reconfiguration) }
+
+    /// The cause may be another client's reconfiguration, so the watch event of that change comes first.
+    private func settle(refusing error: ZooKeeperError) {
+        if let revision = appliedTreeRevision() { settle(.refused(error), revision: revision) }
+    }
 
     private func settle(_ reply: ZooKeeperReply, revision: Int64) {
         guard let number = reconfiguring?.number else { return }

@@ -50,6 +50,9 @@ final class ClientConnection: ServiceCaller, TurnReader {
     var changes = ChangeOrder()
     /// That came while changes of its own were on their way.
     var heldChanges: [TreeChange] = []
+    /// Syncs that the service has not confirmed yet. Later changes wait for them: a sync takes the revision
+    /// at its confirmation, and that must not include a change whose response follows the sync's.
+    var pendingSyncs: Int = 0
     private var revisionToHear: Int64?
     private var isDraining = false
     /// Whether it has a place among those whose turn to read comes.
@@ -142,16 +145,20 @@ final class ClientConnection: ServiceCaller, TurnReader {
                 requests.answer(
                     number, .refused(.sessionClosedForWantOfSASL), revision: 0, endsConnection: true)
             case .held(.change(let change)):
+                guard pendingSyncs == 0 else { return }
                 if case .setAccess(let path, _, _) = change.operation {
                     pendingACLChanges.append((number, path))
                 }
                 submit([change.operation], number) { .change(wantsStat: change.wantsStat, number: $0) }
             case .held(.multi(let changes)) where !changes.isEmpty:
+                guard pendingSyncs == 0 else { return }
                 submit(changes.map(\.operation), number) { .multi(changes, number: $0) }
             case .held(.sync(let path)):
+                pendingSyncs += 1
                 requests.begin(.asked(.sync(path)))
                 endpoint.submit(.linearizableRead, for: self, number)
             case .held(.closeSession):
+                guard pendingSyncs == 0 else { return }
                 requests.begin(.asked(.close))
                 let command = TreeCommand.closeSession(actor.session, attachment: actor.attachment)
                 endpoint.submit(.command(command.command), for: self, number)
