@@ -204,8 +204,12 @@ private struct Tally: Participant {
         #expect(await reports.next() == .own(41))
         let other = try await start(1, keepingIn: folder + "/1")
         #expect(other.place == hosts[1].place)
+        // The restarted process announced its recovered count before it counted on. Its link keeps messages
+        // while it waits to reconnect, so that announcement may still arrive first.
         var heard = other.reports.makeAsyncIterator()
-        #expect(await heard.next() == .heard(41))
+        var report = await heard.next()
+        if report == .heard(40) { report = await heard.next() }
+        #expect(report == .heard(41))
         for host in [again, other] { await host.close() }
 
         var bytes = try Data(contentsOf: URL(filePath: folder + "/0"))
