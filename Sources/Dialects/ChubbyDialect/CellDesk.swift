@@ -1,6 +1,7 @@
 import ChubbyProtocol
 import Coordination
 import Endpoints
+import Listening
 import NIOCore
 
 /// What answers a cell's clients: the master's host, or a proxy. Used on the desk's event loop only.
@@ -17,6 +18,13 @@ protocol SessionLink: AnyObject {
     func hangUp(_ refusal: CellRefusal)
 }
 
+/// How the backend responds to a call.
+enum BackendReply {
+    case ready(Result<CellAnswer, CellRefusal>)
+    /// Reads the result from the store, which takes too long for the event loop.
+    case deferred(@Sendable () -> Result<CellAnswer, CellRefusal>)
+}
+
 /// Numbers the calls and links of all connections, and finds them again for their answers.
 ///
 /// All connections of a cell's clients are on one event loop, which is the master's: an invalidation crosses no thread.
@@ -25,9 +33,11 @@ package final class CellDesk: @unchecked Sendable {
     /// Whether a client is who its certificate says. Otherwise it is who it says.
     let needsCertificates: Bool
     package weak var backend: (any CellBackend)?
+    /// Reads and encodes large responses.
+    let reads: ReadPool = ReadPool(.singleton, limit: 2)
     private let audit: AuditLog
     private var lastNumber: UInt64 = 0
-    private var calls: [UInt64: (Result<CellAnswer, CellRefusal>) -> Void] = [:]
+    private var calls: [UInt64: (BackendReply) -> Void] = [:]
     private var links: [UInt64: any SessionLink] = [:]
     private var isStopped = false
 
@@ -39,7 +49,7 @@ package final class CellDesk: @unchecked Sendable {
 
     func call(
         _ method: CellMethod, _ request: CellRequest,
-        answer: @escaping (Result<CellAnswer, CellRefusal>) -> Void
+        answer: @escaping (BackendReply) -> Void
     ) -> UInt64 {
         lastNumber += 1
         calls[lastNumber] = method == .setAccess ? audited(request, answer) : answer
@@ -54,15 +64,16 @@ package final class CellDesk: @unchecked Sendable {
 
     /// Adds an audit log entry to the answer of a call that sets the ACL names of a node.
     private func audited(
-        _ request: CellRequest, _ answer: @escaping (Result<CellAnswer, CellRefusal>) -> Void
-    ) -> (Result<CellAnswer, CellRefusal>) -> Void {
+        _ request: CellRequest, _ answer: @escaping (BackendReply) -> Void
+    ) -> (BackendReply) -> Void {
         let event = AuditEvent(
             api: "chubby", action: "set the ACL names of a node", caller: "session \(request.caller.session)",
             address: ClientOrigin.unknown.address)
         return { [audit] result in
-            switch result {
-            case .success: audit.clientChanged(event)
-            case .failure(let refusal): audit.failed(event, because: "\(refusal.kind)")
+            if case .ready(.failure(let refusal)) = result {
+                audit.failed(event, because: "\(refusal.kind)")
+            } else {
+                audit.clientChanged(event)
             }
             answer(result)
         }
@@ -100,11 +111,16 @@ package final class CellDesk: @unchecked Sendable {
     /// What is for a client that has left is dropped.
     package func deliver(_ output: MasterOutput) {
         switch output {
-        case .answer(let call, let result): calls.removeValue(forKey: call)?(result)
+        case .answer(let call, let result): calls.removeValue(forKey: call)?(.ready(result))
         case .update(let link, let update): links[link]?.send(update)
         case .hangUp(let link, let refusal): links.removeValue(forKey: link)?.hangUp(refusal)
-        case .confirm, .propose: preconditionFailure("\(output) is for the log")
+        case .confirm, .propose, .list: preconditionFailure("\(output) is for the master's host")
         }
+    }
+
+    /// Responds to a call with the result of `read`, which runs in the read pool.
+    func deliver(to call: UInt64, reading read: @escaping @Sendable () -> Result<CellAnswer, CellRefusal>) {
+        calls.removeValue(forKey: call)?(.deferred(read))
     }
 
     /// Sends every client to another member.

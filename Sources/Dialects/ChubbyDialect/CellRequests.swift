@@ -9,11 +9,13 @@ final class CellRequests: HTTPRequests {
     private unowned let connection: HTTPConnection
     private let certified: String?
     private let desk: CellDesk
+    private let largeResponses: LargeResponseQueue
     private var body: [UInt8] = []
     private var call: UnaryCall?
 
     init(on connection: HTTPConnection, certified: String?, at desk: CellDesk) {
         (self.connection, self.certified, self.desk) = (connection, certified, desk)
+        largeResponses = LargeResponseQueue(at: desk)
     }
 
     func onHead(_ head: HTTPRequestHead) {
@@ -29,7 +31,7 @@ final class CellRequests: HTTPRequests {
         guard !head.headers.contains(name: "Origin") else {
             return refuse(CellRefusal(.denied, "pages in browsers are not served"))
         }
-        call = UnaryCall(route, certified: certified, at: desk)
+        call = UnaryCall(route, certified: certified, at: desk, largeResponses: largeResponses)
         connection.askForBody()
     }
 
@@ -48,9 +50,11 @@ final class CellRequests: HTTPRequests {
             return refuse(CellRefusal(.invalid, "the body is not UTF-8"))
         }
         body = []
-        call?.begin(.json(text)) { [weak self] result in
+        call?.begin(.json(text)) { [weak self, weak call] result in
+            // The connection reads no further request while this response is unread.
+            call?.close()
             switch result {
-            case .success(let message): self?.respond(.ok, message.json)
+            case .success(let json): self?.connection.respond(.ok, json, type: "application/json")
             case .failure(let refusal): self?.refuse(refusal)
             }
         }

@@ -7,16 +7,18 @@ import TLS
 final class CellService: GRPCService {
     private let desk: CellDesk
     private let certified: String?
+    private let largeResponses: LargeResponseQueue
 
     init(for connection: any GRPCConnection, at desk: CellDesk) {
         self.desk = desk
+        largeResponses = LargeResponseQueue(at: desk)
         certified = connection.clientCertificate.flatMap(CertificateSubject.commonName)
     }
 
     func open(_ call: any GRPCCall, path: String, metadata: GRPCMetadata) -> (any GRPCReceiver)? {
         if path == CellMethod.sessionPath { return SessionStream(call, certified: certified, at: desk) }
         return UnaryRoute(path: path).map {
-            UnaryReceiver(call, UnaryCall($0, certified: certified, at: desk))
+            UnaryReceiver(call, UnaryCall($0, certified: certified, at: desk, largeResponses: largeResponses))
         }
     }
 
@@ -36,28 +38,46 @@ extension GRPCCall {
 }
 
 private final class UnaryReceiver: GRPCReceiver {
+    /// A call that has queued more than this is certain to receive `drained`.
+    private static let largeResponseBytes: Int = 2 * GRPCSettings().lowWaterBytes
+
     private let call: any GRPCCall
     private let unary: UnaryCall
     private var request: [UInt8] = []
+    /// A finished call receives no `drained`, so a large response gets its status once the client reads it.
+    private var finishesWhenDrained: Bool = false
 
     init(_ call: any GRPCCall, _ unary: UnaryCall) { (self.call, self.unary) = (call, unary) }
 
     func received(_ message: UnsafeRawBufferPointer) { request = Array(message) }
 
     func halfClosed() {
-        unary.begin(.bytes(request)) { [call] result in
-            switch result {
-            case .success(let message):
-                call.send(message)
-                call.finish(.ok)
-            case .failure(let refusal): call.finish(refusal)
-            }
-        }
+        unary.begin(.bytes(request)) { [weak self] in self?.respond($0) }
         request = []
     }
 
+    private func respond(_ response: UnaryCall.Response) {
+        switch response {
+        case .success(let message) where message.count > Self.largeResponseBytes:
+            finishesWhenDrained = true
+            call.begin(byteCount: message.count)
+            call.append(message)
+            return
+        case .success(let message):
+            message.withUnsafeBytes { call.send($0) }
+            call.finish(.ok)
+        case .failure(let refusal): call.finish(refusal)
+        }
+        unary.close()
+    }
+
     func cancelled() { unary.cancel() }
-    func drained() {}
+
+    func drained() {
+        guard exchange(&finishesWhenDrained, with: false) else { return }
+        call.finish(.ok)
+        unary.close()
+    }
 }
 
 private final class SessionStream: GRPCReceiver, SessionLink {

@@ -1,4 +1,5 @@
 import Automata
+import ChubbyProtocol
 import Coordination
 import Endpoints
 import NIOCore
@@ -91,6 +92,8 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
             case .confirm: shell.submit(.linearizableRead, for: Question(token: nil, of: self))
             case .propose(let token, let command):
                 shell.submit(.command(command.command), for: Question(token: token, of: self))
+            case .list(let call, let listing):
+                desk.deliver(to: call) { [service = shell.service] in Self.read(listing, from: service) }
             case .answer, .update, .hangUp: desk.deliver(output)
             }
         }
@@ -99,6 +102,20 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
         notice(
             master.epoch.map { "is the cell's master in epoch \($0), with \(master.sessionCount) sessions" }
                 ?? "is the cell's master no more")
+    }
+
+    /// Runs in the read pool. The view is opened here, so that a queued listing does not hold one.
+    private static func read(
+        _ listing: DirectoryListing, from service: any CoordinationService
+    ) -> Result<CellAnswer, CellRefusal> {
+        do {
+            let view = try service.openView()
+            defer { view.close() }
+            return try listing.read(from: view)
+        } catch {
+            service.note(failedReading: error)
+            return .failure(CellRefusal(.unavailable, "cannot list the directory: \(error)"))
+        }
     }
 
     /// A confirmation, or a command with its token.

@@ -43,6 +43,12 @@ package struct AccessNames: CodedMessage {
         (self.read, self.write, self.change) = (read, write, change)
     }
 
+    /// The names of the ACL files that `Open` checks for these rights.
+    package func lists(governing rights: HandleRights) -> [String] {
+        [rights.reads ? read : "", rights.writes ? write : "", rights.changesAccess ? change : ""]
+            .filter { !$0.isEmpty }
+    }
+
     package mutating func fields(_ coder: inout some FieldCoder) {
         coder.code(1, "read", &read)
         coder.code(2, "write", &write)

@@ -156,8 +156,9 @@ import Testing
     func idle() throws {
         let (idle, holding) = (try cell.client(keepsWhenIdle: false), try cell.client(keepsWhenIdle: false))
         try cell.open("/f", by: holding)
-        try cell.pass(seconds: 59)
-        #expect(!idle.hasEnded)
+        // The last renewal is at 59 s, and its lease of 12 s runs out.
+        try cell.pass(seconds: 70)
+        #expect(!idle.hasEnded && idle.leaseMillis == 1_000)
         try cell.pass(seconds: 1)
         #expect(idle.hasEnded && !holding.hasEnded)
     }

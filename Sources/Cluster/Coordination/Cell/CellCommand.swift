@@ -76,7 +76,10 @@ package enum CellOutcome: SpaceOutcome, Hashable {
     package init(refused refusal: LedgerRefusal, revision: Int64) {
         self = .refused(
             refusal == .noSpace
-                ? CellRefusal(.overLimit, "the cluster's store is full")
+                ? CellRefusal(
+                    .overLimit,
+                    "the cluster's store is full, or the Chubby API has reached its storage quota (--api-quota-bytes)"
+                )
                 : CellRefusal(.unavailable, "the cluster refuses commands: \(refusal)"))
     }
 

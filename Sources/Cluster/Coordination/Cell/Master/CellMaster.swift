@@ -41,6 +41,7 @@ package struct CellMaster: Sendable {
         let state = try CellState(from: view)
         if let tenure, tenure.epoch != state.epoch { abdicate(into: &outputs) }
         tenure?.now = now
+        tenure?.listingAllowance = DirectoryListing.entriesPerStep
         for input in inputs { try take(input, state, CellReader(view), at: now, &outputs) }
         try tenure?.settle(CellReader(view))
         if tenure != nil {

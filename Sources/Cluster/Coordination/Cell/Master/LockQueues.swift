@@ -54,7 +54,7 @@ struct LockQueues: Sendable {
     mutating func time(_ delay: LockDelay, of path: CellPath, from now: Instant) {
         guard delays[path]?.number != delay.number else { return }
         if let earlier = delays[path] { delayEnds.remove(earlier.end, path) }
-        let end = now + .milliseconds(delay.millis)
+        let end = now + .milliseconds(min(delay.millis, CellRequest.longestLockDelayMillis))
         delays[path] = (delay.number, end)
         delayEnds.insert(end, path)
     }

@@ -13,7 +13,7 @@ package struct MasterSettings: Sendable {
     package var sessionsPerStep = 15_000
     /// From so many sessions on, renewals are answered together at each tick.
     package var manySessions = 1_000
-    /// After this long without a handle and without a call a session ends, unless it has asked to stay.
+    /// After this long without a handle or a call, a session is not renewed unless it has asked to stay.
     package var idleTime = TimeSpan.seconds(60)
     /// How long clients have after a fail-over to use their handles, before ephemeral nodes without one are deleted.
     package var ephemeralWait = TimeSpan.seconds(60)
@@ -56,6 +56,8 @@ package enum MasterOutput: Sendable {
     case confirm
     case propose(token: UInt64, CellCommand)
     case answer(call: UInt64, Result<CellAnswer, CellRefusal>)
+    /// The host reads the listing outside its event loop, and responds to the call with the result.
+    case list(call: UInt64, DirectoryListing)
     case update(link: UInt64, SessionUpdate)
     /// Ends the link, and not its session.
     case hangUp(link: UInt64, CellRefusal)

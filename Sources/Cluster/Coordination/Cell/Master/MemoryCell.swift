@@ -47,6 +47,8 @@ package struct MemoryCell {
                 case .confirm: inputs.append(.confirmed(true))
                 case .propose(let token, let command):
                     inputs.append(.decided(token: token, try apply(command)))
+                case .list(let call, let listing):
+                    said.append(.answer(call: call, try store.read { try listing.read(from: $0) }))
                 case .answer, .update, .hangUp: said.append(output)
                 }
             }
@@ -55,9 +57,17 @@ package struct MemoryCell {
     }
 
     package mutating func apply(_ command: CellCommand) throws -> CellOutcome? {
+        try execute(command.command) as? CellOutcome
+    }
+
+    package mutating func setAlarm(_ alarm: Alarm, raised: Bool) throws {
+        _ = try execute(LedgerCommand.setAlarm(alarm, raised: raised).command)
+    }
+
+    private mutating func execute(_ command: Command) throws -> any SpaceOutcome {
         var (next, consequences) = (ledger, Consequences())
-        let outcome = try store.write { try next.apply(command.command, in: $0, into: &consequences) }
+        let outcome = try store.write { try next.apply(command, in: $0, into: &consequences) }
         ledger = next
-        return outcome as? CellOutcome
+        return outcome
     }
 }

@@ -36,7 +36,7 @@ extension Tenure {
         case .release: return try onRelease(call, of: try grant(of: request), request, reader)
         case .acquire, .tryAcquire: return try onAcquire(call, request, waits: method == .acquire, reader)
         case .getContentsAndStat, .getStat, .readDirectory, .getSequencer:
-            return try onRead(method, request, reader)
+            return try onRead(call, method, request, reader)
         }
     }
 
@@ -107,12 +107,13 @@ extension Tenure {
         guard hasRight else { throw CellRefusal(.denied, "the handle was not opened for \(what)") }
     }
 
-    private mutating func onRead(_ method: CellMethod, _ request: CellRequest, _ reader: CellReader) throws
-        -> CellAnswer
-    {
+    /// Returns nil if the host is to read the response.
+    private mutating func onRead(
+        _ call: UInt64, _ method: CellMethod, _ request: CellRequest, _ reader: CellReader
+    ) throws -> CellAnswer? {
         let grant = try grant(of: request)
         let stat = try stat(of: grant, request, reader)
-        var (answer, key) = (CellAnswer(stat: stat), CacheKey.node(grant.path))
+        var answer = CellAnswer(stat: stat)
         switch method {
         case .getSequencer:
             return CellAnswer(
@@ -126,10 +127,22 @@ extension Tenure {
         case .readDirectory:
             try Self.need(grant.rights.reads, "reading")
             guard stat.isDirectory else { throw CellRefusal(.invalid, "a file has no children") }
-            (answer.children, key) = (try reader.children(of: grant.path), .listing(grant.path))
+            let listing = DirectoryListing(
+                path: grant.path, instance: grant.instance, sequencer: try sequencer(request.sequencer),
+                isCacheable: request.caches && table.allowCaching(.listing(grant.path), by: grant.session))
+            // One entry beyond the allowance shows that the directory does not fit.
+            answer.children = try reader.children(of: grant.path, limit: listingAllowance + 1)
+            guard answer.children.count <= listingAllowance else {
+                listingAllowance = 0
+                output(.list(call: call, listing))
+                return nil
+            }
+            listingAllowance -= answer.children.count
+            answer.isCacheable = listing.isCacheable
+            return answer
         default: break
         }
-        answer.isCacheable = request.caches && table.allowCaching(key, by: grant.session)
+        answer.isCacheable = request.caches && table.allowCaching(.node(grant.path), by: grant.session)
         return answer
     }
 

@@ -27,7 +27,11 @@ extension Tenure {
             }
             try check(request.rights, by: stat.access, on: request.path, session, reader)
             var answer = try opened(path, stat, request, isCreated: false)
-            answer.isCacheable = request.caches && table.allowCaching(.node(path), by: session)
+            // A client that caches the response may reuse the handle in place of another `Open`. It therefore
+            // depends on the ACL files as well, and must acknowledge an invalidation before they change.
+            let lists = stat.access.lists(governing: request.rights).map(CellPath.accessLists.child(named:))
+            answer.isCacheable =
+                request.caches && (lists + [path]).allSatisfy { table.allowCaching(.node($0), by: session) }
             return answer
         }
         guard request.creation != .never else {

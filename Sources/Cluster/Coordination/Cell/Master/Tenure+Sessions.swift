@@ -33,12 +33,14 @@ extension Tenure {
                 .hangUp(link: earlier, CellRefusal(.unavailable, "the session goes on over another stream")))
         }
         table.attach(id, to: link)
+        guard !message.ends else { return end([(id, table.remove(id))], haveFailed: false) }
         let isIdle =
             !session.keepsWhenIdle && handles.count(of: id) == 0
             && now.since(session.lastCall) >= settings.idleTime
-        guard !message.ends, !isIdle else { return end([(id, table.remove(id))], haveFailed: false) }
         // A client of an earlier epoch gets no lease, only the news.
-        send(to: id, answering: message.number, granting: message.caller.epoch == epoch ? renew(id) : .zero)
+        guard message.caller.epoch == epoch else { return send(to: id, answering: message.number) }
+        // An idle client relies on its cache until its lease runs out. Its session is left to expire.
+        send(to: id, answering: message.number, granting: isIdle ? session.end.since(now) : renew(id))
     }
 
     private mutating func begin(_ message: KeepAlive, on link: UInt64) {
@@ -94,14 +96,18 @@ extension Tenure {
             }
             propose(
                 .endSessions(batch.map(\.id), haveFailed: haveFailed),
-                for: .ending(batch.map { ($0, $1) }, nodes: nodes))
+                for: .ending(batch.map { ($0, $1) }, nodes: nodes, haveFailed: haveFailed))
         }
     }
 
     mutating func onEnding(
-        _ outcome: CellOutcome, _ sessions: [(session: UInt64, link: UInt64?)], _ nodes: [CellPath]
+        _ outcome: CellOutcome, _ sessions: [(session: UInt64, link: UInt64?)], _ nodes: [CellPath],
+        haveFailed: Bool
     ) {
         unused += nodes
+        if case .refused = outcome {
+            refusedCleanups.append(.endSessions(sessions.map(\.session), haveFailed: haveFailed))
+        }
         for case (let id, let link?) in sessions {
             if case .freed = outcome {
                 output(.update(link: link, .ended(caller(id))))

@@ -99,6 +99,9 @@ extension Tenure {
             for (call, request) in vanishing.remove(path) ?? [] { try onCall(call, .open, request, reader) }
             // A deletion that the ledger refuses is not tried again at once.
             isSettled = outcome == .written(nil)
+            if case .refused(let refusal) = outcome, refusal.kind == .unavailable {
+                refusedCleanups.append(.deleteEphemeral(path))
+            }
         }
         if isSettled { unused += [path] + (path.parent.map { [$0] } ?? []) }
     }

@@ -11,12 +11,15 @@ struct Tenure: Sendable {
     /// Why a command was proposed.
     enum Purpose: Sendable {
         case beginning(link: UInt64, KeepAlive)
-        case ending([(session: UInt64, link: UInt64?)], nodes: [CellPath])
+        case ending([(session: UInt64, link: UInt64?)], nodes: [CellPath], haveFailed: Bool)
         case lease(TimeSpan)
         case write(PendingWrite)
         case release(HandleID, CellPath?, call: UInt64)
-        case delay
+        case delay(CellPath, number: UInt64)
     }
+
+    /// One day, far above any lease that the flags allow. A restored store could hold a value that overflows.
+    private static let maxLeaseMillis: UInt64 = 86_400_000
 
     let epoch: UInt64
     let key: CellKey
@@ -44,13 +47,17 @@ struct Tenure: Sendable {
     var vanishing = SortedChunks<CellPath, [(call: UInt64, request: CellRequest)]>()
     /// Until then, nodes up to that instance may be open in sessions that have not said so yet.
     var handlesUnknown: (until: Instant, upTo: Int64)?
+    var refusedCleanups: [Cleanup] = []
+    var nextCleanupRetry: Instant = .zero
+    /// How many more directory entries the current step may list before it leaves listings to its host.
+    var listingAllowance: Int = 0
 
     init(
         _ state: CellState, _ settings: MasterSettings, after token: UInt64, _ reader: CellReader,
         at now: Instant
     ) throws {
         (epoch, key, self.settings, lastToken, self.now) = (state.epoch, state.key, settings, token, now)
-        allowedLease = .milliseconds(state.longestLeaseMillis)
+        allowedLease = .milliseconds(min(state.longestLeaseMillis, Self.maxLeaseMillis))
         latestLeaseEnd = now + allowedLease
         for (id, record) in try reader.sessions() {
             table.recover(
@@ -80,13 +87,16 @@ struct Tenure: Sendable {
         if case .freed(let paths) = outcome { for path in paths { try onFreed(path, reader) } }
         switch proposed.remove(token) {
         case .beginning(let link, let message): onBeginning(outcome, message, on: link)
-        case .ending(let sessions, let nodes): onEnding(outcome, sessions, nodes)
+        case .ending(let sessions, let nodes, let haveFailed):
+            onEnding(outcome, sessions, nodes, haveFailed: haveFailed)
         case .lease(let lease):
             isChangingLease = false
             if case .freed = outcome { allowedLease = lease }
         case .write(let pending): try onWritten(pending, outcome, reader)
         case .release(let handle, let path, let call): onReleased(handle, path, outcome, for: call)
-        case .delay, nil: break
+        case .delay(let path, let number):
+            if case .refused = outcome { refusedCleanups.append(.endDelay(path, number: number)) }
+        case nil: break
         }
     }
 
@@ -94,9 +104,8 @@ struct Tenure: Sendable {
         if hasStalled { pauseEnd = now + allowedLease }
         if now >= pauseEnd { end(table.expire(at: now), haveFailed: true) }
         adjustLease()
-        for (path, number) in locks.takeDelays(overAt: now) {
-            propose(.endDelay(path, number: number), for: .delay)
-        }
+        for (path, number) in locks.takeDelays(overAt: now) { endDelay(of: path, number: number) }
+        retryRefusedCleanups()
         if let handlesUnknown, now >= handlesUnknown.until {
             self.handlesUnknown = nil
             unused += try reader.paths(in: CellTable.ephemerals)
@@ -120,7 +129,7 @@ struct Tenure: Sendable {
         proposed.visit { _, purpose in
             switch purpose {
             case .beginning(let link, _): links.append(link)
-            case .ending(let sessions, _): links += sessions.compactMap(\.link)
+            case .ending(let sessions, _, _): links += sessions.compactMap(\.link)
             case .write(let pending): if let call = pending.call { calls.append(call) }
             case .release(_, _, let call): calls.append(call)
             case .lease, .delay: break

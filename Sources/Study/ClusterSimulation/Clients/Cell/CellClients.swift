@@ -145,7 +145,12 @@ struct CellClients {
         let inputs = hosted.inputs + [.ticked(leader: door.leader?.rawValue ?? 0)]
         if let store = door.store {
             do {
-                try store.read { try hosted.master.step(inputs, reading: $0, at: door.time, into: &outputs) }
+                try store.read { view in
+                    try hosted.master.step(inputs, reading: view, at: door.time, into: &outputs)
+                    for case (let index, .list(let call, let listing)) in outputs.enumerated() {
+                        outputs[index] = .answer(call: call, try listing.read(from: view))
+                    }
+                }
             } catch {
                 throw Violation(.state, "the cell cannot be read: \(error)")
             }
@@ -158,7 +163,7 @@ struct CellClients {
             case .confirm: return ask(.linearizableRead, token: nil, at: door.process)
             case .propose(let token, let command):
                 return ask(.command(command.command), token: token, at: door.process)
-            case .answer(let number, _), .update(let number, _), .hangUp(let number, _):
+            case .answer(let number, _), .list(let number, _), .update(let number, _), .hangUp(let number, _):
                 if let (client, link) = senders[number] {
                     letters.append(
                         Letter(client: client, process: door.process, link: link, content: .toClient(output)))
@@ -231,7 +236,7 @@ struct CellClients {
         case .hangUp: clients[index].connection = nil
         case .answer(let id, let result) where clients[index].call?.attempt?.id == id:
             try onResult(result, index, judge)
-        case .answer, .confirm, .propose: break
+        case .answer, .list, .confirm, .propose: break
         }
     }
 
