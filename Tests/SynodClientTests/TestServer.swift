@@ -21,17 +21,21 @@ actor TestServer {
     private var host: MasterHost?
     private var ports = [0, 0]
     private var clock: Task<Void, any Error>?
+    /// The SETTINGS_MAX_CONCURRENT_STREAMS of the etcd listener; nil to announce none.
+    private let streamLimit: UInt32?
+    let etcdConnections: ConnectionGate = ConnectionGate()
 
     var etcdEndpoint: String { "127.0.0.1:\(ports[0])" }
     var cellEndpoint: String { "127.0.0.1:\(ports[1])" }
 
-    private init() throws {
+    private init(streamLimit: UInt32?) throws {
+        self.streamLimit = streamLimit
         service = try MemoryService { Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds) }
         etcd = EtcdServer(service: service)
     }
 
-    static func run(_ body: (TestServer) async throws -> Void) async throws {
-        let server = try TestServer()
+    static func run(streamLimit: UInt32? = nil, _ body: (TestServer) async throws -> Void) async throws {
+        let server = try TestServer(streamLimit: streamLimit)
         try await server.start()
         do { try await body(server) } catch { Issue.record(error) }
         await server.stop()
@@ -46,9 +50,13 @@ actor TestServer {
         host = try await loop.submit { [service, settings] in
             MasterHost(settings, for: desk, of: service) { _ in }
         }.get()
+        var options = GRPCServer.Options()
+        options.grpc.concurrentStreams = streamLimit
         listeners = [
-            try await GRPCServer.bind(to: [addresses[0]], group: loop) { [etcd] in etcd.makeService(for: $0)
-            },
+            try await GRPCServer.bind(
+                to: [addresses[0]], group: loop, options: options,
+                encrypt: { [etcdConnections] _ in try etcdConnections.admit() },
+                makeService: { [etcd] in etcd.makeService(for: $0) }),
             try await CellListener.bind(to: [addresses[1]], for: desk, encryption: nil),
         ]
         try await listeners[1].accept()
@@ -67,8 +75,24 @@ actor TestServer {
         for listener in listeners { await listener.stop(grace: .zero) }
     }
 
-    func cell(grace: Duration = .seconds(45)) async throws -> Cell {
-        try await Cell(ClientSettings(endpoints: [cellEndpoint]), grace: grace)
+    func cell(principal: String = "", grace: Duration = .seconds(45)) async throws -> Cell {
+        try await Cell(ClientSettings(endpoints: [cellEndpoint]), principal: principal, grace: grace)
+    }
+}
+
+/// Counts the connections of a listener, and closes new ones on request.
+final class ConnectionGate: Sendable {
+    private let state: Mutex<(accepted: Int, isOpen: Bool)> = Mutex((0, true))
+
+    var accepted: Int { state.withLock { $0.accepted } }
+
+    func refuseMore() { state.withLock { $0.isOpen = false } }
+
+    func admit() throws {
+        try state.withLock {
+            guard $0.isOpen else { throw ChannelError.operationUnsupported }
+            $0.accepted += 1
+        }
     }
 }
 

@@ -45,3 +45,14 @@ public struct ClientEncryption: Sendable {
         self.encrypt = encrypt
     }
 }
+
+// The password must not reach a log through `print`, string interpolation, `debugPrint` or `dump`.
+extension ClientSettings.User: CustomStringConvertible, CustomReflectable {
+    /// The user's name, with a placeholder for the password.
+    public var description: String { "User(name: \(name.debugDescription), password: <redacted>)" }
+
+    /// The user's name, with a placeholder for the password.
+    public var customMirror: Mirror {
+        Mirror(self, children: ["name": name, "password": "<redacted>"], displayStyle: .struct)
+    }
+}

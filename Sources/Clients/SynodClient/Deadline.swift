@@ -60,14 +60,23 @@ struct Backoff {
 }
 
 /// Runs `body`, and cancels it and throws if `failure` throws first. No deadline of the caller's holds for `failure`.
+///
+/// `failure` runs until `body` has returned, even if the calling task is cancelled: it renews the lease on
+/// which `body` relies while it cleans up. Its task is unstructured, because a child would be cancelled too.
 func race<Result: Sendable>(
     _ body: @escaping @Sendable () async throws -> Result,
     until failure: @escaping @Sendable () async throws -> Never
 ) async throws -> Result {
-    try await withThrowingTaskGroup(of: Result.self) { group in
-        group.addTask { try await Deadline.$current.withValue(nil) { () -> Result in try await failure() } }
+    let monitor = Task {
+        try await Deadline.$current.withValue(nil) { () -> Result in try await failure() }
+    }
+    return try await withThrowingTaskGroup(of: Result.self) { group in
+        group.addTask { try await monitor.value }
         group.addTask(operation: body)
-        defer { group.cancelAll() }
+        defer {
+            monitor.cancel()
+            group.cancelAll()
+        }
         guard let result = try await group.next() else { throw CancellationError() }
         return result
     }

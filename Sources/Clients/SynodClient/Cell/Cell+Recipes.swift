@@ -42,6 +42,8 @@ extension Cell {
     ///
     /// When the session expires or the file is deleted, `body` is cancelled and the call throws. A lock may be lost before its holder
     /// can know, so `body` passes the sequencer to whatever it changes.
+    ///
+    /// Cancelling the calling task cancels `body`. The lock stays held until `body` has returned.
     public func withLock<Result: Sendable>(
         _ path: String, shared: Bool = false, lockDelay: Duration = .zero,
         _ body: @escaping @Sendable (Sequencer) async throws -> Result

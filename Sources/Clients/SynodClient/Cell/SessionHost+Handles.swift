@@ -10,7 +10,8 @@ struct OpenHandle {
     /// Tells the application's present `Handle` from earlier ones, where a spare is used again; 0 while it is a spare.
     var owner: UInt64
     /// Nil where the handle cannot be a spare: it keeps an ephemeral node alive, has events, or was used for a lock.
-    var spare: (key: SpareKey, accessGeneration: Int64)?
+    /// `aclVersion` is the host's from before the handle was opened, or nil if no ACL restricts its rights.
+    var spare: (key: SpareKey, accessGeneration: Int64, aclVersion: UInt64?)?
     var wanted: NodeEvent.Kinds = []
     var events: AsyncStream<NodeEvent>.Continuation?
     var sequencer = ""
@@ -38,17 +39,23 @@ extension SessionHost {
             if cached.stat == nil, request.creation == .never { return (nil, CellAnswer()) }
             if isPlain, request.creation != .always, let stat = cached.stat, let number = spares[key],
                 handles[number]?.instance == stat.instance,
-                handles[number]?.spare?.accessGeneration == stat.accessGeneration
+                let spare = handles[number]?.spare, spare.accessGeneration == stat.accessGeneration,
+                spare.aclVersion == nil || spare.aclVersion == aclVersion
             {
                 spares[key] = nil
                 return (hand(number, for: [], isCreated: false), CellAnswer(stat: stat))
             }
         }
+        let checkedVersion = aclVersion
         let (number, answer) = try await openAtMaster(request, path)
         guard let stat = answer.stat else { return (nil, answer) }
+        // Reusing a handle skips the ACL check. That is correct only while the master would report a change
+        // of the ACL files, which a cacheable response promises.
+        let isRestricted = !stat.access.lists(governing: request.rights).isEmpty
+        let isReusable = isPlain && !stat.isEphemeral && (!isRestricted || answer.isCacheable)
         handles[number] = OpenHandle(
             token: answer.handle, path: path, instance: stat.instance, rights: request.rights, owner: 0,
-            spare: isPlain && !stat.isEphemeral ? (key, stat.accessGeneration) : nil)
+            spare: isReusable ? (key, stat.accessGeneration, isRestricted ? checkedVersion : nil) : nil)
         let handle = hand(number, for: wanted, isCreated: answer.isCreated)
         onOpened(number)
         return (handle, answer)

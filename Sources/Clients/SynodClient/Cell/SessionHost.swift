@@ -24,6 +24,8 @@ actor SessionHost {
     var handles: [UInt64: OpenHandle] = [:]
     /// Handles that the application has closed and the master still has, for the next who opens the same.
     var spares: [SpareKey: UInt64] = [:]
+    /// Increases whenever an ACL file may have changed. A spare that an ACL governs is valid for one version.
+    private(set) var aclVersion: UInt64 = 0
     /// What has come for handles that are being opened.
     var earlyNotices: [UInt64: [Notice]] = [:]
     /// The numbers of the writes that wait. The first is under way.
@@ -118,7 +120,7 @@ actor SessionHost {
     }
 
     private func locateMaster() async {
-        let head = CallHead(path: CellMethod.locate.path, isRepeatable: true)
+        let head = CallHead(path: CellMethod.locate.path, isRepeatable: true, isUrgent: true)
         guard let bytes = try? await transport.attempt(head, [], until: .now() + .seconds(1)),
             let master = try? CellAnswer(decoding: bytes[...]).master, !master.isEmpty,
             let address = try? ServerAddress(
@@ -130,6 +132,8 @@ actor SessionHost {
 
     private func step(_ input: CachingSession.Input) {
         guard end == nil else { return }
+        // This precedes the acknowledgement, which lets the write to the ACL file proceed.
+        if case .received(let update) = input, mayChangeACL(update) { aclVersion += 1 }
         var outputs: [CachingSession.Output] = []
         session.step(input, at: LeaseClock.now, into: &outputs)
         for output in outputs { carryOut(output) }
@@ -147,10 +151,16 @@ actor SessionHost {
         )
     }
 
+    /// A new master does not know which ACL files the session depends on, so a new epoch counts as a change.
+    private func mayChangeACL(_ update: SessionUpdate) -> Bool {
+        update.caller.epoch != session.caller.epoch
+            || update.notices.contains { $0.kind == .invalidateNode && $0.path.parent == .accessLists }
+    }
+
     private func carryOut(_ output: CachingSession.Output) {
         switch output {
         case .send(let message):
-            let head = CallHead(path: CellMethod.sessionPath, isRepeatable: true)
+            let head = CallHead(path: CellMethod.sessionPath, isRepeatable: true, isUrgent: true)
             if let stream {
                 stream.send(message.encoded)
             } else {
@@ -171,7 +181,8 @@ actor SessionHost {
         -> CellAnswer
     {
         var (request, backoff) = (request, Backoff())
-        let head = CallHead(path: method.path, isRepeatable: true)
+        let head = CallHead(
+            path: method.path, isRepeatable: true, isUrgent: method == .release || method == .close)
         while true {
             try await awaitMaster()
             let ticket = key == nil ? nil : session.ticket(at: LeaseClock.now)

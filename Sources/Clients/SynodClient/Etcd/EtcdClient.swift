@@ -145,7 +145,8 @@ public final class EtcdClient: Sendable {
     /// A member without a leader refuses a call that needs one at once, so that the client can go to another.
     func head(_ path: String, isRepeatable: Bool, needsLeader: Bool = true) async throws -> CallHead {
         var head = CallHead(
-            path: path, metadata: needsLeader ? Self.leaderWanted : [], isRepeatable: isRepeatable)
+            path: path, metadata: needsLeader ? Self.leaderWanted : [], isRepeatable: isRepeatable,
+            isUrgent: path == Self.renewalPath || path == Self.revocationPath || path == Self.loginPath)
         guard let user = transport.settings.user, path != Self.loginPath else { return head }
         let token = if let known = token.withLock({ $0 }) { known } else { try await logIn(as: user) }
         if !token.isEmpty { head.metadata.append(("token", token)) }

@@ -17,10 +17,15 @@ public struct Lease: Hashable, Sendable {
 }
 
 extension EtcdClient {
+    static let renewalPath: String = "/etcdserverpb.Lease/LeaseKeepAlive"
+    static let revocationPath: String = "/etcdserverpb.Lease/LeaseRevoke"
+
     /// Runs `body` with a lease that is kept alive meanwhile, and revokes it afterwards.
     ///
     /// If the lease is not renewed in time, `body` is cancelled before any server can have ended the lease, and the call throws
     /// ``ClientError/Code/expired``.
+    ///
+    /// Cancelling the calling task cancels `body`. The lease is still renewed until `body` has returned.
     public func withLease<Result: Sendable>(
         seconds: Int64, _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
@@ -64,7 +69,7 @@ extension EtcdClient {
         do {
             let request = EtcdRequest.numbers(lease.rawValue)
             _ = try await call(
-                "/etcdserverpb.Lease/LeaseRevoke", request, isRepeatable: true, as: PlainAnswer.self)
+                Self.revocationPath, request, isRepeatable: true, as: PlainAnswer.self)
         } catch let error as ClientError where error.code == .expired {}
     }
 
@@ -108,8 +113,7 @@ extension EtcdClient {
     private func renew(_ lease: Lease.ID, until deadline: NIODeadline) async throws -> Int64 {
         try await Deadline.$current.withValue(deadline) {
             let request = EtcdRequest.numbers(lease.rawValue)
-            let path = "/etcdserverpb.Lease/LeaseKeepAlive"
-            return try await call(path, request, isRepeatable: true, as: PlainAnswer.self).third
+            return try await call(Self.renewalPath, request, isRepeatable: true, as: PlainAnswer.self).third
         }
     }
 

@@ -23,6 +23,8 @@ extension EtcdClient {
     ///
     /// When the lock is lost, `body` is cancelled and the call throws ``ClientError/Code/expired`` or ``ClientError/Code/superseded``.
     /// `leaseSeconds` is how long the others wait at most for a holder that has crashed.
+    ///
+    /// Cancelling the calling task cancels `body`. The lock stays held until `body` has returned.
     public func withLock<Result: Sendable>(
         _ name: String, leaseSeconds: Int64 = 10,
         _ body: @escaping @Sendable (FencingToken) async throws -> Result

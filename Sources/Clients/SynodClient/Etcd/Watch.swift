@@ -1,5 +1,6 @@
 import ClientSessions
 import NIOCore
+import Synchronization
 
 /// A change of one key.
 public struct WatchEvent: Hashable, Sendable {
@@ -32,6 +33,8 @@ extension EtcdClient {
 }
 
 /// The events of a watch, for one reader. A reader that is slow holds the server back and takes no more than a few MiB.
+///
+/// A loop over the watch or its ``batches`` continues with the first event that no earlier loop has received.
 public struct Watch: AsyncSequence, Sendable {
     let reader: WatchReader
 
@@ -42,11 +45,12 @@ public struct Watch: AsyncSequence, Sendable {
 
     public struct AsyncIterator: AsyncIteratorProtocol {
         let reader: WatchReader
-        var batch: ArraySlice<WatchEvent> = []
 
         public mutating func next() async throws -> WatchEvent? {
-            if batch.isEmpty { batch = try await reader.next()[...] }
-            return batch.popFirst()
+            while true {
+                if let event = reader.takeUnread() { return event }
+                try await reader.refillUnread()
+            }
         }
     }
 
@@ -62,6 +66,9 @@ actor WatchReader {
     private var stream: (messages: MessageStream, head: CallHead)?
     private var isStarted = false
     private var events: [WatchEvent] = []
+    /// The rest of the batch that iterators are reading. It precedes `events` and outlives an iterator.
+    /// A mutex protects it, so that an iterator enters the actor once per batch and not once per event.
+    private let unread: Mutex<ArraySlice<WatchEvent>> = Mutex([])
     /// Thrown once the events before it were read.
     private var end: ClientError?
     private var backoff = Backoff()
@@ -79,9 +86,18 @@ actor WatchReader {
         }
     }
 
+    nonisolated func takeUnread() -> WatchEvent? { unread.withLock { $0.popFirst() } }
+
+    func refillUnread() async throws {
+        let batch = try await next()
+        unread.withLock { $0 = batch[...] }
+    }
+
     /// At least one event.
     func next() async throws -> [WatchEvent] {
         guard !isRead else { throw ClientError(.invalid, "two tasks read one watch; each needs its own") }
+        let rest = unread.withLock { exchange(&$0, with: []) }
+        guard rest.isEmpty else { return Array(rest) }
         isRead = true
         defer { isRead = false }
         while events.isEmpty {

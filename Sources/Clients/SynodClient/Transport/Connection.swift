@@ -15,12 +15,18 @@ final class Connection: ChannelInboundHandler {
     private static let pingInterval = TimeAmount.seconds(6)
     /// How long a server may be silent while a request waits, and then how long the answer to a ping may take.
     private static let patience = TimeAmount.seconds(2)
+    /// Streams that only urgent calls may use, capped at half of the server's limit.
+    private static let reservedStreams: Int = 8
+    /// How long an additional connection stays open without a call.
+    private static let idleTimeout: TimeAmount = .seconds(30)
 
     let address: ServerAddress
     private let transport: Transport
     private var context: ChannelHandlerContext?
     private(set) var exchanges: [HTTP2StreamID: Exchange] = [:]
     private var nextStream: Int32 = 1
+    /// The server's SETTINGS_MAX_CONCURRENT_STREAMS. The default is what SwiftNIO assumes without it.
+    private var streamLimit: Int = 100
     private var unacknowledgedBytes = 0
     private var isFlushDue = false
     private var hasGreeted = false
@@ -52,6 +58,11 @@ final class Connection: ChannelInboundHandler {
 
     // MARK: Calls
 
+    /// Whether the call would be sent at once. Beyond the limit SwiftNIO would queue it behind other calls.
+    func hasFreeStream(for head: CallHead) -> Bool {
+        exchanges.count < streamLimit - (head.isUrgent ? 0 : min(Self.reservedStreams, streamLimit / 2))
+    }
+
     func start(_ exchange: Exchange) {
         let stream = HTTP2StreamID(nextStream)
         nextStream += 2
@@ -69,7 +80,7 @@ final class Connection: ChannelInboundHandler {
         write(.headers(.init(headers: headers)), on: stream)
         sendUnsent(of: exchange)
         // The numbers of streams run out after a billion calls.
-        if nextStream > .max - 2 { transport.leave(self) }
+        if nextStream > .max - 2 { transport.stopUsing(self) }
     }
 
     private lazy var authority = address.port == nil ? "localhost" : address.description
@@ -122,6 +133,7 @@ final class Connection: ChannelInboundHandler {
     private func finish(_ stream: HTTP2StreamID, _ failure: AttemptFailure?) {
         exchanges.removeValue(forKey: stream)?.end(failure)
         if isRetired, exchanges.isEmpty { context?.close(promise: nil) }
+        transport.startWaitingCalls()
     }
 
     /// All that is written in one turn of the event loop leaves by one system call.
@@ -147,11 +159,13 @@ final class Connection: ChannelInboundHandler {
         case .rstStream(.refusedStream): finish(frame.streamID, .notSent("\(address) refused the call"))
         case .rstStream(let code): finish(frame.streamID, .lost("\(address) reset the call: \(code)"))
         case .goAway(let last, _, _):
-            transport.leave(self)
+            transport.stopUsing(self)
             for stream in exchanges.keys where stream > last {
                 finish(stream, .notSent("\(address) is stopping"))
             }
-        case .settings(.settings) where !hasGreeted:
+        case .settings(.settings(let settings)):
+            streamLimit = settings.last { $0.parameter == .maxConcurrentStreams }?.value ?? streamLimit
+            guard !hasGreeted else { return transport.startWaitingCalls() }
             hasGreeted = true
             write(.windowUpdate(windowSizeIncrement: Self.connectionWindowBytes), on: .rootStream)
             lookAtSilence()
@@ -235,8 +249,11 @@ final class Connection: ChannelInboundHandler {
 
     private func lookAtSilence() {
         nextLook = context?.eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) { self.lookAtSilence() }
-        guard !exchanges.isEmpty else { return }
         let now = NIODeadline.now()
+        guard !exchanges.isEmpty else {
+            if now - lastHeard >= Self.idleTimeout { transport.retireIfAdditional(self) }
+            return
+        }
         if lastPing > lastHeard {
             guard now - lastPing >= Self.patience else { return }
             abandon(.lost("\(address) does not answer"))

@@ -41,6 +41,8 @@ struct CallHead: Sendable {
     var metadata: [(name: String, value: String)] = []
     /// Whether the caller may make the call again when it cannot tell what became of it.
     var isRepeatable: Bool
+    /// Whether the call renews or releases a lease or a lock. Such a call may use the reserved streams.
+    var isUrgent: Bool = false
 }
 
 /// One attempt of a call, on one stream of one connection. Only the transport's event loop uses it, unless a subclass says otherwise.

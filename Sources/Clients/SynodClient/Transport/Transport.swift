@@ -4,6 +4,9 @@ import NIOPosix
 
 /// A client's way to whichever of its servers answers: one connection for new calls, and those that older calls still use.
 ///
+/// When the server's stream limit is reached, the transport opens additional connections to the same server.
+/// Watches and lock waits hold their streams indefinitely, so a call must never depend on one of them ending.
+///
 /// It makes single attempts. Whether another one is safe is for the caller to say. All state belongs to `loop`.
 final class Transport: @unchecked Sendable {
     let loop: any EventLoop
@@ -15,13 +18,15 @@ final class Transport: @unchecked Sendable {
     private var advised: ServerAddress?
     /// Addresses where nobody has answered, with until when others are preferred. To dial one costs seconds, not a refusal.
     private var silent: [ServerAddress: NIODeadline] = [:]
-    private var current: Connection?
+    /// The connections that accept new calls, oldest first. All lead to the same server.
+    private var active: [Connection] = []
     private var connections: [Connection] = []
     private var attempt: (number: Int, channel: (any Channel)?)?
     private var attempts = 0
     private var failuresInRound = 0
     private var backoff = Backoff()
     private var lastFailure: String?
+    /// Calls without a connection or without a free stream. Urgent calls come first.
     private var waiting: [Exchange] = []
     private var alarm: (time: NIODeadline, task: Scheduled<Void>)?
     private var isClosed = false
@@ -62,9 +67,9 @@ final class Transport: @unchecked Sendable {
     /// Has new calls go to this server, for as long as it answers.
     func turn(to address: ServerAddress) {
         loop.execute {
-            guard self.current?.address != address, !self.isSilent(address) else { return }
+            guard self.active.first?.address != address, !self.isSilent(address) else { return }
             self.advised = address
-            if let current = self.current { self.leave(current) }
+            if let current = self.active.first { self.leave(current) }
         }
     }
 
@@ -75,7 +80,7 @@ final class Transport: @unchecked Sendable {
             attempt.take()?.channel?.close(promise: nil)
             for exchange in waiting { exchange.end(.closed) }
             for connection in connections { connection.close(.closed) }
-            (waiting, connections, current) = ([], [], nil)
+            (waiting, connections, active) = ([], [], [])
         }
     }
 
@@ -84,8 +89,21 @@ final class Transport: @unchecked Sendable {
     func start(_ exchange: Exchange) {
         guard !isClosed else { return exchange.end(.closed) }
         wake(at: exchange.deadline)
-        if let current { return current.start(exchange) }
-        waiting.append(exchange)
+        if let connection = connection(for: exchange) { return connection.start(exchange) }
+        let position = exchange.head.isUrgent ? waiting.firstIndex { !$0.head.isUrgent } : nil
+        waiting.insert(exchange, at: position ?? waiting.endIndex)
+        connect()
+    }
+
+    private func connection(for exchange: Exchange) -> Connection? {
+        active.first { $0.hasFreeStream(for: exchange.head) }
+    }
+
+    /// Starts the waiting calls for which a stream is free, and opens a connection for the rest.
+    func startWaitingCalls() {
+        while let next = waiting.first, let connection = connection(for: next) {
+            connection.start(waiting.removeFirst())
+        }
         connect()
     }
 
@@ -105,7 +123,10 @@ final class Transport: @unchecked Sendable {
         if exchange.isStream { connection.abandon(failure) } else { end(exchange, failure) }
     }
 
-    private var notConnected: String { "no server was reached" + (lastFailure.map { " (\($0))" } ?? "") }
+    private var notConnected: String {
+        let reason = active.first.map { "\($0.address) has no free HTTP/2 stream" } ?? "no server was reached"
+        return reason + (lastFailure.map { " (\($0))" } ?? "")
+    }
 
     /// One timer serves all deadlines. Most calls end long before theirs, and then cost no timer at all.
     private func wake(at time: NIODeadline) {
@@ -136,10 +157,26 @@ final class Transport: @unchecked Sendable {
     }
 
     func leave(_ connection: Connection) {
-        guard current === connection else { return }
-        current = nil
+        guard active.contains(where: { $0 === connection }) else { return }
+        let retired = active
+        active = []
         advance()
-        connection.retire()
+        // A connection attempt in progress leads to the server that the client is leaving.
+        if attempt?.number != 0 { attempt.take()?.channel?.close(promise: nil) }
+        for connection in retired { connection.retire() }
+        connect()
+    }
+
+    /// Takes one connection out of use, and moves to the next server if it was the last.
+    func stopUsing(_ connection: Connection) {
+        if active.count > 1 { retireIfAdditional(connection) } else { leave(connection) }
+        connect()
+    }
+
+    /// Retires a connection unless it is the only one that accepts new calls.
+    func retireIfAdditional(_ connection: Connection) {
+        guard active.count > 1, let position = active.firstIndex(where: { $0 === connection }) else { return }
+        active.remove(at: position).retire()
     }
 
     func note(silenceOf address: ServerAddress) { silent[address] = .now() + .seconds(5) }
@@ -152,9 +189,12 @@ final class Transport: @unchecked Sendable {
     }
 
     private func connect() {
-        guard attempt == nil, current == nil, !waiting.isEmpty else { return }
+        // If even an empty connection has no free stream, the server's limit is 0 and another would not help.
+        guard !waiting.isEmpty, !isClosed, attempt == nil, !active.contains(where: \.exchanges.isEmpty) else {
+            return
+        }
         attempts += 1
-        let (number, address) = (attempts, advised ?? addresses[index])
+        let (number, address) = (attempts, active.first?.address ?? advised ?? addresses[index])
         attempt = (number, nil)
         let bootstrap = ClientBootstrap(group: loop).connectTimeout(TimeAmount(settings.connectTimeout))
             .channelInitializer { channel in
@@ -163,7 +203,7 @@ final class Transport: @unchecked Sendable {
                         try self.settings.encryption?.encrypt(channel, address.certifiedName)
                     }
                     try channel.pipeline.syncOperations.addHandlers(
-                        Connection.codec(), Connection(to: address, of: self))
+                        DefaultStreamLimit(), Connection.codec(), Connection(to: address, of: self))
                 }
             }
         let connected =
@@ -172,7 +212,7 @@ final class Transport: @unchecked Sendable {
         connected.whenComplete { self.onDialled(address, $0, attempt: number) }
         // The kernel accepts connections for a process that stands still, so only the server's greeting counts.
         loop.scheduleTask(in: TimeAmount(settings.connectTimeout)) {
-            if self.attempt?.number == number { self.note(silenceOf: address) }
+            if self.attempt?.number == number, self.active.isEmpty { self.note(silenceOf: address) }
             self.onFailed(attempt: number, "\(address) did not greet in time")
         }
     }
@@ -205,9 +245,12 @@ final class Transport: @unchecked Sendable {
         attempt = (0, nil)
         failed.channel?.close(promise: nil)
         lastFailure = reason
-        // An advised address may be one that this client never reaches, as from behind a router that translates addresses.
-        if let address = advised.take() { note(silenceOf: address) } else { advance() }
-        failuresInRound = (failuresInRound + 1) % addresses.count
+        // A server that refuses an additional connection still serves the existing ones, so the client stays.
+        if active.isEmpty {
+            // An advised address may be one that this client never reaches, as from behind a NAT.
+            if let address = advised.take() { note(silenceOf: address) } else { advance() }
+            failuresInRound = (failuresInRound + 1) % addresses.count
+        }
         loop.scheduleTask(in: failuresInRound == 0 ? backoff.next() : .zero) {
             self.attempt = nil
             self.connect()
@@ -216,19 +259,18 @@ final class Transport: @unchecked Sendable {
 
     func onConnected(_ connection: Connection) {
         guard isAttempted(connection) else { return connection.close(.closed) }
-        (attempt, current, lastFailure, failuresInRound, backoff) = (nil, connection, nil, 0, Backoff())
+        (attempt, lastFailure, failuresInRound, backoff) = (nil, nil, 0, Backoff())
+        active.append(connection)
         connections.append(connection)
         silent[connection.address] = nil
         if advised == connection.address { advised = nil }
-        let ready = waiting
-        waiting = []
-        for exchange in ready { start(exchange) }
+        startWaitingCalls()
     }
 
     func onDisconnected(_ connection: Connection, _ reason: String) {
         if let attempt, isAttempted(connection) { return onFailed(attempt: attempt.number, reason) }
         connections.removeAll { $0 === connection }
-        leave(connection)
+        stopUsing(connection)
     }
 
     private func isAttempted(_ connection: Connection) -> Bool {
