@@ -46,7 +46,7 @@ import Testing
         #expect(!client.hasEnded && client.leaseMillis == 12_000)
     }
 
-    /// Anna holds a lock with a lock-delay of 5 s and falls silent. Returns Bob's call that waits for the lock.
+    /// Anna holds a lock with a lock-delay of 5 s and falls silent. Returns Bob's waiting call.
     private func waitForFailedHolder() throws -> UInt64 {
         let (anna, bob) = (try cell.client("anna"), try cell.client("bob"))
         try cell.call(.acquire, by: anna, try cell.open("/lock", by: anna) { $0.lockDelayMillis = 5_000 })
