@@ -29,6 +29,13 @@ final class BackupFile {
     func write(_ piece: [UInt8]) throws {
         try piece.withUnsafeBytes { piece in
             try stream.verify(piece)
+            // Every member of a cluster has applied an entry, even if no client has written anything.
+            guard stream.contents.head?.slot != 0 else {
+                throw UsageError(
+                    message:
+                        "the member has no data to back up: it has not joined a cluster, or has not received "
+                        + "the cluster's data yet. Take the backup from another member")
+            }
             var rest = piece[...]
             while !rest.isEmpty {
                 let count = Glibc.write(

@@ -1,3 +1,4 @@
+import Coordination
 import EtcdDialect
 import Glibc
 import TextForms
@@ -13,7 +14,7 @@ enum SnapshotCommand {
         \(abstract)
 
         restore is `synod restore`, whose --help says more; status tells hash, revision, entries and size. FILE is what
-        etcdctl snapshot save has written, from a Synod or an etcd.
+        etcdctl snapshot save has written, from a Synod or an etcd, or what synod backup has written.
         """
 
     /// The exit code. `personality`: of the server that is started next.
@@ -63,8 +64,8 @@ enum SnapshotCommand {
         guard let file = files.first, files.count == 1, !file.hasPrefix("-") else {
             throw UsageError(message: "expected one FILE, and -w simple, json or table", exitCode: 2)
         }
-        let found: EtcdSnapshot.Summary
-        do { found = try EtcdSnapshot(file).summary() } catch {
+        let found: Summary
+        do { found = try summary(ofBackup: file) ?? summary(ofSnapshot: file) } catch {
             throw UsageError(message: "\(file) is \(error)")
         }
         let cells = [
@@ -78,6 +79,30 @@ enum SnapshotCommand {
         case "table": printTable(["HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"], cells)
         default: print(cells.joined(separator: ", "))
         }
+    }
+
+    private typealias Summary = (hash: UInt32, revision: Int64, entries: Int, bytes: Int)
+
+    private static func summary(ofSnapshot file: String) throws -> Summary {
+        let found = try EtcdSnapshot(file).summary()
+        return (found.hash, found.revision, found.entries, found.bytes)
+    }
+
+    /// Verifies a file that `synod backup` wrote. Returns nil if the file does not begin like one.
+    private static func summary(ofBackup file: String) throws -> Summary? {
+        guard let source = try? BackupSource(file) else { return nil }
+        var (stream, bytes) = (CheckpointStream(), 0)
+        do {
+            while case let chunk = try source.read(), !chunk.isEmpty {
+                try chunk.withUnsafeBytes { try stream.verify($0) }
+                bytes += chunk.count
+            }
+            try stream.expectEnd()
+        } catch  where stream.contents.head == nil {
+            return nil
+        }
+        let hash = UInt32(truncatingIfNeeded: stream.digest)
+        return (hash, stream.contents.head?.revision ?? 0, Int(clamping: stream.contents.rows), bytes)
     }
 
     private static func printTable(_ names: [String], _ cells: [String]) {
