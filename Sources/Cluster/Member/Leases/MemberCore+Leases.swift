@@ -64,7 +64,11 @@ extension MemberCore {
 
     mutating func expireLeases(_ outputs: inout [MemberOutput]) {
         guard !room.isLogFull else { return }
-        let expired = leases.takeExpired(leaseLeader, now: now)
+        // A member without the lease's state machine would exit, or would keep the data that ends with the
+        // lease. The lease stays due, and expires once that member is upgraded or removed.
+        let expired = leases.takeExpired(leaseLeader, now: now).filter {
+            !vocabulary.isKnownToBeUnsupported(version: 1, of: $0.space, in: replica.configuration)
+        }
         guard !expired.isEmpty else { return }
         for command in LedgerCommand.expiries(of: expired) { propose(command, .expireLeases) }
         proposeGathered(&outputs)

@@ -56,6 +56,9 @@ extension MemberCore {
         (try? EntryPayload.withCommand(in: payload) { _, version, space in
             // Nearly all are.
             if CommandVersions.base.understands(version: version, of: space) { return true }
+            if vocabulary.isKnownToBeUnsupported(version: version, of: space, in: replica.configuration) {
+                return false
+            }
             // A member that has been away since this one started is not asked again.
             if applier.ledger.hasApplied(version: version, of: space) { return true }
             let others = (replica.configuration.voters + replica.configuration.learners).filter { $0 != me }

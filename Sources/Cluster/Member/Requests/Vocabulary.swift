@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Paxos
 
 /// What one member has said about the commands that it understands.
 public struct MemberVersions: Hashable, Sendable {
@@ -21,6 +22,14 @@ struct Vocabulary: Hashable, Sendable {
     private var heard: [MemberVersions] = []
 
     mutating func learn(_ versions: [MemberVersions]) { heard = versions }
+
+    /// Whether a member of the configuration has said that it does not understand the command. That can be
+    /// the case even after such commands were applied, because the member may have been downgraded since.
+    func isKnownToBeUnsupported(version: UInt8, of space: SpaceID, in configuration: Configuration) -> Bool {
+        heard.contains {
+            !$0.commands.understands(version: version, of: space) && configuration.isMember($0.process)
+        }
+    }
 
     func isUnderstood(version: UInt8, of space: SpaceID, by members: [ProcessID]) -> Bool {
         members.allSatisfy { member in
