@@ -41,6 +41,7 @@ final class ScriptedPort: ServicePort {
     private(set) var cancelled: [WatcherID] = []
     private(set) var consumedBytes: [WatcherID: Int] = [:]
     private(set) var progressRequests: [(watchers: [WatcherID], token: UInt64)] = []
+    private(set) var toldRequests: [(watchers: [WatcherID], token: UInt64)] = []
     private(set) var flushes = 0
     private(set) var isClosed = false
     let deliver: @Sendable ([ServiceDelivery]) -> Void
@@ -53,7 +54,9 @@ final class ScriptedPort: ServicePort {
     }
     func cancelWatch(_ watcher: WatcherID) { cancelled.append(watcher) }
     func consumed(bytes: Int, watcher: WatcherID) { consumedBytes[watcher, default: 0] += bytes }
-    func awaitTold(upTo revision: Int64, _ watchers: [WatcherID], token: UInt64) {}
+    func awaitTold(upTo revision: Int64, _ watchers: [WatcherID], token: UInt64) {
+        toldRequests.append((watchers, token))
+    }
     func requestProgress(of watchers: [WatcherID], token: UInt64) {
         progressRequests.append((watchers, token))
     }

@@ -188,6 +188,10 @@ import Testing
             .progress(token: told.token, revision: 2),
         ])
         #expect(try watchTransport.take(EtcdWatchResponse.self).map(\.events.count) == [1])
+        // The stream stays open until its watcher has also caught up with history.
+        let caughtUp = try #require(harness.port.toldRequests.last)
+        #expect(caughtUp.watchers == [harness.port.watches[0].id] && watchTransport.status == nil)
+        harness.deliver([.progress(token: caughtUp.token, revision: 2)])
         #expect(watchTransport.status == stopped)
         // A renewal that has arrived is answered.
         #expect(renewalTransport.status == nil)

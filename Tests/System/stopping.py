@@ -20,8 +20,9 @@ import time
 
 from harness.gateway import encode
 from harness.http2 import Connection, NotServed, field
+from harness.large_puts import put_large
 from harness.report import Report, expect
-from harness.servers import KINDS, Cluster
+from harness.servers import KINDS, Cluster, until
 
 PUT, WATCH, KEEP_ALIVE = "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseKeepAlive"
 # A put that meets the handover waits for the new leader and not for its own time, which is 7 s, to be over.
@@ -160,11 +161,15 @@ def last_words(options):
         expect(connection.next_message(watch), "the watch is not created")
         keep = connection.begin(KEEP_ALIVE, field(1, lease), ends=False)
         expect(connection.next_message(keep), "the lease is not renewed")
-        put = connection.begin(PUT, field(1, b"k1") + field(2, b"v"))
+        # The response to the range proves that the member has accepted the put. A call that it first reads after
+        # the signal is also served, but possibly after the streams have ended.
+        put = connection.begin(PUT)
+        connection.call("/etcdserverpb.KV/Range", field(1, b"k"))
         start = time.monotonic()
         member.signal(signal.SIGTERM)
+        connection.send(put, field(1, b"k1") + field(2, b"v"), ends=True)
         connection.finish(put)
-        expect(b"k1" in connection.next_message(watch), "the event of an answered put is missing")
+        expect(b"k1" in (connection.next_message(watch) or b""), "the event of an answered put is missing")
         for stream in (watch, keep):
             expect(connection.next_message(stream) is None, "a stream goes on")
             call = connection.calls[stream]
@@ -173,6 +178,29 @@ def last_words(options):
         took = time.monotonic() - start
         expect(took < 3, f"it took {took:.1f} s to end")
         return f"ended in {took:.2f} s"
+
+
+def lagging_watcher(options):
+    """A watcher that is still reading history when the member stops receives the event of every answered put."""
+    with Cluster(options.server, 1) as cluster:
+        member = cluster.members[0]
+        connection = Connection("127.0.0.1", member.client_port)
+        put_large(member, ["k0"] * 12)
+        member.gateway.put("k-last", "v")
+        # The history exceeds what the server and the sockets buffer for a client that is not reading.
+        watch = connection.begin(WATCH, field(1, field(1, b"k") + field(2, b"l") + field(3, 1)), ends=False)
+        expect(connection.next_message(watch), "the watch is not created")
+        member.signal(signal.SIGTERM)
+        until(10, lambda: refuses_connections(member), "the member still accepts connections")
+        events = b"".join(iter(lambda: connection.next_message(watch), None))
+        expect(b"k-last" in events, f"the event of an answered put is missing after {len(events)} bytes")
+        expect(connection.calls[watch].status == 14, f"the stream ended with {connection.calls[watch].status}")
+        expect(member.process.wait(10) == 0, "exit code")
+
+
+def refuses_connections(member):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", member.client_port)) != 0
 
 
 def impatience(options):
@@ -211,6 +239,7 @@ def main():
     report.check("puts all succeed while members are stopped one by one", rolling, options)
     report.check("what was answered is told before streams end", last_words, options)
     if options.server == "synod":
+        report.check("a watcher that is behind catches up before its stream ends", lagging_watcher, options)
         report.check("the end has a bound, and a second signal is one", impatience, options)
     return report.close()
 

@@ -183,6 +183,11 @@ package final class EndpointShell: @unchecked Sendable {
         ask { $0.requestProgress(of: watchers, token: token) }
     }
 
+    /// See `ServicePort.awaitTold`.
+    package func awaitTold(upTo revision: Int64, _ watchers: [WatcherID], token: UInt64) {
+        ask { $0.awaitTold(upTo: revision, watchers, token: token) }
+    }
+
     private func ask(_ body: (any ServicePort) -> Void) {
         guard !isClosed else { return }
         body(port)

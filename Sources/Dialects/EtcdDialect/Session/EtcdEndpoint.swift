@@ -29,6 +29,10 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
     private var draining = Draining.no
     /// How often the service was asked to say so when all watchers have been told, and has not said it yet.
     private var tellings = 0
+    /// Whether the service was asked, since the last call began, to report when the watchers have caught up.
+    private var hasAwaitedWatchers: Bool = false
+    /// The drain no longer waits for watchers that are behind.
+    private var isPastWatcherDeadline: Bool = false
 
     /// How far this endpoint is with the end of the server: first what can be answered is, then watchers are told of
     /// everything that was applied by then, then streams end. A call that comes while they are told is one more to answer.
@@ -59,11 +63,15 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
     func drain() {
         guard draining == .no, !shell.isClosed else { return }
         draining = .answering
+        // A client that does not read its events must not keep the other streams open until they are cut off.
+        let delay = TimeAmount.nanoseconds(Int64(clamping: limits.requestTimeout.nanoseconds / 2))
+        eventLoop.assumeIsolated().scheduleTask(in: delay) { [weak self] in self?.onWatcherDeadline() }
         proceedDraining()
     }
 
     func callBegan() {
         callsToAnswer += 1
+        hasAwaitedWatchers = false
         if draining == .telling { draining = .answering }
     }
 
@@ -75,7 +83,7 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
     private func proceedDraining() {
         guard draining == .answering, callsToAnswer == 0, !shell.isClosed else { return }
         draining = .telling
-        // What the service says of no watcher in particular comes after what it has to say to each.
+        // The response comes after the events for all watchers that are up to date.
         tellings += 1
         shell.requestProgress(of: [], token: ProgressToken.told.rawValue)
         shell.afterSockets { self.flush() }
@@ -83,7 +91,24 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
 
     private func onTold() {
         tellings -= 1
-        guard draining == .telling, tellings == 0 else { return }
+        guard draining == .telling, tellings == 0 || isPastWatcherDeadline else { return }
+        guard !hasAwaitedWatchers, !isPastWatcherDeadline, case let ids = watchers.ids, !ids.isEmpty else {
+            return endStreams()
+        }
+        // A watcher that is new or slow reads its events from history, which takes further turns.
+        hasAwaitedWatchers = true
+        tellings += 1
+        shell.awaitTold(upTo: status.revision, ids, token: ProgressToken.told.rawValue)
+    }
+
+    private func onWatcherDeadline() {
+        isPastWatcherDeadline = true
+        guard draining == .telling, !shell.isClosed else { return }
+        endStreams()
+        flush()
+    }
+
+    private func endStreams() {
         draining = .ended
         for stream in Array(streams.values) { stream.onDrain() }
     }

@@ -16,6 +16,8 @@ struct WatcherTable {
 
     subscript(watcher: WatcherID) -> (any WatchTarget)? { watchers[watcher.rawValue] }
 
+    var ids: [WatcherID] { watchers.numbers.map(WatcherID.init) }
+
     mutating func add(_ watcher: any WatchTarget) -> WatcherID { WatcherID(watchers.insert(watcher)) }
 
     /// Whether the watcher was there.
