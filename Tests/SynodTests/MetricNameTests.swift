@@ -52,7 +52,8 @@ import Testing
         }
         var provided: Set<String> = []
         // The last to come is what is measured of a connection to another member.
-        for _ in 0..<2000 where !provided.isSuperset(of: ["keys", "peer_round_trip_seconds"]) {
+        for _ in 0..<2000
+        where !provided.isSuperset(of: ["keys", "storage_usage_bytes", "peer_round_trip_seconds"]) {
             provided = Set(servers[0].metrics.map(\.name))
             try await Task.sleep(for: .milliseconds(10))
         }

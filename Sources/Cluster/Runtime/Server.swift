@@ -158,7 +158,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             report: report)
         keeper = StoreMaintenance(
             store: store, folders: folders, host: inbox, instruments: instruments, families: options.families)
-        applyThread = ApplyThread(store: store, host: inbox)
+        applyThread = ApplyThread(store: store, meter: instruments.storage, host: inbox)
         logThread = LogThread(log: recovery.log, host: inbox, network: network, instruments: instruments)
         do {
             try network.listen(on: listenURLs)
@@ -257,6 +257,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         applyDedicated?.join()
         keeper.stop()
         keeperThread?.join()
+        instruments.storage.cancelScan()
         try? store.store.synchronize()
         store.replace(by: nil)
         directory.close()

@@ -73,6 +73,11 @@ public struct ServerOptions: Sendable {
     /// such reads off.
     public var leaseReadsClockDriftPPM: UInt64? = nil
     public var limits = ServiceLimits()
+    /// The state machines of the APIs that flags secure. While there is one, the other APIs get a default
+    /// storage quota. etcd also counts as secured while its authentication is enabled in the store.
+    public var securedSpaces: [SpaceID] = []
+    /// The storage quota of an API in bytes, by its state machine. Zero turns the default quota off.
+    public var apiQuotaBytes: [SpaceID: Int] = [:]
     /// What there is on the log. All members must have the same.
     public var families = Ledger.families
     public var autoCompaction = AutoCompaction.off

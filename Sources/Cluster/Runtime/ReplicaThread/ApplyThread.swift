@@ -13,10 +13,12 @@ final class ApplyThread: Sendable {
 
     private let mailbox = Mailbox<Work>(capacity: .max)
     private let store: CurrentStore
+    private let meter: StorageMeter
     private let host: Mailbox<HostInput>
 
-    init(store: CurrentStore, host: Mailbox<HostInput>) {
+    init(store: CurrentStore, meter: StorageMeter, host: Mailbox<HostInput>) {
         self.store = store
+        self.meter = meter
         self.host = host
     }
 
@@ -34,7 +36,7 @@ final class ApplyThread: Sendable {
                 case .stop: return
                 case .batch(let applier):
                     let begun = MonotonicClock.now()
-                    let result = Result { try store.store.write { try applier.batch(in: $0) } }
+                    let result = Result { try meter.write(to: store.store) { try applier.batch(in: $0) } }
                     host.send(.batchApplied(result, took: MonotonicClock.now().since(begun)))
                 }
             }

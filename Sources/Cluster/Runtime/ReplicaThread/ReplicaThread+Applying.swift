@@ -15,7 +15,9 @@ extension ReplicaThread {
             if member.glance.isBatchDue {
                 try applyNext()
             } else if member.glance.isCompactionDue {
-                let step = try store.store.write { try member.nextCompaction(in: $0) }
+                let step = try instruments.storage.write(to: store.store) {
+                    try member.nextCompaction(in: $0)
+                }
                 instruments.compactedKeys.add(step.removed)
                 tell(.compacted(step))
             }
@@ -29,7 +31,9 @@ extension ReplicaThread {
         let batch: AppliedBatch
         do {
             let allowance = WorkAllowance(units: ReplicaThread.unitsHere)
-            batch = try store.store.write { try member.nextBatch(in: $0, within: allowance) }
+            batch = try instruments.storage.write(to: store.store) {
+                try member.nextBatch(in: $0, within: allowance)
+            }
         } catch is WorkAllowance.Spent {
             tell(.batchLeft)
             return applyThread.apply(member.applier)

@@ -4,6 +4,7 @@ import Member
 // What clients are told, in one batch for each port at the end of a turn.
 extension ReplicaThread {
     func answer(_ client: ClientToken, _ result: Result<ServiceAnswer, ServiceError>) {
+        releaseQuota(of: client)
         // One port for each event loop: there are few.
         guard let port = ports.first(where: { $0.number == client.port }) else { return }
         if port.hostDeliveries.isEmpty { touchedPorts.append(port) }

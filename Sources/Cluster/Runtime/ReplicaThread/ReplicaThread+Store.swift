@@ -11,6 +11,8 @@ extension ReplicaThread {
     func onStoreRead() {
         watch(.membersChanged)
         publishState()
+        refreshQuotas(storeReading)
+        if let store = try? store.store { instruments.storage.beginScan(of: store, report) }
         countTallies()
     }
 

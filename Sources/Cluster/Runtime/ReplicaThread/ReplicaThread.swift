@@ -49,6 +49,7 @@ final class ReplicaThread {
     var ports: [Port] = []
     var touchedPorts: [Port] = []
     var handoverTickets: [HandoverTicket] = []
+    var quotaState: QuotaState
 
     // The store.
     /// The copy that the member was told of last, until it is in place or discarded.
@@ -92,6 +93,7 @@ final class ReplicaThread {
         self.applyThread = applyThread
         self.member = member
         self.segments = segments
+        quotaState = QuotaState(options)
         now = MonotonicClock.now()
         membership = MembershipWatch(
             .init(
@@ -203,17 +205,21 @@ final class ReplicaThread {
     }
 
     private func onRequest(_ request: PortRequest, _ port: Port) {
+        let client = ClientToken(port: port.number, token: request.token)
         switch request.content {
+        case .command(let payload): guard admit(payload, from: client) else { return }
         case .renewLease, .leaseTimeToLive: readClock()
         default: break
         }
-        tell(.requested(request.content, by: ClientToken(port: port.number, token: request.token)))
+        tell(.requested(request.content, by: client))
     }
 
     private func onBeat() {
         readClock()
         log.relieve()
-        tell(.beat(storeReading))
+        let reading = storeReading
+        refreshQuotas(reading)
+        tell(.beat(reading))
         watch(.timerFired)
         watch(.beat)
         measureLinks()

@@ -11,6 +11,7 @@ final class Instruments: Sendable {
     let defragment = Histogram(from: 0.1, doublings: 13)
     let walBytes = Counter()
     let tallies: TallyCounter
+    let storage: StorageMeter
     let compactedKeys = Counter()
 
     let leaderChanges = Counter()
@@ -42,6 +43,7 @@ final class Instruments: Sendable {
 
     init(_ families: [any Space.Type] = Ledger.families) {
         tallies = TallyCounter(families)
+        storage = StorageMeter(families)
         operations = Dictionary(
             uniqueKeysWithValues: families.flatMap { $0.operations }.map { ($0, Counter()) })
     }
@@ -76,7 +78,8 @@ final class Instruments: Sendable {
         func gauge(_ name: String, _ counter: Counter) -> ServiceMetric {
             ServiceMetric(name: name, value: .gauge(Double(counter.value)))
         }
-        return tallies.readings + operations.sorted { $0.key < $1.key }.map(counter) + [
+        let measured = tallies.readings + storage.readings
+        return measured + operations.sorted { $0.key < $1.key }.map(counter) + [
             ServiceMetric(name: "wal_sync_seconds", value: walSync.value),
             counter("wal_written_bytes_total", walBytes),
             ServiceMetric(name: "defragment_seconds", value: defragment.value),

@@ -42,6 +42,12 @@ let memberFlags: [ServerFlag] = [
         name: "quota-backend-bytes", section: .member, kind: .integer, standard: "0",
         help: "Size of the store at which the space alarm is raised (0: 2 GiB, below 0: none)."),
     ServerFlag(
+        name: "api-quota-bytes", section: .member, kind: .text, standard: "",
+        help:
+            "Storage quotas of single APIs, as API=BYTES separated by commas. The APIs are etcd, zookeeper, "
+            + "consul and chubby. While any API is secured, the unsecured ones divide half of "
+            + "--quota-backend-bytes by default; 0 turns that default off for an API."),
+    ServerFlag(
         name: "auto-disarm-nospace", section: .member, kind: .bool, standard: "false",
         help:
             "Take the space alarm back when there is room again: a tenth of the quota, and some on the disks."

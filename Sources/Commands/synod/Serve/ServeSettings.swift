@@ -218,6 +218,7 @@ struct ServeSettings: Sendable {
         let quota = Int(values["quota-backend-bytes"]) ?? 0
         server.limits.quotaBytes = quota == 0 ? 2 << 30 : max(quota, 0)
         server.disarmsNoSpace = GoSyntax.bool(values["auto-disarm-nospace"]) == true
+        try takeAPIQuotas(values)
     }
 
     private static func compaction(

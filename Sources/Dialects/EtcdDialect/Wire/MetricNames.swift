@@ -77,6 +77,12 @@ enum MetricNames {
         "peer_round_trip_seconds": .init(
             "etcd_network_peer_round_trip_time_seconds",
             "Round trip time to a member, as the system measures it."),
+        "storage_usage_bytes": .init("synod_storage_usage_bytes", "Bytes that an API holds in the store."),
+        "storage_quota_bytes": .init(
+            "synod_storage_quota_bytes", "The storage quota of an API in bytes, or 0 if it has none."),
+        "storage_quota_refusals_total": .init(
+            "synod_storage_quota_refusals_total",
+            "Writes to an API that this member refused because of a quota."),
         "checkpoints_sent_total": .init("synod_checkpoints_sent_total", "Checkpoints sent to members."),
         "checkpoints_installed_total": .init(
             "synod_checkpoints_installed_total", "Checkpoints of other members that took the store's place."),

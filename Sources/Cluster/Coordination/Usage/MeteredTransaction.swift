@@ -1,0 +1,48 @@
+/// Forwards to a transaction and adds up how its writes change the `StorageUsage` of each API.
+///
+/// The state machines do not report their sizes, so a new table or API is measured without further code.
+package final class MeteredTransaction: OrderedTransaction {
+    private let base: any OrderedTransaction
+    package private(set) var change: StorageUsage = StorageUsage()
+
+    package init(_ base: any OrderedTransaction) { self.base = base }
+
+    package func value(of key: UnsafeRawBufferPointer, in table: StoreTable) throws -> UnsafeRawBufferPointer?
+    {
+        try base.value(of: key, in: table)
+    }
+
+    package func cursor(in table: StoreTable) throws -> any OrderedCursor { try base.cursor(in: table) }
+
+    package func sharedCursor(in table: StoreTable) throws -> any OrderedCursor {
+        try base.sharedCursor(in: table)
+    }
+
+    package func put(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable)
+        throws
+    {
+        // An index key contains its revision and is never overwritten, so an etcd put needs no lookup.
+        if table != .index { try subtractRow(key, in: table) }
+        try base.put(value, for: key, in: table)
+        change.addRows(1, key: key, value: value, in: table)
+    }
+
+    package func append(
+        _ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable
+    ) throws {
+        try base.append(value, for: key, in: table)
+        change.addRows(1, key: key, value: value, in: table)
+    }
+
+    package func remove(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws -> Bool {
+        try subtractRow(key, in: table)
+        return try base.remove(key, in: table)
+    }
+
+    private func subtractRow(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws {
+        guard !key.isEmpty, StorageUsage.account(ofKey: key, in: table) != nil,
+            let value = try base.value(of: key, in: table)
+        else { return }
+        change.addRows(-1, key: key, value: value, in: table)
+    }
+}

@@ -1,0 +1,87 @@
+/// The bytes that each API holds in the store, or a change of those bytes.
+///
+/// An API is identified by its *account*, the `SpaceID` of its state machine. A row counts with its key, its
+/// value and a fixed overhead. Rows that clients cannot delete and that the server bounds by itself do not
+/// count, so an API can always get below its quota. See docs/operations/quotas.md.
+package struct StorageUsage: Sendable {
+    private static let rowOverheadBytes: Int = 16
+
+    /// Indexed by the raw value of the account.
+    private var bytes: [Int] = []
+
+    package init() {}
+
+    /// Adds up every row that `reader` sees. `checkCancellation` is called for each row and may throw.
+    package init(scanning reader: any OrderedReader, checkCancellation: () throws -> Void = {}) throws {
+        for table in StoreTable.allCases where table != .meta {
+            let cursor = try reader.cursor(in: table)
+            var hasRow = try cursor.seekToFirst()
+            while hasRow {
+                try checkCancellation()
+                addRows(1, key: cursor.key, value: cursor.value, in: table)
+                hasRow = try cursor.next()
+            }
+        }
+    }
+
+    package subscript(account: SpaceID) -> Int {
+        get { Int(account.rawValue) < bytes.count ? bytes[Int(account.rawValue)] : 0 }
+        set {
+            let index = Int(account.rawValue)
+            if index >= bytes.count { bytes += repeatElement(0, count: index + 1 - bytes.count) }
+            bytes[index] = newValue
+        }
+    }
+
+    package mutating func add(_ change: StorageUsage) {
+        for (index, amount) in change.bytes.enumerated() where amount != 0 {
+            self[SpaceID(rawValue: UInt8(index))] += amount
+        }
+    }
+
+    /// `count` is 1 for a row that is written and -1 for one that is removed or replaced.
+    mutating func addRows(
+        _ count: Int, key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer, in table: StoreTable
+    ) {
+        guard let account = Self.account(ofKey: key, in: table) else { return }
+        // The other APIs keep a bounded window of history for their watches.
+        if table == .history, !ChangeRecord.isUnmarked(value) { return }
+        self[account] += count * (key.count + value.count + Self.rowOverheadBytes)
+    }
+
+    /// Nil for a row that does not count.
+    static func account(ofKey key: UnsafeRawBufferPointer, in table: StoreTable) -> SpaceID? {
+        switch table {
+        case .meta: return nil
+        case .index, .history, .attachment: return .keyValue
+        case .lease: return (try? LeaseID(tableKey: key))?.space
+        case .family:
+            // The key-value space keeps only derived key counts here.
+            guard let space = key.first.map(SpaceID.init(rawValue:)), space != .keyValue else { return nil }
+            let isTombstone =
+                space == .catalog && (CatalogTable.gone.has(key) || CatalogTable.deletions.has(key))
+            return isTombstone ? nil : account(of: space)
+        }
+    }
+
+    // MARK: Accounts
+
+    /// The account that is charged for a state machine. Users and roles belong to the etcd API.
+    package static func account(of space: SpaceID) -> SpaceID { space == .users ? .keyValue : space }
+
+    package static func accounts(of families: [any Space.Type]) -> [SpaceID] {
+        families.map { $0.id }.filter { account(of: $0) == $0 }
+    }
+
+    /// The name of the API in flags, metrics and the server log.
+    package static func apiName(of space: SpaceID) -> String {
+        switch account(of: space) {
+        case .keyValue: "etcd"
+        case .tree: "zookeeper"
+        case .catalog: "consul"
+        case .cell: "chubby"
+        case .ledger: "internal"
+        default: "space-\(space.rawValue)"
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import Coordination
+
+/// Decides whether an API may add a command to the store. The host asks before the command is proposed, so
+/// the result of applying a committed command does not depend on any quota.
+///
+///     API quota      set by the operator; otherwise, while some API is secured, the unsecured APIs divide
+///                    half of the store quota equally
+///     store reserve  while some API is secured, the last eighth of the store quota is for secured APIs
+///
+/// The reserve covers the bytes that `StorageUsage` does not count, such as half-empty pages and overwritten
+/// values that are not yet flushed. Accounts are those of `StorageUsage`.
+package struct StorageQuotas: Sendable {
+    package enum Refusal: Hashable, Sendable {
+        case apiQuota(bytes: Int)
+        case storeReserve
+    }
+
+    private struct Account: Sendable {
+        let id: SpaceID
+        /// The operator's setting; 0 turns the default quota off.
+        let configuredBytes: Int?
+        let isSecuredByFlags: Bool
+        var quotaBytes: Int?
+        var isKeptFromReserve: Bool = false
+        /// The size of the commands that were admitted and have no result yet.
+        var pendingBytes: Int = 0
+    }
+
+    private var accounts: [Account]
+    /// Zero or less when the store has no quota.
+    private let storeQuotaBytes: Int
+    /// The size of the store at the last measurement, plus all commands that have finished since.
+    private var storeBytes: Int = 0
+
+    package init(
+        accounts: [SpaceID], secured: [SpaceID], storeQuotaBytes: Int, configuredBytes: (SpaceID) -> Int?
+    ) {
+        let secured = secured.map(StorageUsage.account(of:))
+        self.accounts = accounts.map {
+            Account(id: $0, configuredBytes: configuredBytes($0), isSecuredByFlags: secured.contains($0))
+        }
+        self.storeQuotaBytes = storeQuotaBytes
+        setEtcdAuthentication(isEnabled: false)
+    }
+
+    package mutating func setEtcdAuthentication(isEnabled: Bool) {
+        let isSecured = accounts.map { $0.isSecuredByFlags || isEnabled && $0.id == .keyValue }
+        let unsecuredCount = isSecured.count { !$0 }
+        let protects = storeQuotaBytes > 0 && unsecuredCount < accounts.count
+        for index in accounts.indices {
+            let isRestricted = protects && !isSecured[index]
+            accounts[index].isKeptFromReserve = isRestricted
+            if let configured = accounts[index].configuredBytes {
+                accounts[index].quotaBytes = configured > 0 ? configured : nil
+            } else {
+                accounts[index].quotaBytes = isRestricted ? storeQuotaBytes / 2 / unsecuredCount : nil
+            }
+        }
+    }
+
+    package mutating func noteStoreSize(bytes: Int) { storeBytes = bytes }
+
+    package func quotaBytes(of account: SpaceID) -> Int? { accounts.first { $0.id == account }?.quotaBytes }
+
+    /// Whether any command of the account can be refused. If not, the host need not call `admit`.
+    package func isLimited(_ account: SpaceID) -> Bool {
+        accounts.contains { $0.id == account && ($0.quotaBytes != nil || $0.isKeptFromReserve) }
+    }
+
+    /// Returns nil and counts the command as pending if it may be proposed; the host then calls `finish`.
+    ///
+    /// - Parameter demand: decodes the command, so it is called only when a limit is reached.
+    package mutating func admit(
+        bytes: Int, to account: SpaceID, usedBytes: Int, demand: () -> StorageDemand
+    ) -> Refusal? {
+        guard let index = accounts.firstIndex(where: { $0.id == account }) else { return nil }
+        let neededBytes = usedBytes + accounts[index].pendingBytes + bytes
+        if let quota = accounts[index].quotaBytes, neededBytes > quota {
+            switch demand() {
+            case .growth: return .apiQuota(bytes: quota)
+            // Locks and health checks keep working for an API that has merely reached its quota.
+            case .upkeep where neededBytes - quota > quota / 4: return .apiQuota(bytes: quota)
+            case .upkeep, .exempt: break
+            }
+        }
+        if accounts[index].isKeptFromReserve {
+            let expectedBytes = accounts.reduce(storeBytes + bytes) { $0 + $1.pendingBytes }
+            if expectedBytes > storeQuotaBytes / 8 * 7, demand() != .exempt { return .storeReserve }
+        }
+        accounts[index].pendingBytes += bytes
+        return nil
+    }
+
+    /// An admitted command has its result.
+    package mutating func finish(bytes: Int, of account: SpaceID) {
+        guard let index = accounts.firstIndex(where: { $0.id == account }) else { return }
+        accounts[index].pendingBytes -= bytes
+        storeBytes += bytes
+    }
+}

@@ -1,0 +1,83 @@
+import Automata
+import Coordination
+import Member
+import Paxos
+
+// Enforces `StorageQuotas` on the commands of this member's clients, whichever API they use.
+extension ReplicaThread {
+    struct QuotaState {
+        var quotas: StorageQuotas
+        /// The admitted commands that have no result yet.
+        var pending: [ClientToken: (account: SpaceID, bytes: Int)] = [:]
+        var lastWarnings: [SpaceID: Instant] = [:]
+        /// The slot at which the store was last asked whether etcd's authentication is enabled.
+        var authenticationSlot: Slot?
+
+        init(_ options: ServerOptions) {
+            quotas = StorageQuotas(
+                accounts: StorageUsage.accounts(of: options.families), secured: options.securedSpaces,
+                storeQuotaBytes: options.limits.quotaBytes
+            ) { options.apiQuotaBytes[$0] }
+        }
+    }
+
+    /// Whether the command may be proposed. If not, the client has received the refusal.
+    func admit(_ payload: Payload, from client: ClientToken) -> Bool {
+        // The member rejects a payload that holds no command.
+        let isAdmitted = try? EntryPayload.withCommand(in: payload) { (command, version, space) -> Bool in
+            let account = StorageUsage.account(of: space)
+            guard quotaState.quotas.isLimited(account) else { return true }
+            let usedBytes = instruments.storage.usedBytes(of: account)
+            let refusal = quotaState.quotas.admit(bytes: command.count, to: account, usedBytes: usedBytes) {
+                StorageDemand(command, version: version, of: space, in: member.applier.ledger)
+            }
+            guard let refusal else {
+                releaseQuota(of: client)
+                quotaState.pending[client] = (account, command.count)
+                return true
+            }
+            reportRefusal(refusal, of: account, usedBytes: usedBytes)
+            let outcome = member.applier.ledger.refuse(command, version: version, of: space, .noSpace)
+            answer(client, .success(.outcome(outcome, slot: member.applier.applied.rawValue)))
+            return false
+        }
+        return isAdmitted ?? true
+    }
+
+    /// The request has its result, so it no longer counts as pending.
+    func releaseQuota(of client: ClientToken) {
+        guard !quotaState.pending.isEmpty, let command = quotaState.pending.removeValue(forKey: client) else {
+            return
+        }
+        quotaState.quotas.finish(bytes: command.bytes, of: command.account)
+    }
+
+    /// Follows the size of the store, and whether etcd's authentication is enabled in it.
+    func refreshQuotas(_ reading: StoreReading?) {
+        if let reading { quotaState.quotas.noteStoreSize(bytes: reading.bytesInUse) }
+        guard quotaState.authenticationSlot != member.applier.applied,
+            let rules = try? store.read({ try UserReader($0).rules() })
+        else { return }
+        quotaState.authenticationSlot = member.applier.applied
+        quotaState.quotas.setEtcdAuthentication(isEnabled: rules.areEnabled)
+        instruments.storage.publish(quotaState.quotas)
+    }
+
+    /// Counts every refusal, and logs one per API and minute.
+    private func reportRefusal(_ refusal: StorageQuotas.Refusal, of account: SpaceID, usedBytes: Int) {
+        instruments.storage.countRefusal(of: account)
+        if let last = quotaState.lastWarnings[account], now < last + .seconds(60) { return }
+        quotaState.lastWarnings[account] = now
+        let cause: LogLine =
+            switch refusal {
+            case .apiQuota(let bytes):
+                "the write would exceed its quota of \(bytes, as: "quota-bytes") bytes. Delete data or raise --api-quota-bytes"
+            case .storeReserve:
+                "the rest of the store is reserved for secured APIs. Delete data or raise --quota-backend-bytes"
+            }
+        let api = StorageUsage.apiName(of: account)
+        let subject: LogLine =
+            "refusing a write to the \(api, as: "api") API, which uses \(usedBytes, as: "usage-bytes") bytes: "
+        report(.warning, subject + cause)
+    }
+}

@@ -1,0 +1,26 @@
+import Coordination
+import Runtime
+
+extension ServeSettings {
+    /// Reads `--api-quota-bytes=zookeeper=1000000,consul=0`.
+    mutating func takeAPIQuotas(_ values: FlagValues) throws(UsageError) {
+        let accounts = StorageUsage.accounts(of: server.families)
+        for item in values["api-quota-bytes"].split(separator: ",").map(trimmed) {
+            let parts = item.split(separator: "=", omittingEmptySubsequences: false).map(trimmed)
+            guard parts.count == 2, let bytes = Int(parts[1]), bytes >= 0 else {
+                throw UsageError(
+                    message:
+                        "--api-quota-bytes: expected API=BYTES with a whole number of bytes, found \"\(item)\""
+                )
+            }
+            guard let account = accounts.first(where: { StorageUsage.apiName(of: $0) == parts[0] }) else {
+                let names = accounts.map(StorageUsage.apiName(of:)).joined(separator: ", ")
+                throw UsageError(
+                    message: "--api-quota-bytes: unknown API \"\(parts[0])\"; the APIs are \(names)")
+            }
+            guard server.apiQuotaBytes.updateValue(bytes, forKey: account) == nil else {
+                throw UsageError(message: "--api-quota-bytes: the API \"\(parts[0])\" is listed twice")
+            }
+        }
+    }
+}

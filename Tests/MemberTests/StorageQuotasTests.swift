@@ -1,0 +1,126 @@
+import Coordination
+import Testing
+
+@testable import Member
+
+@Suite("Storage quotas of the APIs") struct StorageQuotasTests {
+    private func makeQuotas(
+        secured: [SpaceID] = [], storeQuotaBytes: Int = 4800, configured: [SpaceID: Int] = [:]
+    ) -> StorageQuotas {
+        StorageQuotas(
+            accounts: StorageUsage.accounts(of: Ledger.families), secured: secured,
+            storeQuotaBytes: storeQuotaBytes
+        ) { configured[$0] }
+    }
+
+    private func limits(_ quotas: StorageQuotas) -> [Int?] {
+        [SpaceID.keyValue, .tree, .catalog, .cell].map(quotas.quotaBytes(of:))
+    }
+
+    @Test("no API is limited without security and without a configured quota")
+    func unlimited() {
+        let quotas = makeQuotas()
+        #expect(![SpaceID.keyValue, .tree, .catalog, .cell].contains(where: quotas.isLimited))
+        #expect(!makeQuotas(secured: [.catalog], storeQuotaBytes: 0).isLimited(.tree))
+    }
+
+    @Test("unsecured APIs divide half of the store quota, and etcd is secured while its authentication is on")
+    func defaultQuotas() {
+        var quotas = makeQuotas(secured: [.catalog])
+        #expect(limits(quotas) == [800, 800, nil, 800])
+        quotas.setEtcdAuthentication(isEnabled: true)
+        #expect(limits(quotas) == [nil, 1200, nil, 1200])
+        quotas.setEtcdAuthentication(isEnabled: false)
+        #expect(limits(quotas) == [800, 800, nil, 800])
+        let configured = makeQuotas(secured: [.catalog], configured: [.catalog: 70, .tree: 0, .cell: 3000])
+        #expect(limits(configured) == [800, nil, 70, 3000])
+    }
+
+    @Test("commands without a result count against the quota, and upkeep may exceed it by a quarter")
+    func admission() {
+        var quotas = makeQuotas(configured: [.catalog: 400])
+        func admit(_ bytes: Int, used: Int, _ demand: StorageDemand) -> StorageQuotas.Refusal? {
+            quotas.admit(bytes: bytes, to: .catalog, usedBytes: used) { demand }
+        }
+        #expect(admit(300, used: 100, .growth) == nil)
+        #expect(admit(1, used: 100, .growth) == .apiQuota(bytes: 400))
+        quotas.finish(bytes: 300, of: .catalog)
+        #expect(admit(1, used: 100, .growth) == nil)
+        quotas.finish(bytes: 1, of: .catalog)
+        #expect(admit(101, used: 400, .upkeep) == .apiQuota(bytes: 400))
+        #expect(admit(100, used: 400, .upkeep) == nil)
+        #expect(admit(100, used: 4000, .exempt) == nil)
+    }
+
+    @Test("the last eighth of the store is reserved for secured APIs")
+    func reserve() {
+        var quotas = makeQuotas(secured: [.keyValue], configured: [.keyValue: 4800, .tree: 0])
+        func admit(_ bytes: Int, to account: SpaceID, _ demand: StorageDemand) -> StorageQuotas.Refusal? {
+            quotas.admit(bytes: bytes, to: account, usedBytes: 0) { demand }
+        }
+        quotas.noteStoreSize(bytes: 4100)
+        #expect(admit(100, to: .tree, .growth) == nil)
+        #expect(admit(1, to: .catalog, .upkeep) == .storeReserve)
+        quotas.finish(bytes: 100, of: .tree)
+        #expect(admit(1, to: .tree, .growth) == .storeReserve)
+        #expect(admit(1, to: .tree, .exempt) == nil)
+        #expect(admit(300, to: .keyValue, .growth) == nil)
+    }
+
+    @Test("commands that store data are recognized even if the NOSPACE alarm allows them")
+    func demands() throws {
+        let ledger = try MemberDesk().member.applier.ledger
+        func demand(_ command: Command) -> StorageDemand {
+            command.payload.withUnsafeBytes {
+                StorageDemand($0, version: command.version, of: command.space, in: ledger)
+            }
+        }
+        let root = ActingUser(name: [1], rulesRevision: 1)
+        let addRole = UserCommand.addRole([1]).command
+        #expect(demand(addRole) == .growth && demand(ActingCommand(addRole, by: root).encoded) == .growth)
+        #expect(demand(UserCommand.deleteRole([1]).command) == .exempt)
+        #expect(demand(TreeCommand.openSession(milliseconds: 4000, password: [1]).command) == .exempt)
+        #expect(demand(TreeCommand.mirror([1]).command) == .growth)
+        #expect(demand(CatalogCommand.key(.deleteTree([1]), fence: nil).command) == .exempt)
+        let check = CatalogCommand.updateCheck(node: "n", check: "c", status: "passing", output: "text")
+        #expect(demand(check.command) == .upkeep)
+    }
+
+    @Test("the sum of all metered transactions equals a scan of the store")
+    func metering() throws {
+        let store = MemoryStore()
+        var ledger = try store.read { try Ledger(from: $0) }
+        var usage = StorageUsage()
+        func write(_ body: (any OrderedTransaction) throws -> Void) throws {
+            try store.write { transaction in
+                let metered = MeteredTransaction(transaction)
+                try body(metered)
+                usage.add(metered.change)
+            }
+            let scanned = try store.read { try StorageUsage(scanning: $0) }
+            for account in StorageUsage.accounts(of: Ledger.families) {
+                #expect(usage[account] == scanned[account])
+            }
+        }
+        func apply(_ command: Command) throws {
+            var consequences = Consequences()
+            try write { _ = try ledger.apply(command, in: $0, into: &consequences) }
+        }
+        for size in [5000, 1000] {
+            let value = [UInt8](repeating: 7, count: size)
+            try apply(KeyValueCommand.put(PutOperation(key: [1], value: value)).command)
+            try apply(CatalogCommand.key(.put([97], value: value, flags: 0, .none), fence: nil).command)
+        }
+        try apply(LedgerCommand.grantLease(LeaseID(1), seconds: 10).command)
+        try apply(UserCommand.addRole([1]).command)
+        try apply(TreeCommand.openSession(milliseconds: 4000, password: [1]).command)
+        #expect((6000..<7000).contains(usage[.keyValue]) && (1000..<2000).contains(usage[.catalog]))
+        #expect(usage[.tree] > 0 && usage[.cell] == 0)
+
+        try apply(CatalogCommand.key(.delete([97], index: nil), fence: nil).command)
+        for command in ledger.compactions(at: ledger.revision) { try apply(command) }
+        var removed = 0
+        try write { _ = try ledger.removeCompacted(limit: 1000, in: $0, removed: &removed) }
+        #expect((1000..<2000).contains(usage[.keyValue]) && usage[.catalog] < 1000)
+    }
+}

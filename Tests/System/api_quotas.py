@@ -1,0 +1,166 @@
+#!/usr/bin/env python3
+"""Each API has a storage usage metric and an optional quota, and an unsecured API cannot fill the store."""
+
+import re
+import socket
+import struct
+import subprocess
+import sys
+from collections.abc import Callable
+
+from harness import places
+from harness.cells import Cell
+from harness.consul import Client
+from harness.gateway import GatewayError, encode
+from harness.report import Report, expect
+from harness.servers import free_port, until
+from harness.zookeeper import HANDSHAKE
+
+APIS = ("etcd", "zookeeper", "consul", "chubby")
+VALUE = "v" * 100_000
+QUOTA_EXCEEDED = -125
+
+
+def counted(data: bytes) -> bytes:
+    return struct.pack(">i", len(data)) + data
+
+
+class Server(Cell):
+    """One member that serves all four APIs."""
+
+    def __init__(self, *flags: str) -> None:
+        self.zookeeper_port, self.consul = free_port(), Client(free_port())
+        super().__init__(
+            1, f"--listen-zookeeper=127.0.0.1:{self.zookeeper_port}", f"--listen-consul=127.0.0.1:{self.consul.port}", *flags)
+        self.member = self.members[0]
+
+    def metric(self, name: str, api: str) -> int:
+        def find() -> re.Match[str] | None:
+            return re.search(rf'^synod_storage_{name}{{api="{api}"}} (\d+)$', self.member.gateway.get("/metrics")[1], re.M)
+
+        until(10, find, f"there is no metric {name} for {api}")
+        return int(find().group(1))
+
+    def zookeeper(self, operation: int, body: bytes) -> int:
+        """Sends one request in a new session and returns its error code."""
+        with socket.create_connection(("127.0.0.1", self.zookeeper_port), 20) as link, link.makefile("rb") as responses:
+            for request in (HANDSHAKE, struct.pack(">ii", 1, operation) + body):
+                link.sendall(counted(request))
+                response = responses.read(int.from_bytes(responses.read(4), "big"))
+            expect(len(response) >= 16, "the ZooKeeper session was not opened")
+            return struct.unpack_from(">i", response, 12)[0]
+
+    def write(self, api: str, name: str) -> bool:
+        """Whether the write succeeded. A refusal must have the API's own form."""
+        if api == "etcd":
+            try:
+                self.member.gateway.put(name, VALUE)
+            except GatewayError as error:
+                expect(error.code == 8 and "database space exceeded" in error.message, f"{error}")
+                return False
+            return True
+        if api == "zookeeper":
+            acl = struct.pack(">ii", 1, 31) + counted(b"world") + counted(b"anyone")
+            code = self.zookeeper(1, counted(f"/{name}".encode()) + counted(VALUE.encode()) + acl + bytes(4))
+            expect(code in (0, QUOTA_EXCEEDED), f"error code {code}")
+            return code == 0
+        if api == "consul":
+            status, body, _ = self.consul.ask("PUT", f"kv/{name}", VALUE)
+            expect(status == 200 or status == 500 and "no space is left" in body, f"{status} {body}")
+            return status == 200
+        done = subprocess.run(self.command("put", f"/ls/local/{name}"), input=VALUE, capture_output=True, text=True, timeout=60)
+        expect(done.returncode == 0 or "store is full" in done.stderr, f"{done}")
+        return done.returncode == 0
+
+    def delete(self, api: str, name: str) -> None:
+        if api == "etcd":
+            self.member.gateway.delete(name)
+            revision = self.member.gateway.put("after", "")
+            self.member.gateway.call("/v3/kv/compaction", {"revision": revision, "physical": True})
+        elif api == "zookeeper":
+            expect(self.zookeeper(2, counted(f"/{name}".encode()) + struct.pack(">i", -1)) == 0, "the delete failed")
+        elif api == "consul":
+            expect(self.consul.ask("DELETE", f"kv/{name}")[0] == 200, "the delete failed")
+        else:
+            self.run("rm", f"/ls/local/{name}")
+
+    def fill(self, api: str, attempts: int) -> int:
+        """The number of writes before the first refusal."""
+        return next((number for number in range(attempts) if not self.write(api, f"{api}{number}")), attempts)
+
+    def restart(self, *flags: str) -> None:
+        expect(self.member.stop() == 0, "exit code")
+        self.member.flags += flags
+        self.member.start()
+        self.wait_ready()
+
+
+def quota_flag(size: int) -> str:
+    return "--api-quota-bytes=" + ",".join(f"{api}={size}" for api in APIS)
+
+
+def configured_quotas() -> None:
+    with Server(quota_flag(350_000)) as server:
+        for api in APIS:
+            expect((count := server.fill(api, 6)) == 3, f"{api} accepted {count} writes")
+            expect(300_000 < (used := server.metric("usage_bytes", api)) < 350_000, f"{api} uses {used} bytes")
+            expect(server.metric("quota_bytes", api) == 350_000, f"the quota of {api}")
+            expect(server.metric("quota_refusals_total", api) >= 1, f"the refusals of {api}")
+            expect(f"refusing a write to the {api} API" in server.member.log_tail(200), f"no log line for {api}")
+            server.delete(api, f"{api}0")
+            expect(server.write(api, "again"), f"{api} refuses a write after a delete")
+
+        # Usage is measured again after a defragmentation and after a restart. Sessions change it slightly.
+        server.member.gateway.call("/v3/maintenance/defragment", {}, timeout=60)
+        expect(not server.write("etcd", "more"), "the usage was lost in a defragmentation")
+        server.restart(quota_flag(50_000))
+        for api in APIS:
+            expect(300_000 < (used := server.metric("usage_bytes", api)) < 350_000, f"{api} uses {used} bytes after a restart")
+        for api in APIS[1:]:
+            server.delete(api, "again")
+            expect(server.metric("usage_bytes", api) < 250_000, f"a delete above the quota freed nothing in {api}")
+
+
+def unsecured_apis() -> None:
+    with Server("--quota-backend-bytes=6000000") as server:
+        gateway = server.member.gateway
+        expect(not any(server.metric("quota_bytes", api) for api in APIS), "a server without security has quotas")
+        gateway.call("/v3/auth/user/add", {"name": "root", "password": "secret"})
+        gateway.call("/v3/auth/role/add", {"name": "root"})
+        gateway.call("/v3/auth/user/grant", {"user": "root", "role": "root"})
+        gateway.call("/v3/auth/enable", {})
+        token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
+        until(10, lambda: server.metric("quota_bytes", "consul") == 1_000_000, "Consul has no default quota")
+        for api in APIS[1:]:
+            expect((count := server.fill(api, 70)) == 9, f"{api} accepted {count} writes")
+        # The secured API can store more than the default quota of an unsecured one.
+        for number in range(12):
+            body = f'{{"key":"{encode(str(number))}","value":"{encode(VALUE)}"}}'
+            gateway.connection.request("POST", "/v3/kv/put", body, {"Authorization": token})
+            response = gateway.connection.getresponse()
+            expect(response.status == 200, f"the put of root failed: {response.status}")
+            response.read()
+
+
+def bad_flags() -> None:
+    for value, message in [("redis=1", "unknown API"), ("etcd=1G", "API=BYTES"), ("etcd=1,etcd=2", "listed twice")]:
+        done = subprocess.run(
+            [places.synod(), "serve", "--data-dir=/dev/null/unused", f"--api-quota-bytes={value}"],
+            capture_output=True, text=True, timeout=60)
+        expect(done.returncode != 0 and message in done.stderr, f"{done}")
+
+
+def main() -> int:
+    report = Report("API quotas")
+    tests: list[tuple[str, Callable[[], None]]] = [
+        ("each API refuses writes at its quota, and still deletes", configured_quotas),
+        ("unsecured APIs leave space for etcd once its authentication is enabled", unsecured_apis),
+        ("a malformed quota stops the start", bad_flags),
+    ]
+    for name, test in tests:
+        report.check(name, test)
+    return report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
