@@ -135,6 +135,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
                 from: try recover(identity), in: directory, ownFormation, report)
         }
         let recovery = try recover(identity)
+        let replayMarker = ReplayMarker(recovery, in: directory, report)
         store = recovery.store
         feed = WatchFeed(revision: recovery.member.applier.ledger.revision)
 
@@ -168,7 +169,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             directory.close()
             throw error
         }
-        startThreads(recovery, ownFormation, report)
+        startThreads(recovery, replayMarker, ownFormation, report)
         report(
             .info,
             "\(member: identity.memberID, as: "local-member-id") of cluster "
@@ -191,7 +192,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
     }
 
     private func startThreads(
-        _ recovery: HostRecovery, _ ownFormation: OwnFormation, _ report: Reporter
+        _ recovery: HostRecovery, _ replayMarker: ReplayMarker?, _ ownFormation: OwnFormation,
+        _ report: Reporter
     ) {
         var founding = Founding.Settings(
             process: identity.memberID, disk: ownFormation.disk ?? DiskID(0),
@@ -211,6 +213,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
                 checkpointExporter: exporter, applyThread: applyThread, member: recovery.member,
                 segments: recovery.segments, directory: directory, ownFormation: ownFormation,
                 founding: Founding(settings: founding, formation: ownFormation.known), report: report))
+        host.value.replayMarker = replayMarker
         let log = UnsafeTransfer(logThread)
         let keeper = keeper
         let applyThread = applyThread

@@ -1,5 +1,6 @@
 import Coordination
 import LMDBStore
+import Paxos
 import WriteAheadLog
 
 /// Reads a backup out of the data directory of a member that does not run, however it has ended. One that runs is asked.
@@ -11,27 +12,46 @@ public enum DirectoryBackup {
     /// Calls `write` with the bytes of the backup, in order. Throws what that throws, and `ServerError`.
     ///
     /// - Parameter logDirectory: where the member's log lies; nil where it lies below the data directory.
+    /// - Parameter endSlot: leaves out the WAL entry at this slot and all later ones, of a stopped member.
     public static func write(
-        of path: String, logDirectory: String? = nil, to write: ([UInt8]) throws -> Void
+        of path: String, logDirectory: String? = nil, before endSlot: UInt64? = nil,
+        to write: ([UInt8]) throws -> Void
     ) throws {
         guard DataDirectory.isClaimed(path) else {
             throw ServerError(.foreignDirectory, "\(path) is not the data directory of a member")
         }
-        if try LocalBackups.read(from: path, to: write) { return }
+        if endSlot == nil, try LocalBackups.read(from: path, to: write) { return }
         let directory = try DataDirectory.open(path)
         defer { directory.close() }
         var options = ServerOptions(dataDirectory: path)
         options.logDirectory = logDirectory
-        let store = try store(of: directory, options)
+        let store = try store(of: directory, options, before: endSlot)
         let view = try store.openView()
         defer { view.close() }
+        if let endSlot { try expect(view, toEndBefore: endSlot, in: path) }
         var writer = try CheckpointWriter(of: view)
         while let piece = try writer.next() { try write(piece.enveloped) }
     }
 
+    private static func expect(_ view: any OrderedView, toEndBefore endSlot: UInt64, in path: String) throws {
+        let slot = try AppliedState.slot(in: view)
+        guard slot < endSlot else {
+            throw ServerError(
+                .badOptions,
+                "cannot back up the state before slot \(endSlot): the store in \(path) has already applied slot \(slot)"
+            )
+        }
+        guard slot == endSlot - 1 else {
+            throw ServerError(
+                .badOptions,
+                "cannot back up the state before slot \(endSlot): the WAL of \(path) ends at slot \(slot). Use the "
+                    + "member whose server log names that slot")
+        }
+    }
+
     /// The store, with what follows in the log in memory.
     private static func store(
-        of directory: DataDirectory, _ options: ServerOptions
+        of directory: DataDirectory, _ options: ServerOptions, before endSlot: UInt64?
     ) throws -> any ServerStore {
         let folders = try StoreFolders(directory) { path in
             var storeOptions = LMDBStore.Options()
@@ -53,7 +73,9 @@ public enum DirectoryBackup {
             folders: folders, ownFormation: OwnFormation(recordedIn: directory, found), report: Reporter())
         defer { recovery.log.close() }
         let store = try recovery.store.store
-        _ = try SoleSurvivor.applyAccepted(by: recovery.member, to: store)
+        let next = recovery.member.applier.applied.next.rawValue
+        let limit = endSlot.map { Int(clamping: $0 - min($0, next)) } ?? .max
+        _ = try SoleSurvivor.applyAccepted(by: recovery.member, to: store, limit: limit)
         return store
     }
 }

@@ -71,10 +71,12 @@ enum SoleSurvivor {
         return OwnFormation(disk: disk, formation: formation)
     }
 
-    /// Returns how many there were.
-    static func applyAccepted(by member: MemberCore, to store: any ServerStore) throws -> Int {
+    /// Returns how many there were. At most `limit` entries are applied.
+    static func applyAccepted(by member: MemberCore, to store: any ServerStore, limit: Int = .max) throws
+        -> Int
+    {
         var applier = member.applier
-        let entries = member.replica.acceptedEntries(after: applier.applied)
+        let entries = Array(member.replica.acceptedEntries(after: applier.applied).prefix(limit))
         applier.enqueue(first: applier.applied.next, entries)
         while applier.hasWork { applier.adopt(try store.write { try applier.batch(in: $0) }) }
         return entries.count

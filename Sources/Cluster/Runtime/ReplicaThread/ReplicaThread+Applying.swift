@@ -22,12 +22,14 @@ extension ReplicaThread {
                 tell(.compacted(step))
             }
         } catch let error as StoreError where error.code == .full || hasSyncFailed {
+            endReplayBatch()
             onStoreFull(error)
         }
     }
 
     private func applyNext() throws {
         let begun = MonotonicClock.now()
+        replayMarker?.record(from: member.applier.applied.next, through: member.glance.chosen)
         let batch: AppliedBatch
         do {
             let allowance = WorkAllowance(units: ReplicaThread.unitsHere)
@@ -47,6 +49,7 @@ extension ReplicaThread {
         do {
             onApplied(try result.get(), took: took)
         } catch let error as StoreError where error.code == .full || hasSyncFailed {
+            endReplayBatch()
             tell(.batchReturned)
             onStoreFull(error)
         }
@@ -65,6 +68,12 @@ extension ReplicaThread {
         publishState()
         publishEvents(batch)
         carryOutAll()
+        endReplayBatch()
+    }
+
+    private func endReplayBatch() {
+        guard let marker = replayMarker else { return }
+        if member.applier.applied < marker.lastSlot { marker.clear() } else { replayMarker = nil }
     }
 
     func publishState() {

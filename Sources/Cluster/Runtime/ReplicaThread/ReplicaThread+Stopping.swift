@@ -32,6 +32,7 @@ extension ReplicaThread {
     /// Answers everybody who waits. Requests that come later are refused at the port.
     func finish() {
         board.update { $0.isRunning = false }
+        replayMarker = nil
         letGo()
         tellFinished()
         for arrival in arrivals.values { arrival.end(false, "the process is stopping") }

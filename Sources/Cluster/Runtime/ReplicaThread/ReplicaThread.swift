@@ -60,6 +60,8 @@ final class ReplicaThread {
     /// Why the store had no room when it had none last.
     var lackOfRoom = ""
     var members: [ServiceMember] = []
+    /// Nil once the entries that the WAL held at startup are applied.
+    var replayMarker: ReplayMarker?
 
     // The process's place in its cluster.
     let directory: DataDirectory

@@ -72,6 +72,12 @@ extension FileCommand {
             throw UsageError(
                 message: "--endpoint and --data-dir are two places to take a backup from", exitCode: 2)
         }
+        let endSlot = values.isGiven("before-slot") ? UInt64(values["before-slot"]) : nil
+        guard !values.isGiven("before-slot") || endSlot != nil && values.isGiven("data-dir") else {
+            throw UsageError(
+                message: "--before-slot requires a slot number and the --data-dir of a stopped member",
+                exitCode: 2)
+        }
         let connection = values.isGiven("data-dir") ? nil : try BackupConnection(values)
         let sink = try BackupFile(file)
         do {
@@ -79,7 +85,8 @@ extension FileCommand {
                 try connection.read(into: sink.write)
             } else {
                 try DirectoryBackup.write(
-                    of: values.given["data-dir"]!, logDirectory: values.given["wal-dir"], to: sink.write)
+                    of: values.given["data-dir"]!, logDirectory: values.given["wal-dir"], before: endSlot,
+                    to: sink.write)
             }
             try sink.finish()
         } catch let error as CheckpointError {

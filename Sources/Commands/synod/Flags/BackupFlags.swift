@@ -28,6 +28,11 @@ let backupFlags: [ServerFlag] = [
     ServerFlag(
         name: "wal-dir", section: .member, kind: .text, standard: "",
         help: "Where that member's log lies, if not in its data directory."),
+    ServerFlag(
+        name: "before-slot", section: .member, kind: .unsigned, standard: "0",
+        help:
+            "Leave out the WAL entry at this slot and all later ones, to recover from an entry that crashes "
+            + "members on replay. Requires the --data-dir of a stopped member."),
 ]
 
 /// What a member of a new cluster is to be told besides its backup: of the flags of `synod serve` those that say who it
