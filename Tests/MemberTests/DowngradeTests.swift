@@ -63,6 +63,7 @@ import Testing
         func leasesAfterTwentySeconds() throws -> Int {
             for _ in 0..<20 {
                 desk.pass(.seconds(1))
+                desk.tell(.timerFired(.heartbeat))
                 desk.beat()
                 try desk.write()
             }
