@@ -79,9 +79,10 @@ final class GRPCHandler: ChannelInboundHandler, ChannelOutboundHandler {
         let session = HTTP2Session(settings: settings, service: makeService(self))
         session.now = Self.clock()
         session.onWork = { [unowned self] in scheduleFlush() }
+        session.meter = ConnectionMeter.of(context.channel)
         if let configureHTTP1 {
-            session.openPassage = { [eventLoop = context.eventLoop] in
-                Passage.open(for: $0, $1, on: eventLoop, configureHTTP1)
+            session.openPassage = { [eventLoop = context.eventLoop, meter = session.meter] in
+                Passage.open(for: $0, $1, on: eventLoop, meter: meter, configureHTTP1)
             }
         }
         self.session = session
@@ -112,6 +113,7 @@ final class GRPCHandler: ChannelInboundHandler, ChannelOutboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         session?.receiveComplete()
+        session?.reportInput()
         isReading = false
         flush()
         armDeadlineTimer(context)
@@ -123,6 +125,11 @@ final class GRPCHandler: ChannelInboundHandler, ChannelOutboundHandler {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if let exceeded = event as? ConnectionMeter.LimitExceeded {
+            // Any call may have taken effect, so the frame names the highest stream.
+            let frame = ConnectionRefusal.goAway(exceeded.limit, lastStream: .max)
+            context.writeAndFlush(wrapOutboundOut(frame), promise: nil)
+        }
         if event is ClientListener.Draining, drainTimer == nil, let session {
             session.shutDown()
             // A client that does not answer is not about to open calls.
@@ -150,7 +157,7 @@ final class GRPCHandler: ChannelInboundHandler, ChannelOutboundHandler {
     }
 
     func flush() {
-        guard !isFlushing, !isReading, let context, let session else { return }
+        guard !isFlushing, !isReading, let context, let session, !session.isEvicted else { return }
         isFlushing = true
         var written = 0
         while context.channel.isWritable, written < Self.turnBytes {
@@ -161,12 +168,14 @@ final class GRPCHandler: ChannelInboundHandler, ChannelOutboundHandler {
                 var buffer = context.channel.allocator.buffer(capacity: output.count)
                 buffer.writeBytes(output)
                 session.clearOutput()
+                session.reportHeldBytes()
                 context.writeAndFlush(wrapOutboundOut(buffer), promise: nil)
             }
             session.notifyDrained()
             if output.count == 0 { break }
         }
         isFlushing = false
+        session.reportHeldBytes()
         if written >= Self.turnBytes { continueAfterOthers(context) }
         if session.isFinished { closeAfterOutput(context) }
     }

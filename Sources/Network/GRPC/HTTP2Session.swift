@@ -1,4 +1,5 @@
 import CNghttp2
+import Listening
 
 /// The server's side of one HTTP/2 connection that carries gRPC, from memory to memory.
 ///
@@ -15,6 +16,8 @@ public final class HTTP2Session {
     public var onWork: (() -> Void)?
     /// Serves a request that is no call, or answers it itself and returns nil; without it such a request is refused.
     var openPassage: ((HTTP2Stream, RequestHead) -> Passage?)?
+    /// Nil in a process without resource limits.
+    var meter: ConnectionMeter?
 
     private var service: (any GRPCService)?
     private var handle: OpaquePointer?
@@ -43,6 +46,7 @@ public final class HTTP2Session {
     /// Bytes of answers over all calls that no frame has taken yet.
     public internal(set) var queuedBytes = 0
     var unfinishedBytes = 0
+    private var unfinishedHeaderBytes: Int = 0
     /// Streams whose answer ended while the client may still be sending.
     var endedEarly: [HTTP2Stream] = []
     var drainedStreams: [HTTP2Stream] = []
@@ -50,6 +54,8 @@ public final class HTTP2Session {
 
     /// Memory for output that an idle connection may hold on to.
     private static let keptBytes = 64 << 10
+    /// An open call takes about this much memory in nghttp2, here and in its service.
+    private static let streamBytes: Int = 1 << 10
     /// The payload of the ping that separates the two GOAWAYs of a graceful end.
     private static let drainPing: [UInt8] = Array("shutdown".utf8)
 
@@ -92,6 +98,24 @@ public final class HTTP2Session {
     public var isFinished: Bool {
         guard let handle, !failed else { return true }
         return nghttp2_session_want_read(handle) == 0 && nghttp2_session_want_write(handle) == 0
+    }
+
+    /// Whether the client has stopped within a frame, a header block or a message.
+    var isInputIncomplete: Bool { unfinishedBytes > 0 || headerBlocks.isIncomplete }
+
+    /// The connection is about to close because of a resource limit, so no more responses are queued.
+    var isEvicted: Bool { meter?.isEvicted ?? false }
+
+    /// Do not call this during `receive`, which has exclusive access to the header block filter.
+    func reportInput() {
+        unfinishedHeaderBytes = headerBlocks.unfinishedBytes
+        meter?.setInput(isInputIncomplete ? .incomplete : .idle)
+        reportHeldBytes()
+    }
+
+    func reportHeldBytes() {
+        meter?.setHeldBytes(
+            queuedBytes + unfinishedBytes + unfinishedHeaderBytes + openStreams * Self.streamBytes)
     }
 
     /// Takes bytes from the client.
@@ -228,7 +252,7 @@ public final class HTTP2Session {
         endedEarly = []
         drainedStreams = []
         gathered.release()
-        (onWork, openPassage) = (nil, nil)
+        (onWork, openPassage, meter) = (nil, nil, nil)
         let service = service
         self.service = nil
         service?.closed()
@@ -314,7 +338,7 @@ public final class HTTP2Session {
     /// The request's header block is complete.
     func onRequest(_ id: Int32, endsStream: Bool) {
         guard let handle else { return }
-        if queuedBytes > settings.maxQueuedBytes {
+        if queuedBytes > settings.maxQueuedBytes || isEvicted {
             nghttp2_submit_rst_stream(
                 handle, UInt8(NGHTTP2_FLAG_NONE.rawValue), id, NGHTTP2_REFUSED_STREAM.rawValue)
             return

@@ -155,7 +155,7 @@ final class HTTP2Stream: GRPCCall {
     }
 
     func send(byteCount: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
-        guard let session, status == nil else { return }
+        guard let session, status == nil, !session.isEvicted else { return }
         precondition(announced == 0, "a message within a message")
         queue.append(byteCount: byteCount + 5) { memory in
             Self.storePrefix(byteCount, in: memory)
@@ -165,7 +165,7 @@ final class HTTP2Stream: GRPCCall {
     }
 
     func begin(byteCount: Int) {
-        guard let session, status == nil else { return }
+        guard let session, status == nil, !session.isEvicted else { return }
         precondition(announced == 0, "a message within a message")
         announced = byteCount
         queue.append(byteCount: 5) { Self.storePrefix(byteCount, in: $0) }
@@ -173,7 +173,7 @@ final class HTTP2Stream: GRPCCall {
     }
 
     func append(_ piece: [UInt8]) {
-        guard let session, status == nil else { return }
+        guard let session, status == nil, !session.isEvicted else { return }
         precondition(piece.count <= announced, "more than the message was to have")
         announced -= piece.count
         queue.append(piece)
@@ -189,6 +189,8 @@ final class HTTP2Stream: GRPCCall {
 
     private func onQueued(_ count: Int, _ session: HTTP2Session) {
         session.queuedBytes += count
+        // A batch of large responses must not outgrow the memory limit before the next flush reports it.
+        if count > Self.keptBytes { session.reportHeldBytes() }
         if queue.count > session.settings.lowWaterBytes { isAboveLowWater = true }
         wakeSource(session)
     }

@@ -65,6 +65,14 @@ struct HeaderBlockFilter {
         place = .passing(24)
     }
 
+    /// Whether the bytes so far end within a frame or a header block.
+    var isIncomplete: Bool {
+        if case .frameHeader = place { !gathered.isEmpty || !stream.isEmpty } else { true }
+    }
+
+    /// The size of the header block that has begun and not ended.
+    var unfinishedBytes: Int { stream.isEmpty ? 0 : blockBytes }
+
     enum Failure: Error { case malformed, tooLarge }
 
     /// What nghttp2 is to read next, and how many bytes are missing from the header block that it belongs to.

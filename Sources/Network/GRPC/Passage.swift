@@ -1,4 +1,5 @@
 import Glibc
+import Listening
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -29,7 +30,7 @@ final class Passage: ChannelInboundHandler {
 
     /// Nil where it cannot be, which the client is told. `configure` adds what serves HTTP/1.1 to a channel that has its codecs.
     static func open(
-        for stream: HTTP2Stream, _ request: RequestHead, on loop: any EventLoop,
+        for stream: HTTP2Stream, _ request: RequestHead, on loop: any EventLoop, meter: ConnectionMeter?,
         _ configure: @escaping @Sendable (any Channel) throws -> Void
     ) -> Passage? {
         func refuse(_ status: Int) -> Passage? {
@@ -40,11 +41,22 @@ final class Passage: ChannelInboundHandler {
         guard let head = head(request) else { return refuse(400) }
         var ends: [Int32] = [-1, -1]
         let kind = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
-        guard socketpair(AF_UNIX, kind, 0, &ends) == 0 else { return refuse(503) }
+        // Both sockets count as connections of the client, or its streams could use up all descriptors.
+        let (serverMeter, clientMeter) = (meter?.admitCompanion(), meter?.admitCompanion())
+        let isAdmitted = meter == nil || serverMeter != nil && clientMeter != nil
+        guard isAdmitted, socketpair(AF_UNIX, kind, 0, &ends) == 0 else {
+            serverMeter?.release()
+            clientMeter?.release()
+            return refuse(isAdmitted ? 503 : 429)
+        }
+        clientMeter?.setInput(.exempt)
+        clientMeter?.pausesReads = false
+        let meters = NIOLoopBound((server: serverMeter, client: clientMeter), eventLoop: loop)
         let passage = Passage(stream)
         passage.write(.head(head))
         let server = ClientBootstrap(group: loop).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
+                if let meter = meters.value.server { try channel.pipeline.syncOperations.addHandler(meter) }
                 try channel.pipeline.syncOperations.addHTTP1Codecs()
                 try configure(channel)
             }
@@ -52,12 +64,19 @@ final class Passage: ChannelInboundHandler {
         let bound = NIOLoopBound(passage, eventLoop: loop)
         let client = ClientBootstrap(group: loop).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
+                if let meter = meters.value.client { try channel.pipeline.syncOperations.addHandler(meter) }
                 try channel.pipeline.syncOperations.addHTTPClientHandlers(leftOverBytesStrategy: .dropBytes)
                 try channel.pipeline.syncOperations.addHandler(bound.value)
             }
         }
-        server.withConnectedSocket(ends[0]).whenFailure { _ in bound.value.breakOff() }
-        client.withConnectedSocket(ends[1]).whenFailure { _ in bound.value.breakOff() }
+        server.withConnectedSocket(ends[0]).whenFailure { _ in
+            meters.value.server?.release()
+            bound.value.breakOff()
+        }
+        client.withConnectedSocket(ends[1]).whenFailure { _ in
+            meters.value.client?.release()
+            bound.value.breakOff()
+        }
         return passage
     }
 

@@ -31,6 +31,7 @@ final class ProtocolSniffer: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
+        ConnectionMeter.of(context.channel)?.setInput(.incomplete)
         guard let timeLimit else { return }
         let channel = context.channel
         timer = context.eventLoop.scheduleTask(in: .nanoseconds(timeLimit.nanoseconds)) {

@@ -49,6 +49,10 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     /// The connection is no more.
     private var isClosed = false
     private var timer: Scheduled<Void>?
+    private var meter: HTTPRequestMeter?
+    /// The end of a response waits until the client has read enough, and the next request waits behind it.
+    private var isEndDeferred: Bool = false
+    private var deferredEndPromise: EventLoopPromise<Void>?
     /// Bytes written and not yet taken by the kernel.
     package private(set) var unwrittenBytes = 0
 
@@ -63,6 +67,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
 
     package func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        meter = HTTPRequestMeter.add(to: context.channel)
         awaitRequest()
     }
 
@@ -71,6 +76,15 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         timer?.cancel()
         requests = nil
         self.context = nil
+        writeDeferredEnd()
+    }
+
+    package func channelWritabilityChanged(context: ChannelHandlerContext) {
+        // The channel reports this from within a flush, where the next request must not begin.
+        if isEndDeferred, context.channel.isWritable {
+            context.eventLoop.assumeIsolated().execute { [self] in writeDeferredEnd() }
+        }
+        context.fireChannelWritabilityChanged()
     }
 
     package func channelInactive(context: ChannelHandlerContext) {
@@ -173,6 +187,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         keepsConnection =
             head.isKeepAlive && !isDraining && !abandonsInput && !rules.servesOne
             && (byteCount != nil || !isOld)
+            && head.allowsNextRequest
         // Each version has the other as its rule.
         if keepsConnection == isOld {
             headers.add(name: "Connection", value: keepsConnection ? "keep-alive" : "close")
@@ -289,9 +304,21 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         guard !isEnding else {
             return context.eventLoop.assumeIsolated().execute { [self] in writeEnd(promise) }
         }
+        if !context.channel.isWritable { context.flush() }
+        guard context.channel.isWritable else {
+            (isEndDeferred, deferredEndPromise) = (true, promise)
+            return
+        }
         isEnding = true
         context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: promise)
         isEnding = false
+    }
+
+    private func writeDeferredEnd() {
+        guard isEndDeferred else { return }
+        let promise = deferredEndPromise
+        (isEndDeferred, deferredEndPromise) = (false, nil)
+        writeEnd(promise)
     }
 
     /// The rest of a response that has begun cannot be had: its client is to see that the end is missing.
@@ -325,6 +352,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
             context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
             let pipeline = context.pipeline.syncOperations
             do {
+                if let meter { _ = pipeline.removeHandler(meter) }
                 _ = pipeline.removeHandler(self)
                 _ = pipeline.removeHandler(try pipeline.handler(type: HTTPServerProtocolErrorHandler.self))
                 _ = pipeline.removeHandler(try pipeline.handler(type: HTTPServerPipelineHandler.self))

@@ -36,4 +36,10 @@ extension HTTPRequests {
 extension HTTPRequestHead {
     /// Of a client that knows neither chunks nor connections that stay open unless that is said.
     package var isOld: Bool { version == .http1_0 || version.major < 1 }
+
+    /// Whether another request can follow on the connection. NIO's decoder parses nothing after a request
+    /// that offers another protocol, as Java's `HttpClient` does by default, so that connection must close.
+    package var allowsNextRequest: Bool {
+        isKeepAlive && method != .CONNECT && !headers.contains(name: "upgrade")
+    }
 }

@@ -52,6 +52,7 @@ package struct MetricsText {
                 gauge(sample.name, sample.value)
             }
         }
+        if let limiter = ResourceLimiter.current { text += Self.limits(of: limiter) }
     }
 
     private mutating func begin(_ name: String, _ type: String) {

@@ -2,7 +2,7 @@ import NIOCore
 import NIOPosix
 
 /// Listens for clients on one or several addresses: connections can wait until there is something to serve them, and are
-/// told when the server is about to end.
+/// told when the server is about to end. Every connection is subject to the process's `ResourceLimiter`.
 public final class ClientListener: Sendable {
     public struct Options: Sendable {
         /// Connections open at once, over all addresses; one more is closed as soon as it is accepted. Nil
@@ -63,6 +63,7 @@ public final class ClientListener: Sendable {
         addHandlers: @escaping @Sendable (any Channel) throws -> Void
     ) async throws -> ClientListener {
         let connections = OpenConnections(limit: options.maxConnections ?? .max)
+        let limiter = ResourceLimiter.current
         let bootstrap = ServerBootstrap(group: group)
             .serverChannelOption(.backlog, value: options.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -79,6 +80,9 @@ public final class ClientListener: Sendable {
             .childChannelInitializer { channel in
                 guard connections.insert(channel) else { return channel.close() }
                 return channel.eventLoop.makeCompletedFuture {
+                    guard try limiter?.admit(channel, to: ObjectIdentifier(connections)) ?? true else {
+                        return
+                    }
                     if channel.remoteAddress?.protocol != .unix {
                         try channel.syncOptions?.setOption(.tcpOption(.tcp_nodelay), value: 1)
                     }

@@ -53,7 +53,7 @@ package struct ProcessSample {
         return booted + ticks / Double(sysconf(Int32(_SC_CLK_TCK)))
     }
 
-    private static func read(_ path: String) -> String? {
+    static func read(_ path: String) -> String? {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return nil }
         defer { close(file) }

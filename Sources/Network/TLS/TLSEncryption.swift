@@ -21,14 +21,19 @@ public final class TLSEncryption: Sendable {
 
     /// Before the handlers that the channel has already; called on its event loop.
     public func encrypt(_ channel: any Channel) throws {
-        try encrypt(channel, at: .first)
+        try encrypt(channel, at: Self.front(of: channel))
     }
 
     /// The same for clients that begin with an encryption, while others are served in the clear.
     public func encryptIfWanted(_ channel: any Channel) throws {
         try channel.pipeline.syncOperations.addHandler(
-            FirstByteHandler { [self] handler in try encrypt(channel, at: .after(handler)) }, position: .first
-        )
+            FirstByteHandler { [self] handler in try encrypt(channel, at: .after(handler)) },
+            position: Self.front(of: channel))
+    }
+
+    /// The connection's meter stays first, so that it sees the bytes of the handshake and can close at once.
+    private static func front(of channel: any Channel) -> ChannelPipeline.SynchronousOperations.Position {
+        ConnectionMeter.of(channel).map { .after($0) } ?? .first
     }
 
     private func encrypt(

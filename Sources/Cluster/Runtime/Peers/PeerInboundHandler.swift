@@ -153,6 +153,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             phase = .ended
             return
         }
+        PeerAdmission.identify(context.channel)
         limit = network.frameLimit
         if greeting.purpose == .messages, greeting.latest >= 4, callBack == nil {
             network.callBacks.add(line: context.channel, of: greeting.sender)
@@ -187,6 +188,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             context.channel.isActive,
             let request = network.callBacks.takeRequest(for: greeting.sender)
         else { return context.close(promise: nil) }
+        PeerAdmission.identify(context.channel)
         try context.pipeline.syncOperations.addHandler(request.handler)
         network.onClosed(context.channel)
         let pipeline = context.pipeline

@@ -200,7 +200,8 @@ final class PeerNetwork: @unchecked Sendable {
     // MARK: listening
 
     /// Throws `ServerError.cannotListen`.
-    func listen(on urls: [PeerURL]) throws {
+    func listen(on urls: [PeerURL], limit: PeerConnectionLimit? = nil) throws {
+        let admission = PeerAdmission(limit)
         for url in urls {
             do {
                 let channel = try ServerBootstrap(group: loop)
@@ -213,8 +214,10 @@ final class PeerNetwork: @unchecked Sendable {
                     .childChannelOption(ChannelOptions.recvAllocator, value: Self.receiveBuffers)
                     .childChannelInitializer { [encryption] channel in
                         channel.eventLoop.makeCompletedFuture {
-                            try channel.pipeline.syncOperations.addHandler(PeerInboundHandler(self))
-                            if url.isSecure { try encryption?.listening(channel) }
+                            try admission.admit(channel) {
+                                try channel.pipeline.syncOperations.addHandler(PeerInboundHandler(self))
+                                if url.isSecure { try encryption?.listening(channel) }
+                            }
                         }
                     }
                     .bind(host: url.host, port: url.port).wait()

@@ -10,6 +10,7 @@ let later = "not supported yet"
 /// every command line and every file that started an etcd starts a Synod. What etcd accepts and Synod has no use for
 /// is accepted when that is harmless and refused when to ignore it would be unsafe; each such row says why.
 let serverFlags: [ServerFlag] =
-    memberFlags + [apisFlag] + clusterFlags + securityFlags + allFrontends.flatMap { $0.flags }
-    + observationFlags
-    + featureFlags
+    [
+        memberFlags, [apisFlag], clusterFlags, securityFlags, allFrontends.flatMap { $0.flags },
+        observationFlags, limitFlags, featureFlags,
+    ].flatMap { $0 }

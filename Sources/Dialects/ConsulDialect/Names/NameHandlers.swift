@@ -14,14 +14,31 @@ public final class NamePacketHandler: ChannelInboundHandler {
     public typealias OutboundOut = AddressedEnvelope<ByteBuffer>
 
     private let source: NameSource
+    private let limiter: ResourceLimiter? = ResourceLimiter.current
+    /// Queries in progress, in total and by the client's IP address.
+    private var pendingCount: Int = 0
+    private var pending: [String: Int] = [:]
 
     public init(_ source: @escaping NameSource) { self.source = source }
 
     public func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let packet = unwrapInboundIn(data)
         let (channel, client) = (context.channel, packet.remoteAddress)
-        source(Array(packet.data.readableBytesView), context.eventLoop, false).whenSuccess { bytes in
-            guard let bytes else { return }
+        let address = client.ipAddress ?? ""
+        if let limiter {
+            let limit = limiter.limits.dnsQueries
+            guard pendingCount < limit, 2 * pending[address, default: 0] < limit else {
+                return limiter.record(.dnsQueries, "dropped a DNS query from \(address)")
+            }
+        }
+        pendingCount += 1
+        pending[address, default: 0] += 1
+        let response = source(Array(packet.data.readableBytesView), context.eventLoop, false)
+        response.hop(to: context.eventLoop).assumeIsolated().whenComplete { [self] result in
+            pendingCount -= 1
+            pending[address] = pending[address].flatMap { $0 > 1 ? $0 - 1 : nil }
+            // If the socket is full, the response is lost like any datagram and the client asks again.
+            guard let bytes = try? result.get(), channel.isWritable else { return }
             let answer = AddressedEnvelope(remoteAddress: client, data: ByteBuffer(bytes: bytes))
             channel.writeAndFlush(answer, promise: nil)
         }
@@ -29,19 +46,28 @@ public final class NamePacketHandler: ChannelInboundHandler {
 }
 
 /// Answers questions that come over a connection, each behind its length.
-public final class NameStreamHandler: ChannelInboundHandler {
+public final class NameStreamHandler: ChannelDuplexHandler {
     public typealias InboundIn = ByteBuffer
+    public typealias OutboundIn = ByteBuffer
     public typealias OutboundOut = ByteBuffer
 
     private static let patience = TimeAmount.seconds(30)
+    /// Queries that begin together. Further ones wait until these have their responses.
+    private static let concurrentQueries: Int = 8
 
     private let source: NameSource
     private var received = ByteBuffer()
     private var end: Scheduled<Void>?
+    private var meter: ConnectionMeter?
+    private var pendingCount: Int = 0
+    private var isReadPaused: Bool = false
+    private var isResumeScheduled: Bool = false
 
     public init(_ source: @escaping NameSource) { self.source = source }
 
     public func channelActive(context: ChannelHandlerContext) {
+        meter = ConnectionMeter.of(context.channel)
+        meter?.setInput(.incomplete)
         wait(context)
         context.fireChannelActive()
     }
@@ -55,19 +81,63 @@ public final class NameStreamHandler: ChannelInboundHandler {
 
     public func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         received.writeImmutableBuffer(unwrapInboundIn(data))
-        while let question = received.readLengthPrefixedSlice(as: UInt16.self) {
+        beginQueries(context)
+    }
+
+    private var hasCompleteQuery: Bool {
+        received.getInteger(at: received.readerIndex, as: UInt16.self)
+            .map { received.readableBytes >= 2 + Int($0) } ?? false
+    }
+
+    private func beginQueries(_ context: ChannelHandlerContext) {
+        var room = isResumeScheduled ? 0 : Self.concurrentQueries - pendingCount
+        while room > 0, context.channel.isActive, context.channel.isWritable,
+            let question = received.readLengthPrefixedSlice(as: UInt16.self)
+        {
+            room -= 1
+            pendingCount += 1
             wait(context)
-            let channel = context.channel
-            source(Array(question.readableBytesView), context.eventLoop, true).whenSuccess { answer in
-                guard let answer, let count = UInt16(exactly: answer.count) else {
-                    return channel.close(promise: nil)
-                }
-                var bytes = ByteBuffer(integer: count)
-                bytes.writeBytes(answer)
-                channel.writeAndFlush(bytes, promise: nil)
-            }
+            meter?.setInput(.idle)
+            source(Array(question.readableBytesView), context.eventLoop, true).hop(to: context.eventLoop)
+                .assumeIsolated().whenComplete { [self] in respond(try? $0.get(), context) }
         }
-        received.discardReadBytes()
+        if !hasCompleteQuery {
+            if received.readableBytes == 0 { received = ByteBuffer() } else { received.discardReadBytes() }
+        }
+        if received.readableBytes > 0 { meter?.setInput(.incomplete) }
+        meter?.setHeldBytes(received.capacity)
+    }
+
+    private func respond(_ answer: [UInt8]?, _ context: ChannelHandlerContext) {
+        pendingCount -= 1
+        guard let answer, let count = UInt16(exactly: answer.count) else {
+            return context.close(promise: nil)
+        }
+        var bytes = ByteBuffer(integer: count)
+        bytes.writeBytes(answer)
+        context.writeAndFlush(wrapOutboundOut(bytes), promise: nil)
+        scheduleResume(context)
+    }
+
+    /// The delay lets the event loop serve its other sockets between the queries of one connection.
+    private func scheduleResume(_ context: ChannelHandlerContext) {
+        guard !isResumeScheduled, hasCompleteQuery, context.channel.isWritable else { return }
+        isResumeScheduled = true
+        context.eventLoop.assumeIsolated().scheduleTask(in: .microseconds(20)) { [self] in
+            isResumeScheduled = false
+            beginQueries(context)
+            if isReadPaused { read(context: context) }
+        }
+    }
+
+    public func read(context: ChannelHandlerContext) {
+        isReadPaused = hasCompleteQuery
+        if !isReadPaused { context.read() }
+    }
+
+    public func channelWritabilityChanged(context: ChannelHandlerContext) {
+        scheduleResume(context)
+        context.fireChannelWritabilityChanged()
     }
 
     public func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {

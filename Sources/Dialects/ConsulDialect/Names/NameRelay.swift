@@ -1,4 +1,5 @@
 import DNS
+import Listening
 import NIOCore
 import NIOPosix
 
@@ -15,7 +16,10 @@ public struct NameRelay: Sendable {
     ///
     /// - Parameter isWhole: whether the answer may have more than a packet has room for.
     public func ask(_ question: [UInt8], isWhole: Bool, on loop: any EventLoop) -> EventLoopFuture<[UInt8]?> {
-        ask(question, servers[...], isWhole, on: loop)
+        // Each query has a socket of its own while it waits.
+        let limiter = ResourceLimiter.current
+        guard limiter?.beginRecursorQuery() ?? true else { return loop.makeSucceededFuture(nil) }
+        return ask(question, servers[...], isWhole, on: loop).always { _ in limiter?.endRecursorQuery() }
     }
 
     private func ask(

@@ -21,6 +21,7 @@ final class WebSocketHandler: ChannelInboundHandler, GatewayConnection {
     private var context: ChannelHandlerContext!
     private var call: GatewayCall?
     private var isClosing = false
+    private var meter: ConnectionMeter?
     private(set) var unwrittenBytes = 0
 
     init(endpoint: EtcdEndpoint, maxMessageBytes: Int, bodyLimit: Int) {
@@ -48,7 +49,11 @@ final class WebSocketHandler: ChannelInboundHandler, GatewayConnection {
 
     // MARK: Frames
 
-    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+    func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
+        meter = ConnectionMeter.of(context.channel)
+        meter?.setInput(.idle)
+    }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         abandon()
@@ -74,6 +79,14 @@ final class WebSocketHandler: ChannelInboundHandler, GatewayConnection {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let frame = unwrapInboundIn(data)
+        meter?.setInput(.idle)
+        // The meter counts the bytes of a message until it is complete, also across control frames.
+        if frame.opcode == .text || frame.opcode == .binary {
+            meter?.setHeldBytes(0)
+        } else {
+            // A client's control frame has 6 bytes of header.
+            meter?.setHeldBytes(max(0, (meter?.inputBytes ?? 0) - frame.length - 6))
+        }
         switch frame.opcode {
         case .text, .binary:
             guard let call else { return }

@@ -18,11 +18,15 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
     private var isSending = false
     private var isPausing = false
     private var endsAfterwards = false
+    private var meter: ConnectionMeter?
+    private var unanswered: UnansweredFrames = UnansweredFrames()
 
     init(endpoint: ZooKeeperEndpoint) { self.endpoint = endpoint }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        meter = ConnectionMeter.of(context.channel)
+        meter?.setInput(.incomplete)
         connection = endpoint.connect(from: Self.address(context.remoteAddress), self)
         connection.counters = ConnectionCounters(
             port: context.remoteAddress?.port ?? 0, established: endpoint.wallTime)
@@ -73,7 +77,23 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         var bytes = unwrapInboundIn(data)
         if received.readableBytes == 0 { received = bytes } else { received.writeBuffer(&bytes) }
         while !connection.hasEnded, takeFrame(context) {}
+        if received.readableBytes == 0 {
+            // An idle connection does not keep the buffer of its largest request.
+            received = ByteBuffer()
+        } else {
+            meter?.setInput(.incomplete)
+        }
+        reportHeldBytes()
     }
+
+    private func reportHeldBytes() {
+        unanswered.keepLast(connection.requests.count)
+        meter?.setHeldBytes(
+            received.capacity + unanswered.bytes + connection.requests.answeredBytes
+                + connection.output.bytes.count)
+    }
+
+    private var isOverloaded: Bool { connection.isOverloaded || unanswered.isFull }
 
     /// False when there is no whole frame.
     private func takeFrame(_ context: ChannelHandlerContext) -> Bool {
@@ -81,6 +101,7 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         if case .connecting = connection.phase, let word = FourLetterWord(firstBytes: length) {
             let rest = received.getSlice(at: received.readerIndex + 4, length: received.readableBytes - 4)!
             received.clear()
+            meter?.setInput(.exempt)
             endpoint.server.answer(word, rest, on: context.channel, connection)
             return false
         }
@@ -99,6 +120,8 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
             received.reserveCapacity(4 + Int(length))
             return false
         }
+        meter?.setInput(.idle)
+        unanswered.append(bytes: Int(length))
         received.withUnsafeReadableBytes {
             connection.receive(UnsafeRawBufferPointer(rebasing: $0[4..<(4 + Int(length))]))
         }
@@ -112,7 +135,7 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
     }
 
     func read(context: ChannelHandlerContext) {
-        hasHeldRead = connection.isOverloaded || !context.channel.isWritable
+        hasHeldRead = isOverloaded || !context.channel.isWritable
         if !hasHeldRead { context.read() }
     }
 
@@ -125,7 +148,7 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
     private func readOn() {
         guard let context, context.channel.isWritable, !isSending else { return }
         if connection.awaitsRoom { answerMore(context) }
-        guard hasHeldRead, !connection.isOverloaded else { return }
+        guard hasHeldRead, !isOverloaded else { return }
         hasHeldRead = false
         context.read()
     }
@@ -148,7 +171,7 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
 
     func flush(endsAfterwards: Bool) {
         self.endsAfterwards = self.endsAfterwards || endsAfterwards
-        if let context, !isSending || endsAfterwards { send(context) }
+        if let context, !isSending || endsAfterwards { send(context) } else { reportHeldBytes() }
     }
 
     private func send(_ context: ChannelHandlerContext) {
@@ -163,6 +186,7 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
             connection.output.removeAll()
             connection.output.trim(to: 1 << 16)
         }
+        reportHeldBytes()
         if piece.readableBytes > 0 { context.writeAndFlush(wrapOutboundOut(piece), promise: nil) }
         if isSending {
             sendMore(context)

@@ -25,7 +25,6 @@ struct NameListener {
             }
         var options = ClientListener.Options()
         options.acceptsAtOnce = false
-        options.maxConnections = 1000
         let connections = try await ClientListener.bind(to: addresses, group: loops, options: options) {
             try $0.pipeline.syncOperations.addHandler(NameStreamHandler(source))
         }

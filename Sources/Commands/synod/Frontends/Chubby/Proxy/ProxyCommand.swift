@@ -21,11 +21,31 @@ struct ProxyCommand: ParsableCommand {
 
     @OptionGroup var options: CellOptions
     @Option(help: "Where clients call: HOST:PORT.") var listen: HostAddress = "127.0.0.1:2391"
+    @Option(help: ArgumentHelp(ResourceLimit.connections.help)) var maxConnections: String = "0"
+    @Option(help: ArgumentHelp(ResourceLimit.connectionsPerAddress.help)) var maxConnectionsPerAddress:
+        String = "0"
+    @Option(help: ArgumentHelp(ResourceLimit.bufferedBytes.help)) var maxBufferedBytes: String = "0"
+    @Option(help: ArgumentHelp(ResourceLimit.requestReadTimeout.help))
+    var requestReadTimeout: String = ResourceLimit.requestReadTimeout.flag.standard
+    @Option(help: ArgumentHelp(RelayLimits.metricsHelp)) var listenMetrics: String?
+
+    private var limitValues: [String: String] {
+        [
+            ResourceLimit.connections.rawValue: maxConnections,
+            ResourceLimit.connectionsPerAddress.rawValue: maxConnectionsPerAddress,
+            ResourceLimit.bufferedBytes.rawValue: maxBufferedBytes,
+            ResourceLimit.requestReadTimeout.rawValue: requestReadTimeout,
+            RelayLimits.metricsFlag: listenMetrics ?? "",
+        ]
+    }
 
     func run() throws {
         // A proxy has nothing to reload, and service managers send this signal to ask for that.
         signal(SIGHUP, SIG_IGN)
         try CellOptions.interruptible("proxy") { [self] in
+            try await RelayLimits.install(limitValues, descriptorsPerConnection: 1) {
+                writeAll("synod proxy: \($0)\n", to: 2)
+            }
             let desk = CellDesk(on: MultiThreadedEventLoopGroup.singleton.next(), needsCertificates: false)
             let server: GRPCServer
             do {

@@ -1,11 +1,15 @@
 import ConsulDialect
 import Glibc
+import HTTP
 import NIOCore
 import NIOHTTP1
 
 /// Hands the requests of one client to a server, and the answers back. Used on its event loop only.
-final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
+///
+/// Each side is read only while the other side takes what is written to it.
+final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
     typealias InboundIn = HTTPServerRequestPart
+    typealias OutboundIn = HTTPServerResponsePart
     typealias OutboundOut = HTTPServerResponsePart
 
     /// What every request gets besides.
@@ -39,14 +43,23 @@ final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
     private var isAllowed = false
     /// What is being registered, where its programs may run here.
     private var registration: [UInt8]?
+    private var isRequestComplete: Bool = false
+    private var isClientReadPaused: Bool = false
+    /// The end of a response waits until the client has read enough, and the next request waits behind it.
+    private var deferredEnd: EventLoopPromise<Void>?
 
     init(_ choice: ServerChoice, _ marks: Marks) { (self.choice, self.marks) = (choice, marks) }
 
-    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+    func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
+        HTTPRequestMeter.add(to: context.channel, buffersBodies: false)
+    }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         self.context = nil
         server?.close(promise: nil)
+        deferredEnd?.fail(ChannelError.ioOnClosedChannel)
+        deferredEnd = nil
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -58,12 +71,41 @@ final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
+    // MARK: Backpressure
+
+    func read(context: ChannelHandlerContext) {
+        isClientReadPaused = isConnecting || server?.isWritable == false
+        if !isClientReadPaused { context.read() }
+    }
+
+    private func resumeClientRead() {
+        if isClientReadPaused, let context { read(context: context) }
+    }
+
+    func channelReadComplete(context: ChannelHandlerContext) {
+        server?.flush()
+        context.fireChannelReadComplete()
+    }
+
+    func channelWritabilityChanged(context: ChannelHandlerContext) {
+        try? server?.syncOptions?.setOption(.autoRead, value: context.channel.isWritable)
+        // The channel reports this from within a flush, where the next request must not begin.
+        if deferredEnd != nil { context.eventLoop.execute { self.writeDeferredEnd() } }
+        context.fireChannelWritabilityChanged()
+    }
+
+    private func writeDeferredEnd() {
+        guard let context, context.channel.isWritable, let promise = deferredEnd else { return }
+        deferredEnd = nil
+        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: promise)
+    }
+
     // MARK: From the client
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
         case .head(let head):
-            (request, isAnswered) = (head, false)
+            (request, isAnswered, isRequestComplete) = (head, false, false)
             if head.headers.contains(name: "expect") {
                 context.writeAndFlush(
                     wrapOutboundOut(.head(HTTPResponseHead(version: head.version, status: .continue))),
@@ -82,8 +124,11 @@ final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
             if let registration, registration.count > ConsulSettings().maxBodyBytes {
                 self.registration = nil
             }
+            // Keeping a body for a second attempt would buffer all of it.
+            repeatable = nil
             send(.body(.byteBuffer(bytes)))
         case .end:
+            isRequestComplete = true
             if let registration { marks.programs.note(registration: registration) }
             registration = nil
             send(.end(nil))
@@ -107,6 +152,8 @@ final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
     }
 
     private func send(_ part: HTTPClientRequestPart) {
+        // The rest of a request that has its response already is dropped.
+        guard request != nil else { return }
         repeatable?.append(part)
         guard let server, !isConnecting else {
             waiting.append(part)
@@ -127,6 +174,7 @@ final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
             try channel.pipeline.syncOperations.addHandler(Answers(self))
         }.whenComplete { result in
             self.isConnecting = false
+            defer { self.resumeClientRead() }
             let waiting = self.waiting
             self.waiting = []
             switch result {
@@ -167,7 +215,7 @@ final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
             (isAnswered, isAllowed) = (true, head.status == .ok)
             var headers = head.headers
             for name in Self.ownToEachConnection { headers.remove(name: name) }
-            if !request.isKeepAlive { headers.add(name: "Connection", value: "close") }
+            if !request.allowsNextRequest { headers.add(name: "Connection", value: "close") }
             context.write(
                 wrapOutboundOut(
                     .head(.init(version: request.version, status: head.status, headers: headers))),
@@ -177,17 +225,24 @@ final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
             self.request = nil
             let channel = context.channel
             let leaves = isAllowed && request.method == .PUT && request.uri.hasPrefix("/v1/agent/leave")
-            context.writeAndFlush(wrapOutboundOut(.end(nil))).whenComplete { _ in
-                if !request.isKeepAlive { channel.close(promise: nil) }
+            let written = context.eventLoop.makePromise(of: Void.self)
+            written.futureResult.whenComplete { _ in
+                if !request.allowsNextRequest { channel.close(promise: nil) }
                 // As an operator would end it.
                 if leaves { kill(getpid(), SIGTERM) }
             }
+            // The server would take the next request for the missing rest of this one.
+            if !isRequestComplete { server?.close(promise: nil) }
+            deferredEnd = written
+            if !channel.isWritable { context.flush() }
+            writeDeferredEnd()
         }
     }
 
     fileprivate func onLoss(of channel: any Channel) {
         guard server === channel else { return }
         server = nil
+        defer { resumeClientRead() }
         guard request != nil else { return }
         guard !isAnswered else { return context?.close(promise: nil) ?? () }
         guard let repeatable, triesLeft > 0 else {
@@ -208,6 +263,7 @@ final class RequestRelay: ChannelInboundHandler, @unchecked Sendable {
             relay.onAnswer(unwrapInboundIn(data))
         }
         func channelReadComplete(context: ChannelHandlerContext) { relay.context?.flush() }
+        func channelWritabilityChanged(context: ChannelHandlerContext) { relay.resumeClientRead() }
         func channelInactive(context: ChannelHandlerContext) { relay.onLoss(of: context.channel) }
         func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
     }

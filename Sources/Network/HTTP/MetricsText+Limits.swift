@@ -1,0 +1,27 @@
+import Listening
+
+extension MetricsText {
+    private static let limitHelp: [String: String] = [
+        "synod_client_connections": "Open client connections over all listeners.",
+        "synod_client_buffered_bytes":
+            "Bytes of buffered requests and unread responses over all connections.",
+        "synod_limit": "The value of a resource limit. The label is the name of its flag.",
+        "synod_limit_exceeded_total": "Connections and queries that a resource limit has refused or closed.",
+    ]
+
+    /// The metrics of the resource limits, as text to append to a page.
+    static func limits(of limiter: ResourceLimiter) -> String {
+        var page = MetricsText { limitHelp[$0] ?? $0 }
+        page.gauge("synod_client_connections", Double(limiter.connectionCount))
+        page.gauge("synod_client_buffered_bytes", Double(limiter.bufferedBytes))
+        for limit in ResourceLimit.allCases {
+            page.gauge("synod_limit", limiter.limits.value(of: limit), [("limit", limit.rawValue)])
+        }
+        for limit in ResourceLimit.allCases {
+            page.counter(
+                "synod_limit_exceeded_total", Double(limiter.timesExceeded(limit)),
+                [("limit", limit.rawValue)])
+        }
+        return page.text
+    }
+}
