@@ -162,7 +162,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         applyThread = ApplyThread(store: store, meter: instruments.storage, host: inbox)
         logThread = LogThread(log: recovery.log, host: inbox, network: network, instruments: instruments)
         do {
-            try network.listen(on: listenURLs)
+            try network.listen(on: listenURLs, limit: options.peerConnectionLimit)
         } catch {
             network.close()
             recovery.log.close()

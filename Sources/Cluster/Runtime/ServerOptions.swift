@@ -93,6 +93,8 @@ public struct ServerOptions: Sendable {
 
     /// Must be there where a peer URL says `https`.
     public var peerEncryption: PeerEncryption? = nil
+    /// Nil accepts any number of connections on the peer port.
+    package var peerConnectionLimit: PeerConnectionLimit? = nil
     /// Event loops for the peers' connections; `nil` makes one of the server's own.
     public var peerEventLoops: (any EventLoopGroup)? = nil
     public var logThreshold = LogThreshold(.info)

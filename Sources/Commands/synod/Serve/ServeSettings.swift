@@ -1,4 +1,5 @@
 import Automata
+import Listening
 import Runtime
 import TLS
 import TextForms
@@ -16,6 +17,7 @@ struct ServeSettings: Sendable {
     var notices: [String]
     var logOutputs: [String]
     var logForm: LogForm
+    var resourceLimits: ResourceLimits.Settings = ResourceLimits.Settings()
 
     /// - Parameters:
     ///   - personality: decides what is used when no data directory and no form of log is named.
@@ -68,6 +70,7 @@ struct ServeSettings: Sendable {
         try takeMembership(values, isRestart: hasData(directory), records)
         try takeTimes(values)
         try takeLimits(values)
+        resourceLimits = try ResourceLimits.Settings(flags: { values[$0] })
         server.autoCompaction = try Self.compaction(
             mode: values["auto-compaction-mode"], retention: values["auto-compaction-retention"])
         for index in heard.indices { heard[index].fit(&server) }

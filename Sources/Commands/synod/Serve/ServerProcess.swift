@@ -51,6 +51,13 @@ struct ServerProcess: Sendable {
             log(.fatal, "\(error)")
             return 1
         }
+        do {
+            let limiter = try settings.resourceLimits.install { [log] in log(.warning, LogLine($0)) }
+            options.peerConnectionLimit = limiter.peerConnectionLimit
+        } catch {
+            log(.fatal, LogLine(error.message))
+            return 1
+        }
         let loops = MultiThreadedEventLoopGroup(numberOfThreads: clientLoops)
         func wait<R: Sendable>(for body: @escaping @Sendable () async throws -> R) throws -> R {
             try loops.any().makeFutureWithTask(body).wait()
@@ -158,12 +165,6 @@ struct ServerProcess: Sendable {
         Glibc.signal(SIGPIPE, SIG_IGN)
         // Reads that are too large for the event loops share these, so that a few do not wait for each other.
         NIOSingletons.blockingPoolThreadCountSuggestion = max(4, System.coreCount)
-        // Each client is a descriptor; the soft limit is often 1024.
-        var files = rlimit()
-        if getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files) == 0 {
-            files.rlim_cur = files.rlim_max
-            setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files)
-        }
     }
 
     private func announce(_ welcomes: [Welcome]) {
