@@ -15,6 +15,8 @@ enum AgentCommand {
         "X-Synod-Own-Request", String(UInt64.random(in: 0 ... .max), radix: 36)
     )
 
+    private static let flags: [ServerFlag] = AgentPlan.flags + RelayLimits.agentFlags
+
     private static var help: String {
         """
         usage: synod agent --join=HOST[:PORT],… [flags]
@@ -22,7 +24,7 @@ enum AgentCommand {
         \(abstract)
         The machine is a node of the cluster, with services and checks of its own.
 
-        \(AgentPlan.flags.map { "  --\($0.name)\n    \($0.help)\n" }.joined())
+        \(flags.map { "  --\($0.name)\n    \($0.help)\n" }.joined())
         """
     }
 
@@ -32,7 +34,7 @@ enum AgentCommand {
             return 0
         }
         do {
-            let (given, words) = try GoSyntax.parseAll(arguments, flags: AgentPlan.flags)
+            let (given, words) = try GoSyntax.parseAll(arguments, flags: flags)
             let hostName = AgentSettings.Surroundings.system.hostName
             try run(try AgentPlan(VerbLine(given: given, words: words), hostName: hostName))
             return 0
@@ -55,7 +57,9 @@ enum AgentCommand {
         let (choice, marks) = (ServerChoice(plan.servers), marks(of: plan))
         let listening = plan
         let doors = try loops.any().makeFutureWithTask {
-            try await listen(listening, choice, marks, on: loops)
+            // Each client has a connection to a server too.
+            try await RelayLimits.install(listening.limits, descriptorsPerConnection: 2, log: notice)
+            return try await listen(listening, choice, marks, on: loops)
         }.wait()
         guard let own = doors.clients.localAddresses.first else {
             throw UsageError(message: "--listen names no address")

@@ -60,6 +60,7 @@ struct AgentPlan: Sendable {
         token = text("token", "")
         clientToken = text("client-token", "")
         scripts = line.has("script-checks") ? .all : .none
+        for flag in RelayLimits.agentFlags { limits[flag.name] = line.text(flag.name) }
     }
 
     /// As the files and flags say that start a Consul's agent.
