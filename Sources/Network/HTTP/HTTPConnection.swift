@@ -296,10 +296,14 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
 
     /// The next request that the client has sent already comes from within this write, and is answered perhaps at once:
     /// its end is written later, or each would stand on the stack of the one before.
-    private func writeEnd(_ promise: EventLoopPromise<Void>? = nil) {
+    private func writeEnd(_ promise: EventLoopPromise<Void>? = nil, hasYielded: Bool = false) {
         guard let context else {
             promise?.fail(ChannelError.ioOnClosedChannel)
             return
+        }
+        if !hasYielded, let meter, meter.isPipelining {
+            context.flush()
+            return meter.yield { [self] in writeEnd(promise, hasYielded: true) }
         }
         guard !isEnding else {
             return context.eventLoop.assumeIsolated().execute { [self] in writeEnd(promise) }

@@ -18,6 +18,7 @@ package final class HTTPRequestMeter: ChannelDuplexHandler, RemovableChannelHand
     /// The sizes of the requests whose responses have not ended, oldest first, and their sum.
     private var requests: CircularBuffer<Int> = CircularBuffer(initialCapacity: 2)
     private var heldBytes: Int = 0
+    private var headsInRead: Int = 0
     private var isInRequest: Bool = false
     private var isInResponse: Bool = false
 
@@ -52,6 +53,7 @@ package final class HTTPRequestMeter: ChannelDuplexHandler, RemovableChannelHand
         switch unwrapInboundIn(data) {
         case .head:
             isInRequest = true
+            headsInRead += 1
             requests.append(0)
             hold(Self.headBytes + meter.unparsedBytes)
         case .body(let bytes): hold(buffersBodies ? bytes.readableBytes : 0)
@@ -60,6 +62,16 @@ package final class HTTPRequestMeter: ChannelDuplexHandler, RemovableChannelHand
         report()
         context.fireChannelRead(data)
     }
+
+    package func channelReadComplete(context: ChannelHandlerContext) {
+        headsInRead = 0
+        context.fireChannelReadComplete()
+    }
+
+    /// Whether the client sends requests without waiting for the responses.
+    var isPipelining: Bool { requests.count > 1 || headsInRead > 1 }
+
+    func yield(then job: @escaping () -> Void) { meter.yield(then: job) }
 
     /// Adds to the newest request. The body of a request that has its response already is dropped.
     private func hold(_ bytes: Int) {

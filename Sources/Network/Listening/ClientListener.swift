@@ -64,10 +64,17 @@ public final class ClientListener: Sendable {
     ) async throws -> ClientListener {
         let connections = OpenConnections(limit: options.maxConnections ?? .max)
         let limiter = ResourceLimiter.current
+        let acceptBatch: UInt = limiter?.acceptBatch(for: group) ?? 4
         let bootstrap = ServerBootstrap(group: group)
             .serverChannelOption(.backlog, value: options.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.autoRead, value: options.acceptsAtOnce)
+            .serverChannelOption(.maxMessagesPerRead, value: acceptBatch)
+            .serverChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    if let limiter { try channel.pipeline.syncOperations.addHandler(AcceptThrottle(limiter)) }
+                }
+            }
             .childChannelOption(
                 .recvAllocator,
                 value: AdaptiveRecvByteBufferAllocator(

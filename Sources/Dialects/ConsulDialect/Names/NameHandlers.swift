@@ -119,15 +119,16 @@ public final class NameStreamHandler: ChannelDuplexHandler {
         scheduleResume(context)
     }
 
-    /// The delay lets the event loop serve its other sockets between the queries of one connection.
+    /// The event loop serves its other sockets between the queries of one connection.
     private func scheduleResume(_ context: ChannelHandlerContext) {
         guard !isResumeScheduled, hasCompleteQuery, context.channel.isWritable else { return }
         isResumeScheduled = true
-        context.eventLoop.assumeIsolated().scheduleTask(in: .microseconds(20)) { [self] in
+        let resume = { [self] in
             isResumeScheduled = false
             beginQueries(context)
             if isReadPaused { read(context: context) }
         }
+        if let meter { meter.yield(then: resume) } else { context.eventLoop.assumeIsolated().execute(resume) }
     }
 
     public func read(context: ChannelHandlerContext) {

@@ -81,13 +81,13 @@ package final class ConnectionMeter: ChannelDuplexHandler {
     // MARK: Admission
 
     /// Returns the limit that refuses the connection, or nil.
-    func admit() -> ResourceLimit? {
+    func admit(isAccepting: Bool) -> ResourceLimit? {
         let (meter, eventLoop) = (NIOLoopBound(self, eventLoop: eventLoop), eventLoop)
-        // The close is a task of its own, because the handlers of the connection may be on the stack.
-        let entry = ConnectionTable.Entry(source) { limit in
-            eventLoop.execute { meter.value.close(because: limit) }
+        let entry = ConnectionTable.Entry(source) { [limiter] limit, isAccepting in
+            if isAccepting, eventLoop.inEventLoop { return meter.value.close(because: limit) }
+            limiter.settleDescriptor(on: eventLoop) { meter.value.close(because: limit) }
         }
-        if let limit = limiter.table.admit(entry) { return limit }
+        if let limit = limiter.table.admit(entry, isAccepting: isAccepting) { return limit }
         self.entry = entry
         return nil
     }
@@ -97,7 +97,11 @@ package final class ConnectionMeter: ChannelDuplexHandler {
     /// socket.
     package func admitCompanion() -> ConnectionMeter? {
         let companion = ConnectionMeter(limiter, source: source, on: eventLoop)
-        guard let limit = companion.admit() else { return companion }
+        // One read can open thousands of streams before any connection that they displace has closed.
+        let isFull = limiter.hasManyUnsettledDescriptors && limiter.table.count >= limiter.limits.connections
+        guard let limit = isFull ? .connections : companion.admit(isAccepting: false) else {
+            return companion
+        }
         limiter.record(limit, "refused a request from \(source.address)")
         return nil
     }
@@ -180,6 +184,10 @@ package final class ConnectionMeter: ChannelDuplexHandler {
         context.fireChannelWritabilityChanged()
         if isReadPaused { read(context: context) }
     }
+
+    /// Runs `job` after the event loop has served other clients. Use it to begin a request that the client
+    /// has sent ahead of the last response.
+    package func yield(then job: @escaping () -> Void) { BackloggedWork.submit(on: eventLoop, job) }
 
     /// Complete requests never cancel the timer. It lapses at its next check, which keeps them cheap.
     package func startTimer() {

@@ -11,16 +11,20 @@ final class ConnectionTable: Sendable {
         let address: String
     }
 
+    /// `isAccepting` says that a listener is the caller, so no connection's handlers are on this thread's
+    /// stack.
+    typealias Eviction = @Sendable (ResourceLimit, _ isAccepting: Bool) -> Void
+
     /// One admitted connection. The table's lock guards the variables.
     final class Entry: @unchecked Sendable {
         let source: Source
-        fileprivate let evict: @Sendable (ResourceLimit) -> Void
+        fileprivate let evict: Eviction
         fileprivate var number: UInt64 = 0
         fileprivate var bytes: Int = 0
         fileprivate var isListed: Bool = false
 
         /// - Parameter evict: closes the connection. It is called at most once, on any thread.
-        init(_ source: Source, evict: @escaping @Sendable (ResourceLimit) -> Void) {
+        init(_ source: Source, evict: @escaping Eviction) {
             self.source = source
             self.evict = evict
         }
@@ -74,7 +78,7 @@ final class ConnectionTable: Sendable {
     var bufferedBytes: Int { state.withLock { $0.bytes } }
 
     /// Adds a connection, if necessary in place of another. Returns the limit that refuses it, or nil.
-    func admit(_ entry: Entry) -> ResourceLimit? {
+    func admit(_ entry: Entry, isAccepting: Bool) -> ResourceLimit? {
         let (refusal, displaced) = state.withLock { state -> (ResourceLimit?, Entry?) in
             let own = state.sources[entry.source]?.entries.count ?? 0
             guard own < limits.connectionsPerAddress else { return (.connectionsPerAddress, nil) }
@@ -89,7 +93,7 @@ final class ConnectionTable: Sendable {
             state.insert(entry)
             return (nil, displaced)
         }
-        displaced?.evict(.connections)
+        displaced?.evict(.connections, isAccepting)
         return refusal
     }
 
@@ -131,7 +135,7 @@ final class ConnectionTable: Sendable {
             }
             return (entry.isListed, evicted)
         }
-        for victim in evicted { victim.evict(.bufferedBytes) }
+        for victim in evicted { victim.evict(.bufferedBytes, false) }
         return isListed
     }
 

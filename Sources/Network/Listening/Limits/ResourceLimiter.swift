@@ -22,6 +22,7 @@ package final class ResourceLimiter: Sendable {
     private let log: @Sendable (String) -> Void
     private let tallies: Mutex<[ResourceLimit: Tally]> = Mutex([:])
     private let pendingRefusals: Atomic<Int> = Atomic(0)
+    private let unsettledDescriptors: Atomic<Int> = Atomic(0)
     private let recursorQueries: Atomic<Int> = Atomic(0)
 
     /// - Parameter log: gets at most one line in 10 seconds for each limit.
@@ -42,7 +43,7 @@ package final class ResourceLimiter: Sendable {
         let address = channel.remoteAddress?.ipAddress ?? "a Unix socket"
         let meter = ConnectionMeter(
             self, source: ConnectionTable.Source(listener: listener, address: address), on: channel.eventLoop)
-        guard let limit = meter.admit() else {
+        guard let limit = meter.admit(isAccepting: true) else {
             do { try channel.pipeline.syncOperations.addHandler(meter) } catch {
                 meter.release()
                 throw error
@@ -58,6 +59,24 @@ package final class ResourceLimiter: Sendable {
         try channel.pipeline.syncOperations.addHandler(ConnectionRefusal(limit))
         return false
     }
+
+    /// How many connections a listener accepts in one turn of its event loop. With NIO's default of 4, a new
+    /// client would wait for seconds behind a flood's connections while turns are long. A single loop admits
+    /// each connection at once, whereas with several loops a whole batch can be unsettled.
+    func acceptBatch(for group: any EventLoopGroup) -> UInt {
+        Array(group.makeIterator()).count == 1 ? 64 : UInt(min(64, max(8, limits.connections / 128)))
+    }
+
+    /// Runs `task` on `loop`, and until then counts one descriptor that is not in the connection table.
+    func settleDescriptor(on loop: any EventLoop, _ task: @escaping @Sendable () -> Void) {
+        unsettledDescriptors.add(1, ordering: .relaxed)
+        loop.execute {
+            task()
+            self.unsettledDescriptors.subtract(1, ordering: .relaxed)
+        }
+    }
+
+    var hasManyUnsettledDescriptors: Bool { unsettledDescriptors.load(ordering: .relaxed) >= 16 }
 
     /// Reserves the socket for one forwarded DNS query. After true, call `endRecursorQuery`.
     package func beginRecursorQuery() -> Bool {
