@@ -4,6 +4,10 @@
 ///     key "a/" { policy = "read" }   ─►   {"key": {"a/": {"policy": "read"}}}
 ///
 /// Blocks of one name stay apart, as members of one name.
+///
+/// The reader works on Unicode scalars, and only a line feed ends a line, as in HashiCorp's parser. Otherwise
+/// another line separator or a combining mark could move the end of a comment, a string or a heredoc, and a
+/// policy would grant something other than what its reviewer sees.
 package struct HCLReader {
     package struct Fault: Error, CustomStringConvertible, Equatable {
         package let description: String
@@ -11,37 +15,39 @@ package struct HCLReader {
 
     private static let deepest = 100
 
-    private let characters: [Character]
+    private let characters: [Unicode.Scalar]
     private var place = 0
 
     package static func value(in text: String) throws(Fault) -> JSONValue {
-        if text.first(where: { !$0.isWhitespace }) == "{" {
+        if text.unicodeScalars.first(where: { !$0.properties.isWhitespace }) == "{" {
             do { return try JSONReader.value(in: Array(text.utf8)) } catch {
                 throw Fault(description: error.description)
             }
         }
-        var reader = HCLReader(characters: Array(text))
+        var reader = HCLReader(characters: Array(text.unicodeScalars))
         return .members(try reader.members(until: nil, depth: 0))
     }
 
-    private init(characters: [Character]) { self.characters = characters }
+    private init(characters: [Unicode.Scalar]) { self.characters = characters }
 
-    private var next: Character? { place < characters.count ? characters[place] : nil }
+    private var next: Unicode.Scalar? { place < characters.count ? characters[place] : nil }
 
     /// - Parameter beyond: how far behind the next character it is.
     private func fault(_ what: String, beyond: Int = 0) -> Fault {
         let before = characters[..<min(place, characters.count)]
-        let line = before.count(where: \.isNewline) + 1
-        let column = place - (before.lastIndex(where: \.isNewline) ?? -1) + beyond
+        let line = before.count { $0 == "\n" } + 1
+        let column = place - (before.lastIndex(of: "\n") ?? -1) + beyond
         return Fault(description: "At \(line):\(column): \(what)")
     }
 
-    private func skipLine() -> Int { characters[place...].firstIndex(where: \.isNewline) ?? characters.count }
+    private func skipLine() -> Int { characters[place...].firstIndex(of: "\n") ?? characters.count }
+
+    private func text(_ range: Range<Int>) -> String { String(String.UnicodeScalarView(characters[range])) }
 
     private mutating func skipBlanks() throws(Fault) {
         while let next {
             let following = place + 1 < characters.count ? characters[place + 1] : nil
-            if next.isWhitespace {
+            if next.properties.isWhitespace {
                 place += 1
             } else if next == "#" || next == "/" && following == "/" {
                 place = skipLine()
@@ -62,7 +68,8 @@ package struct HCLReader {
         }
     }
 
-    private mutating func members(until end: Character?, depth: Int) throws(Fault) -> [JSONValue.Member] {
+    private mutating func members(until end: Unicode.Scalar?, depth: Int) throws(Fault) -> [JSONValue.Member]
+    {
         guard depth < Self.deepest else { throw fault("it is nested too deeply") }
         var members: [JSONValue.Member] = []
         while true {
@@ -108,8 +115,10 @@ package struct HCLReader {
         }
     }
 
-    private static func isOfName(_ character: Character) -> Bool {
-        character.isLetter || character.isNumber || "_-.".contains(character)
+    private static func isOfName(_ scalar: Unicode.Scalar) -> Bool {
+        let properties = scalar.properties
+        return properties.isAlphabetic || properties.numericType != nil || properties.isGraphemeExtend
+            || "_-.".unicodeScalars.contains(scalar)
     }
 
     private mutating func name() throws(Fault) -> String {
@@ -117,7 +126,7 @@ package struct HCLReader {
         let start = place
         while let next, Self.isOfName(next) { place += 1 }
         guard place > start else { throw fault("illegal character") }
-        return String(characters[start..<place])
+        return text(start..<place)
     }
 
     private mutating func value(_ depth: Int) throws(Fault) -> JSONValue {
@@ -146,7 +155,7 @@ package struct HCLReader {
         default:
             let start = place
             while let next, Self.isOfName(next) || next == "+" { place += 1 }
-            let word = String(characters[start..<place])
+            let word = text(start..<place)
             switch word {
             case "true": return .flag(true)
             case "false": return .flag(false)
@@ -165,18 +174,18 @@ package struct HCLReader {
         place += 1
         var text = ""
         while let next, next != "\"" {
-            guard !next.isNewline else { break }
+            guard next != "\n" else { break }
             place += 1
             guard next == "\\", let escaped = self.next else {
-                text.append(next)
+                text.unicodeScalars.append(next)
                 continue
             }
             place += 1
             switch escaped {
-            case "n": text.append("\n")
-            case "t": text.append("\t")
-            case "r": text.append("\r")
-            case "\"", "\\": text.append(escaped)
+            case "n": text.unicodeScalars.append("\n")
+            case "t": text.unicodeScalars.append("\t")
+            case "r": text.unicodeScalars.append("\r")
+            case "\"", "\\": text.unicodeScalars.append(escaped)
             default: throw fault("illegal char escape")
             }
         }
@@ -190,34 +199,35 @@ package struct HCLReader {
 
     /// `<<END`, and lines until one that is `END`; after `<<-` what all lines begin with is left out.
     private mutating func document() throws(Fault) -> String {
-        guard characters[place...].starts(with: "<<") else { throw fault("illegal character") }
+        guard characters[place...].starts(with: "<<".unicodeScalars) else { throw fault("illegal character") }
         place += 2
         let isIndented = next == "-"
         if isIndented { place += 1 }
-        let end = String(characters[place..<skipLine()]).trimming(\.isWhitespace)
+        let end = characters[place..<skipLine()].withoutSurroundingBlanks
         guard !end.isEmpty else { throw fault("heredoc anchor expected") }
-        var lines: [String] = []
+        var lines: [ArraySlice<Unicode.Scalar>] = []
         while place < characters.count {
             place = skipLine() + 1
             guard place < characters.count else { break }
-            let line = String(characters[place..<skipLine()])
-            if line.trimming(\.isWhitespace) == end {
+            let line = characters[place..<skipLine()]
+            if line.withoutSurroundingBlanks == end {
                 place = skipLine()
                 let blanks =
                     isIndented ? lines.map { $0.prefix { $0 == " " || $0 == "\t" }.count }.min() ?? 0 : 0
-                return lines.map { $0.dropFirst(blanks) + "\n" }.joined()
+                return String(String.UnicodeScalarView(lines.flatMap { $0.dropFirst(blanks) + ["\n"] }))
             }
-            lines.append(line)
+            lines.append(line.last == "\r" ? line.dropLast() : line)
         }
         throw fault("heredoc not terminated")
     }
 }
 
-extension String {
-    fileprivate func trimming(_ isLeftOut: (Character) -> Bool) -> String {
-        guard let start = firstIndex(where: { !isLeftOut($0) }),
-            let end = lastIndex(where: { !isLeftOut($0) })
-        else { return "" }
-        return String(self[start...end])
+extension ArraySlice<Unicode.Scalar> {
+    fileprivate var withoutSurroundingBlanks: Self {
+        func isVisible(_ scalar: Unicode.Scalar) -> Bool { scalar != " " && scalar != "\t" && scalar != "\r" }
+        guard let start = firstIndex(where: isVisible), let end = lastIndex(where: isVisible) else {
+            return []
+        }
+        return self[start...end]
     }
 }
