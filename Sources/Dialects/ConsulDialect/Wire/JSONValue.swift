@@ -17,6 +17,19 @@ package enum JSONValue: Equatable, Sendable {
         package let value: JSONValue
 
         package init(name: String, value: JSONValue) { (self.name, self.value) = (name, value) }
+
+        /// Compares the name without regard to underscores and to the case of ASCII letters. It allocates
+        /// nothing and stops at the first difference, because a request may have many thousands of unknown
+        /// fields.
+        func hasName(like lowercased: [UInt8]) -> Bool {
+            var matched = 0
+            for byte in name.utf8 where byte != UInt8(ascii: "_") {
+                let folded = byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z") ? byte | 0x20 : byte
+                guard matched < lowercased.count, folded == lowercased[matched] else { return false }
+                matched += 1
+            }
+            return matched == lowercased.count
+        }
     }
 
     package static func object(_ members: KeyValuePairs<String, JSONValue>) -> JSONValue {
@@ -42,8 +55,8 @@ package enum JSONValue: Equatable, Sendable {
     package subscript(name: String) -> JSONValue? {
         guard case .members(let members) = self else { return nil }
         if let member = members.last(where: { $0.name == name }) { return member.value }
-        let wanted = name.lowercased()
-        return members.last { $0.name.lowercased().replacing("_", with: "") == wanted }?.value
+        let wanted = Array(name.lowercased().utf8)
+        return members.last { $0.hasName(like: wanted) }?.value
     }
 
     /// - Parameter isPretty: over several lines, with four blanks for each level.
