@@ -13,11 +13,7 @@ struct LoginMethod {
     private let audiences: [String]
     /// What a claim is called in rules.
     private let (values, lists): ([CatalogPair], [CatalogPair])
-
-    /// In seconds.
-    private static let clockSkew: Int64 = 60
-    /// For how long a token counts that says only since when.
-    private static let usualSpan: Int64 = 150
+    private let leeways: TokenClaims.Leeways
 
     /// Reads what a client has written, or what is kept.
     init(_ fields: RequestFields) throws(ConsulFault) {
@@ -45,6 +41,11 @@ struct LoginMethod {
         algorithms = chosen.isEmpty ? ["RS256"] : chosen
         issuer = try config.text("BoundIssuer") ?? ""
         audiences = try config.texts("BoundAudiences") ?? []
+        var leeways = TokenClaims.Leeways()
+        leeways.clockSkew = try Self.leeway("ClockSkewLeeway", in: config) ?? leeways.clockSkew
+        leeways.expiration = try Self.leeway("ExpirationLeeway", in: config) ?? leeways.expiration
+        leeways.notBefore = try Self.leeway("NotBeforeLeeway", in: config)
+        self.leeways = leeways
         (values, lists) = (
             try config.pairs("ClaimMappings") ?? [], try config.pairs("ListClaimMappings") ?? []
         )
@@ -57,6 +58,23 @@ struct LoginMethod {
             throw invalid(
                 "a key of JWTValidationPubKeys is not one for \(algorithms.joined(separator: ", "))")
         }
+    }
+
+    /// Returns seconds, or nil for the default. As in Consul, zero selects the default, a negative duration
+    /// means no leeway, and a JSON number counts nanoseconds.
+    private static func leeway(_ name: String, in config: RequestFields) throws(ConsulFault) -> Double? {
+        let nanoseconds: Int64? =
+            switch config.value[name] {
+            case nil, .null?: 0
+            case .text(let text)?: GoDuration.nanoseconds(text)
+            case .number(let text)?: Int64(text)
+            default: nil
+            }
+        guard let nanoseconds else {
+            throw ConsulFault(
+                "Invalid Auth Method: \(name) must be a duration such as \"30s\", or \"-1s\" for no leeway")
+        }
+        return nanoseconds == 0 ? nil : Double(max(0, nanoseconds)) / 1e9
     }
 
     private static func key(_ pem: String, _ algorithm: String) -> WebTokenKey? {
@@ -89,7 +107,7 @@ struct LoginMethod {
         for algorithm in algorithms {
             for key in keys {
                 guard let bytes = Self.key(key, algorithm)?.claims(of: token),
-                    let claims = try? JSONReader.value(in: bytes)
+                    let claims = TokenClaims(payload: bytes)
                 else { continue }
                 return isMeant(claims, at: now) ? mapped(claims) : nil
             }
@@ -97,21 +115,9 @@ struct LoginMethod {
         return nil
     }
 
-    private func isMeant(_ claims: JSONValue, at now: Int64) -> Bool {
-        func seconds(_ name: String) -> Int64? {
-            if case .number(let text)? = claims[name] {
-                Double(text).flatMap { Int64(exactly: $0.rounded()) }
-            } else {
-                nil
-            }
-        }
-        let since = [seconds("nbf"), seconds("iat")].compactMap { $0 }.max()
-        guard let end = seconds("exp") ?? since.map({ $0 + Self.usualSpan }), now <= end + Self.clockSkew,
-            since.map({ now + Self.clockSkew >= $0 }) ?? true
-        else { return false }
-        guard issuer.isEmpty || claims["iss"] == .text(issuer) else { return false }
-        let meant = Self.texts(claims["aud"])
-        return audiences.isEmpty || audiences.contains(where: meant.contains)
+    private func isMeant(_ claims: TokenClaims, at now: Int64) -> Bool {
+        claims.isValid(at: Double(now), leeways) && (issuer.isEmpty || claims.isIssued(by: issuer))
+            && claims.isIntended(for: audiences)
     }
 
     private static func texts(_ value: JSONValue?) -> [String] {
@@ -123,18 +129,13 @@ struct LoginMethod {
         }
     }
 
-    private func mapped(_ claims: JSONValue) -> JSONValue {
-        /// `/a/b` is a claim within another.
-        func found(_ name: String) -> JSONValue? {
-            guard name.hasPrefix("/") else { return claims[name] }
-            return name.split(separator: "/").reduce(claims as JSONValue?) { $0?[String($1)] }
-        }
-        return .object([
+    private func mapped(_ claims: TokenClaims) -> JSONValue {
+        .object([
             "value": .members(
                 values.compactMap { pair in
-                    Self.texts(found(pair.name)).first.map { .init(name: pair.value, value: .text($0)) }
+                    Self.texts(claims[pair.name]).first.map { .init(name: pair.value, value: .text($0)) }
                 }),
-            "list": .members(lists.map { .init(name: $0.value, value: .texts(Self.texts(found($0.name)))) }),
+            "list": .members(lists.map { .init(name: $0.value, value: .texts(Self.texts(claims[$0.name]))) }),
         ])
     }
 }

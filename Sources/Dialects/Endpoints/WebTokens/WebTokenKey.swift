@@ -105,13 +105,18 @@ public final class WebTokenKey: @unchecked Sendable {
         return signature(of: Array(text.utf8)).map { text + "." + Base64URL.encode($0) }
     }
 
-    /// Nil where the token is not signed by the key, or by another method.
+    /// Nil where the token is not signed by the key, is signed by another method, or has a `crit` header.
     package func claims(of token: String) -> [UInt8]? {
-        struct Head: Codable { var alg: String }
+        struct Head: Decodable {
+            var alg: String
+            /// Extensions that a recipient must understand (RFC 7515, section 4.1.11). Synod supports none.
+            var crit: [String]?
+        }
         let parts = token.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 3, let head = Base64URL.decode(parts[0]), let body = Base64URL.decode(parts[1]),
             let signature = Base64URL.decode(parts[2]),
-            (try? JSONDecoder().decode(Head.self, from: Data(head)))?.alg == method,
+            let header = try? JSONDecoder().decode(Head.self, from: Data(head)), header.alg == method,
+            header.crit == nil,
             isSigned(Array((parts[0] + "." + parts[1]).utf8), signature)
         else { return nil }
         return body

@@ -55,7 +55,7 @@ final class TokenKeeper: Sendable {
             guard let (bearer, made) = Self.read(token, rules.tokenKey) else { return nil }
             return use(token, madeAt: made, seconds: seconds) ? bearer : nil
         case .webToken(let key, _):
-            guard let claims = key.etcdClaims(of: token), claims.exp.map({ $0 > Self.now }) ?? true else {
+            guard let claims = key.etcdClaims(of: token), claims.isValid(at: Self.now) else {
                 return nil
             }
             return Bearer(name: Array(claims.username.utf8), rulesRevision: claims.revision)

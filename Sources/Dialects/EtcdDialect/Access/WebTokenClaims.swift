@@ -8,6 +8,10 @@ struct WebTokenClaims: Codable, Hashable {
     var revision: Int64
     /// Seconds since 1970.
     var exp: Int64?
+    /// The start of the validity period in seconds since 1970. Only tokens from other issuers have it.
+    var nbf: Double?
+
+    func isValid(at now: Int64) -> Bool { now < exp ?? .max && Double(now) >= nbf ?? 0 }
 }
 
 extension WebTokenKey {
