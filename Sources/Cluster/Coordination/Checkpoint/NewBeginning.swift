@@ -7,7 +7,10 @@ public enum NewBeginning {
 
     /// Removes members, configuration and alarms: the new cluster has others, and where the cause of an alarm is still
     /// there it is raised again.
+    ///
+    /// Throws `CheckpointError` if the store holds a counter or a duration that commands could not use.
     public static func begin(in transaction: any OrderedTransaction) throws {
+        try RestoredNumbers(reader: transaction).check()
         try forgetMembers(except: nil, in: transaction)
         try transaction.remove(MetaKey.configuration.bytes, in: .meta)
         try AppliedState.setSlot(slot, in: transaction)

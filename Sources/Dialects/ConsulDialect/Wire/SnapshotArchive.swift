@@ -92,10 +92,12 @@ package enum SnapshotArchive {
             return Array(rest.dropFirst(4).prefix(count))
         }
         while let table = rest.popFirst() {
-            rows.append(SnapshotRow(table: table, key: try part(), value: try part()))
-        }
-        do { try CatalogReader.check(rows) } catch {
-            throw Fault(text: "the snapshot cannot be read: \(error)")
+            let row = SnapshotRow(table: table, key: try part(), value: try part())
+            // Each row is checked at once, so that a file of zeros does not become millions of empty rows.
+            do { try CatalogReader.check([row]) } catch {
+                throw Fault(text: "the snapshot cannot be read: \(error)")
+            }
+            rows.append(row)
         }
         return rows
     }

@@ -14,6 +14,9 @@ final class BoltFile: @unchecked Sendable {
         fileprivate let root: Root
     }
 
+    /// etcd has about a dozen buckets. Each is walked separately, so their number multiplies the work.
+    private static let bucketLimit: Int = 256
+
     let bytes: UnsafeRawBufferPointer
     private var pageBytes = 0
     /// What its pages take; a file may be longer.
@@ -50,7 +53,8 @@ final class BoltFile: @unchecked Sendable {
             guard newest.map({ $0 < transaction }) ?? true else { continue }
             newest = transaction
             pageBytes = Int(Self.number(UInt32.self, meta, at: 8))
-            usedBytes = Int(truncatingIfNeeded: Self.number(UInt64.self, meta, at: 40)) &* pageBytes
+            let used = UInt128(Self.number(UInt64.self, meta, at: 40)) * UInt128(pageBytes)
+            usedBytes = min(Int(clamping: used), file.count)
             root = Bucket(root: .page(Self.number(UInt64.self, meta, at: 16)))
         }
         guard newest != nil, 512...(1 << 20) ~= pageBytes else { throw .damaged("no file of etcd's store") }
@@ -61,6 +65,9 @@ final class BoltFile: @unchecked Sendable {
         var found: [([UInt8], Bucket)] = []
         try visit(root) { entry, isBucket in
             guard isBucket, entry.value.count >= 16 else { return }
+            guard found.count < Self.bucketLimit else {
+                throw EtcdSnapshotError.damaged("it has more than \(Self.bucketLimit) buckets")
+            }
             let page = Self.number(UInt64.self, entry.value, at: 0)
             // A small bucket is a page of its own behind its head.
             let root: Bucket.Root =
@@ -81,11 +88,12 @@ final class BoltFile: @unchecked Sendable {
     }
 
     private func visit(_ bucket: Bucket, _ body: (Entry, _ isBucket: Bool) throws -> Void) throws {
-        // As many pages as there are: whoever goes in circles is stopped.
-        var pages = bytes.count / pageBytes
+        // In a valid file no two elements share bytes, so a walk reads at most the size of the file. This
+        // limit stops cycles, and entries that all refer to one large value.
+        var unread = bytes.count
         switch bucket.root {
-        case .value(let page): try visit(page, depth: 0, &pages, body)
-        case .page(let id): try visit(try page(id), depth: 0, &pages, body)
+        case .value(let page): try visit(page, depth: 0, &unread, body)
+        case .page(let id): try visit(try page(id), depth: 0, &unread, body)
         }
     }
 
@@ -102,11 +110,10 @@ final class BoltFile: @unchecked Sendable {
     }
 
     private func visit(
-        _ page: UnsafeRawBufferPointer, depth: Int, _ pages: inout Int,
+        _ page: UnsafeRawBufferPointer, depth: Int, _ unread: inout Int,
         _ body: (Entry, _ isBucket: Bool) throws -> Void
     ) throws {
-        pages -= 1
-        guard page.count >= BoltPage.headerBytes, pages >= -1, depth < 64 else {
+        guard page.count >= BoltPage.headerBytes, depth < 64 else {
             throw EtcdSnapshotError.damaged("its tree goes in circles")
         }
         let isLeaf = Self.number(UInt16.self, page, at: 8) == BoltPage.Kind.leaf.rawValue
@@ -118,10 +125,12 @@ final class BoltFile: @unchecked Sendable {
             guard element + BoltPage.elementBytes <= page.count else {
                 throw EtcdSnapshotError.damaged("a page ends too early")
             }
+            unread -= BoltPage.elementBytes
+            guard unread >= 0 else { throw EtcdSnapshotError.damaged("its tree goes in circles") }
             func word(_ place: Int) -> Int { Int(Self.number(UInt32.self, page, at: element + 4 * place)) }
             guard isLeaf else {
                 let below = Self.number(UInt64.self, page, at: element + 8)
-                try visit(try self.page(below), depth: depth + 1, &pages, body)
+                try visit(try self.page(below), depth: depth + 1, &unread, body)
                 continue
             }
             let key = element + word(1)
@@ -129,6 +138,8 @@ final class BoltFile: @unchecked Sendable {
             guard value + word(3) <= page.count else {
                 throw EtcdSnapshotError.damaged("a page ends too early")
             }
+            unread -= word(2) + word(3)
+            guard unread >= 0 else { throw EtcdSnapshotError.damaged("its entries overlap") }
             let entry = (
                 key: UnsafeRawBufferPointer(rebasing: page[key..<value]),
                 value: UnsafeRawBufferPointer(rebasing: page[value..<(value + word(3))])

@@ -167,6 +167,12 @@ public struct ApacheData {
                         node.stat.childCount = counts[path] ?? 0
                         try importer.add(node, at: path, to: transaction)
                         bytes += path.count + (node.data?.count ?? 0)
+                        // Nodes share an ACL in the snapshot, but the store holds a copy for each.
+                        for entry in node.access {
+                            bytes +=
+                                MemoryLayout<Permissions>.size + entry.identity.scheme.count
+                                + entry.identity.id.count
+                        }
                     }
                 }
             }
@@ -180,8 +186,16 @@ public struct ApacheData {
 
     /// Throws where the nodes are no tree.
     private func childCounts() throws -> [[UInt8]: Int64] {
+        guard tree.nodes[TreePath.root]?.kind == .persistent else {
+            throw failure("the root node is missing or not persistent: take the files of another server")
+        }
         var counts: [[UInt8]: Int64] = [:]
         for (path, node) in tree.nodes where path != TreePath.root {
+            guard !TreePath.name(of: path).isEmpty, !path.starts(with: "//".utf8) else {
+                throw failure(
+                    "the path \"\(String(decoding: path, as: UTF8.self))\" has an empty node name: take the "
+                        + "files of another server")
+            }
             let parent = TreePath.parent(of: path)
             guard path.starts(with: TreePath.root), !path.contains(0), tree.nodes[parent] != nil,
                 !node.access.isEmpty

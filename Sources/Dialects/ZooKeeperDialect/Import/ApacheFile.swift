@@ -41,8 +41,12 @@ struct ApacheFile {
         access("\(directory)/version-2", F_OK) == 0 ? "\(directory)/version-2" : directory
     }
 
+    /// A third of the machine's memory. The import holds a whole file in memory beside the tree that it
+    /// decodes, and gzip can expand a file a thousandfold.
+    static var sizeLimit: Int { sysconf(Int32(_SC_PHYS_PAGES)) / 3 * sysconf(Int32(_SC_PAGESIZE)) }
+
     /// zlib hands on as it is what is not compressed.
-    static func contents(of path: String) throws -> [UInt8] {
+    static func contents(of path: String, limit: Int = sizeLimit) throws -> [UInt8] {
         guard !path.hasSuffix(".snappy") else {
             throw ApacheDataError(
                 "\(path) is compressed by Snappy: start Apache's server once without snapshot.compression.method"
@@ -52,10 +56,17 @@ struct ApacheFile {
             throw ApacheDataError("cannot read \(path): \(String(cString: strerror(errno)))")
         }
         defer { gzclose(file) }
-        var (bytes, piece) = ([UInt8](), [UInt8](repeating: 0, count: 1 << 20))
-        while case let count = Int(gzread(file, &piece, 1 << 20)), count != 0 {
+        var bytes: [UInt8] = []
+        let piece = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: 64 << 10)
+        defer { piece.deallocate() }
+        while case let count = Int(gzread(file, piece.baseAddress, UInt32(piece.count))), count != 0 {
             guard count > 0 else { throw ApacheDataError("\(path) cannot be read to its end") }
-            bytes += piece[..<count]
+            guard bytes.count + count <= limit else {
+                throw ApacheDataError(
+                    "\(path) is larger than the import's memory limit of \(limit) bytes when uncompressed: "
+                        + "run the import on a machine with more memory")
+            }
+            bytes += UnsafeBufferPointer(rebasing: piece[..<count])
         }
         return bytes
     }
