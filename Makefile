@@ -1,8 +1,8 @@
-# run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs; also faults and upgrade, and what they build on.
+# run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs; also faults, fuzz, overload and upgrade, and what they build on.
 # `check` and `test` never write to the tree; `format` does.
 
 .DEFAULT_GOAL := run
-.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults group-faults upgrade format docs bootstrap release
+.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults group-faults fuzz overload upgrade format docs bootstrap release
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
@@ -130,6 +130,17 @@ group-faults: release
 	swift build -c release --package-path Benchmarks/Groups $(RELEASE_FLAGS)
 	swift build --package-path Examples/ReplicatedMap --scratch-path .build-examples
 	$(SHIPPED) python3 -u Tests/System/group_faults.py --seconds $(GROUP_SECONDS)
+
+# libFuzzer on each parser, for FUZZ_SECONDS of CPU time each (default 600). FUZZ_TARGETS="json hcl" selects targets.
+# The build is a debug build, because only that checks the bounds of unsafe buffers.
+fuzz: bootstrap
+	SYNOD_FUZZ_RUNTIME="$$(clang -print-file-name=libclang_rt.fuzzer_no_main-$$(uname -m).a)" \
+		$(SWIFT_BUILD) --scratch-path .build-fuzz --product synod-fuzz
+	scripts/fuzz .build-fuzz/debug/synod-fuzz .build-fuzz/runs
+
+# Floods a cluster of three members that have little memory and few file descriptors, while normal clients use it.
+overload: release
+	$(SHIPPED) python3 -u Tests/System/overload.py
 
 # A cluster of three under load goes from the program of an earlier commit to this one, process by process.
 FROM_COMMIT ?= HEAD~1

@@ -418,6 +418,14 @@ let tests: [Floor] = [
     Floor(
         level: 10, name: "CounterTests",
         uses: ["synod", "Coordination", "Endpoints", "Listening", "Runtime"], external: [nio, nioPosix]),
+    Floor(
+        level: 10, name: "FuzzTests",
+        uses: [
+            "Automata", "ProtobufWire", "TextForms", "ChubbyProtocol", "Paxos", "Replica", "Coordination",
+            "Member", "Runtime", "HTTP", "GRPC", "DNS", "Endpoints", "EtcdProtobuf", "EtcdDialect",
+            "ZooKeeperDialect", "ConsulDialect", "ChubbyDialect",
+        ],
+        external: [nio, nioEmbedded, nioHTTP1]),
 ]
 
 /// What several test targets share.
@@ -454,7 +462,14 @@ let settings: [SwiftSetting] =
 /// ends with them: optimised, they keep one core busy for a minute while the others wait. Loops over data belong below.
 let unoptimised = part == .server ? ["synod", "StudyCommands", "Lab"] : []
 
+/// `make fuzz` sets `SYNOD_FUZZ_RUNTIME` to the path of libFuzzer's library. Our modules then report
+/// coverage, and `FuzzTests` is built as the executable `synod-fuzz` instead of as tests.
+let fuzzRuntime: String? = part == .server ? Context.environment["SYNOD_FUZZ_RUNTIME"] : nil
+
 func swiftSettings(of floor: Floor) -> [SwiftSetting] {
+    if fuzzRuntime != nil, !floor.name.hasSuffix("Protobuf") {
+        return settings + [.unsafeFlags(["-sanitize=fuzzer"])]
+    }
     guard unoptimised.contains(floor.name) else { return settings }
     return settings + [.unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))]
 }
@@ -476,10 +491,18 @@ let stories = ["ReplicaTests": ["Scenarios"], "SnapshotSimulationTests": ["Golde
 
 func testTarget(_ floor: Floor) -> Target {
     check(floor)
+    if floor.name == "FuzzTests", let fuzzRuntime { return fuzzTarget(floor, runtime: fuzzRuntime) }
     return .testTarget(
         name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        exclude: stories[floor.name] ?? [],
+        exclude: stories[floor.name] ?? (floor.name == "FuzzTests" ? ["Driver"] : []),
         swiftSettings: settings)
+}
+
+func fuzzTarget(_ floor: Floor, runtime: String) -> Target {
+    .executableTarget(
+        name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
+        path: "Tests/\(floor.name)", exclude: ["Suites"], swiftSettings: settings,
+        linkerSettings: [.unsafeFlags(["-Xlinker", runtime]), .linkedLibrary("stdc++")])
 }
 
 func testSupportTarget(_ floor: Floor) -> Target {
@@ -576,3 +599,5 @@ let package = Package(
         + [studyProgram, command].filter(isBuilt).map(executableTarget)
         + [systemCalls] + (part == .server ? systemLibraries + [sockets] : [])
 )
+
+if fuzzRuntime != nil { package.products.append(.executable(name: "synod-fuzz", targets: ["FuzzTests"])) }
