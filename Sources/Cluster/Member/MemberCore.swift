@@ -198,7 +198,9 @@ public struct MemberCore: Automaton, Sendable {
             outputs.append(.send(.replica(message), to: receiver, after: record))
         case .setTimer(let timer, let range): outputs.append(.setTimer(timer, after: range))
         case .cancelTimer(let timer): outputs.append(.cancelTimer(timer))
-        case .apply(let first, let entries): applier.enqueue(first: first, entries)
+        case .apply(let first, let entries):
+            applier.awaited = .numbers(proposals.numbers, of: me)
+            applier.enqueue(first: first, entries)
         case .answerRead(let id, let slot): onReadConfirmed(id, slot, &outputs)
         case .refuseRead(let id, let refusal): onReadRefused(id, refusal, &outputs)
         case .refuseProposal(let id, let refusal): onProposalRefused(id, refusal, &outputs)

@@ -69,7 +69,7 @@ public struct CatalogClock {
 
     private func time(at now: Instant) -> UInt64 {
         guard let seen else { return 0 }
-        return seen.time + min(now.since(seen.at), Self.mostAtOnce).nanoseconds / 1_000_000
+        return seen.time.saturatingAdding(min(now.since(seen.at), Self.mostAtOnce).nanoseconds / 1_000_000)
     }
 
     /// A command must move the clock. Otherwise another leader's that names the same time would count behind it, and add what

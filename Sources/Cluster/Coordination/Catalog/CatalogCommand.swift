@@ -32,7 +32,7 @@ public enum KeyOperation: Hashable, Sendable {
 }
 
 public enum CatalogCommand: SpaceCommand {
-    /// `fence`: refused once the key was acquired more often than that.
+    /// `fence`: a put is refused once the key was acquired more often than that. Other operations ignore it.
     case key(KeyOperation, fence: UInt64?)
     /// All of them take effect, or none.
     case transaction([TransactionOperation])
@@ -100,6 +100,8 @@ public enum KeyRefusal: Error, Hashable, Sendable {
     case otherSession(UniqueID?)
     /// Somebody has acquired it since.
     case fenced
+    /// The key's `lockIndex` cannot be incremented. Only a restored snapshot can have set it that high.
+    case lockIndexExhausted
 }
 
 /// Why a session cannot begin.
@@ -122,6 +124,10 @@ public enum CatalogOutcome: SpaceOutcome, Hashable {
     case done(index: Int64)
     case refusedKey(KeyRefusal, index: Int64)
     case transaction([TransactionResult])
+    /// The transaction took effect, but its results exceed the `ResponseBudget`.
+    case responseTooLarge
+    /// A row of the snapshot cannot be decoded. Nothing was restored.
+    case unreadableSnapshot
     /// Which of the operations failed.
     case failedTransaction([Failure])
     case session(CatalogSession)
@@ -144,4 +150,11 @@ public enum CatalogOutcome: SpaceOutcome, Hashable {
     }
 
     public var operation: String? { nil }
+
+    public var withoutReadResults: CatalogOutcome {
+        switch self {
+        case .transaction, .responseTooLarge: .transaction([])
+        default: self
+        }
+    }
 }

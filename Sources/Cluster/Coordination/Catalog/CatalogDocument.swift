@@ -40,7 +40,8 @@ public enum DocumentChange: Hashable, Sendable {
 
 extension DocumentChange {
     fileprivate func removes(_ document: CatalogDocument) -> Bool {
-        if case .remove(document.kind, document.name, _) = self { true } else { false }
+        guard case .remove(document.kind, let name, _) = self else { return false }
+        return StableUnicode.areEqual(name, document.name)
     }
 }
 
@@ -124,7 +125,7 @@ extension CatalogSpace {
             case .put(let document, let wanted):
                 (kind, name, index) = (document.kind, document.name, wanted)
                 if !document.alias.isEmpty, let owner = try reader.document(kind, alias: document.alias),
-                    owner.name != name, !changes.contains(where: { $0.removes(owner) })
+                    !StableUnicode.areEqual(owner.name, name), !changes.contains(where: { $0.removes(owner) })
                 {
                     return .refusedDocuments(.aliasTaken)
                 }
@@ -146,7 +147,7 @@ extension CatalogSpace {
         return .done(index: turn.nextRevision)
     }
 
-    private mutating func put(_ wanted: CatalogDocument, in turn: inout Turn) throws {
+    mutating func put(_ wanted: CatalogDocument, in turn: inout Turn) throws {
         let known = try CatalogReader(turn.transaction).document(wanted.kind, wanted.name)
         var document = wanted
         (document.created, document.modified) = (known?.created ?? turn.nextRevision, turn.nextRevision)

@@ -22,7 +22,7 @@ public struct CatalogEvent: Hashable, Sendable {
 
     mutating func happen(as number: Int64, at revision: Int64) {
         (self.number, index) = (number, revision)
-        id = UniqueID(high: id.high, low: id.high ^ UInt64(revision))
+        id = UniqueID(high: id.high, low: id.high ^ UInt64(bitPattern: revision))
     }
 
     init(tableValue: UnsafeRawBufferPointer) throws {

@@ -3,7 +3,7 @@
 package enum CatalogNames {
     /// A zero byte, with which clients may write a name as well, would be such an end.
     static func key(_ names: String...) -> [UInt8] {
-        names.flatMap { $0.lowercased().utf8.map { max($0, 1) } + [0] }
+        names.flatMap { StableUnicode.lowercasedBytes(of: $0).map { max($0, 1) } + [0] }
     }
 
     /// Whether two are names of the same thing.

@@ -70,8 +70,8 @@ extension CatalogSpace {
         let others = try CatalogReader(turn.transaction).queries()
         let known = others.first { $0.id == wanted.id }
         guard isNew || known != nil else { return .refusedQuery(.absent) }
-        guard wanted.name.isEmpty || !others.contains(where: { $0.id != wanted.id && $0.name == wanted.name })
-        else { return .refusedQuery(.nameTaken) }
+        let isTaken = others.contains { $0.id != wanted.id && StableUnicode.areEqual($0.name, wanted.name) }
+        guard wanted.name.isEmpty || !isTaken else { return .refusedQuery(.nameTaken) }
         if let session = wanted.session, try self.session(session, in: turn) == nil {
             return .refusedQuery(.noSession)
         }

@@ -16,6 +16,11 @@ public struct CatalogReader {
         try CatalogTable.keys.withValue(of: key, in: reader) { try CatalogKey(tableValue: $0) }
     }
 
+    /// The `lockIndex` that a fence is compared with. A deleted key keeps the one that it had.
+    public func lockIndex(of key: [UInt8]) throws -> UInt64 {
+        try KeyExecution(reading: reader).lockIndex(of: key)
+    }
+
     /// Calls `body` with each key that begins with the prefix, in order.
     public func visitTree(
         _ prefix: [UInt8], within allowance: WorkAllowance? = nil,

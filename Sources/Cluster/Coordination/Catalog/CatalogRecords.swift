@@ -14,7 +14,8 @@ public struct CatalogKey: Hashable, Sendable {
 
     init(value: [UInt8]) { self.value = value }
 
-    init(tableValue: UnsafeRawBufferPointer) throws {
+    /// Leaves `value` empty unless `withValue` is true.
+    init(tableValue: UnsafeRawBufferPointer, withValue: Bool = true) throws {
         self = try StoreError.reading("a key of the catalog") {
             var reader = CommandDecoder(tableValue)
             var record = CatalogKey(value: [])
@@ -25,7 +26,7 @@ public struct CatalogKey: Hashable, Sendable {
             if try reader.flags(below: 2) == 1 {
                 record.session = UniqueID(high: try reader.bigEndian(), low: try reader.bigEndian())
             }
-            record.value = [UInt8](reader.rest())
+            if withValue { record.value = [UInt8](reader.rest()) }
             return record
         }
     }

@@ -62,14 +62,15 @@ extension CatalogSpace {
             try CatalogNode(tableValue: $0)
         }
         // What it is about may come with it.
-        for check in wanted.checks where !check.serviceID.isEmpty && check.serviceID != wanted.service?.id {
+        for check in wanted.checks where !check.serviceID.isEmpty {
+            if let service = wanted.service, StableUnicode.areEqual(check.serviceID, service.id) { continue }
             let key = name + CatalogNames.key(check.serviceID)
             guard try service(key, in: turn) != nil else { return .noSuchPlace }
         }
         if known == nil || !wanted.keepsNode {
             var node = wanted.node
             (node.created, node.modified) = (known?.created ?? revision, known?.modified ?? revision)
-            if node != known {
+            if !node.isEqual(to: known) {
                 node.modified = revision
                 try CatalogTable.nodes.put(node.tableValue, for: name, in: turn.transaction)
                 touched.nodes = true
@@ -139,23 +140,23 @@ extension CatalogSpace {
         (check.created, check.modified) =
             (known?.created ?? turn.nextRevision, known?.modified ?? turn.nextRevision)
         // Never early, though the clock may be behind.
-        let limit =
-            state.clock + CatalogClock.mostAtOnce.nanoseconds / 1_000_000 + min(check.span, Self.longestSpan)
-        check.deadline = check.span > 0 && check.status != CatalogCheck.critical ? limit : 0
-        guard check != known else { return }
+        let limit = state.clock.saturatingAdding(
+            CatalogClock.mostAtOnce.nanoseconds / 1_000_000 + min(check.span, Self.longestSpan))
+        check.deadline = check.span > 0 && !check.isCritical ? limit : 0
+        guard !check.isEqual(to: known) else { return }
         try setDeadline(of: key, from: known?.deadline ?? 0, to: check.deadline, in: turn.transaction)
         // That it goes on being well nobody waits for.
         var before = known
         before?.deadline = check.deadline
-        if check != before {
+        if !check.isEqual(to: before) {
             check.modified = turn.nextRevision
             try touch(check, of: node, &touched, in: turn)
-            if let known, known.serviceID != check.serviceID {
+            if let known, !StableUnicode.areEqual(known.serviceID, check.serviceID) {
                 try touch(known, of: node, &touched, in: turn)
             }
         }
         try CatalogTable.checks.put(check.tableValue, for: key, in: turn.transaction)
-        if check.status == CatalogCheck.critical {
+        if check.isCritical {
             try endSessions(of: node, dependingOn: check.id, in: &turn)
         }
     }
@@ -166,7 +167,7 @@ extension CatalogSpace {
         touched.checks = true
         touched.touch(.node, node)
         for service in try services(of: node, in: turn)
-        where check.serviceID.isEmpty || check.serviceID == service.id {
+        where check.serviceID.isEmpty || StableUnicode.areEqual(check.serviceID, service.id) {
             touched.touch(.service, CatalogNames.key(service.name))
         }
     }
@@ -251,7 +252,8 @@ extension CatalogSpace {
     private mutating func remove(
         _ service: CatalogService, of node: [UInt8], _ touched: inout Touched, in turn: inout Turn
     ) throws {
-        for check in try checks(of: node, in: turn) where check.serviceID == service.id {
+        for check in try checks(of: node, in: turn) where StableUnicode.areEqual(check.serviceID, service.id)
+        {
             try removeCheck(check.id, of: node, &touched, in: &turn)
         }
         try removeOffer(service, of: node, &touched, in: turn)
@@ -293,7 +295,7 @@ extension CatalogSpace {
         guard try CatalogTable.nodes.value(of: node, in: turn.transaction) != nil else { return .noNode }
         for id in session.nodeChecks + (session.serviceChecks ?? []).map(\.id) {
             guard let check = try check(node + CatalogNames.key(id), in: turn) else { return .noCheck(id) }
-            if check.status == CatalogCheck.critical { return .criticalCheck(id) }
+            if check.isCritical { return .criticalCheck(id) }
         }
         return nil
     }

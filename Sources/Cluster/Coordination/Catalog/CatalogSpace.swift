@@ -26,6 +26,13 @@ public struct CatalogSpace: Space {
     public init(from reader: any OrderedReader) throws { state = try CatalogState(from: reader) }
 
     public mutating func apply(_ command: CatalogCommand, in turn: inout Turn) throws -> CatalogOutcome {
+        let outcome = try perform(command, in: &turn)
+        // A renewal is a few bytes in the log, but its outcome holds the whole session.
+        if case .session(let session) = outcome { turn.response.record(bytes: session.tableValue.count) }
+        return outcome
+    }
+
+    private mutating func perform(_ command: CatalogCommand, in turn: inout Turn) throws -> CatalogOutcome {
         switch command {
         case .key(let operation, let fence): return try onKey(operation, fence, in: &turn)
         case .transaction(let operations): return try onTransaction(operations, in: &turn)
@@ -68,9 +75,9 @@ public struct CatalogSpace: Space {
             if let fence, case .put(let key, _, _, _) = operation, try execution.lockIndex(of: key) > fence {
                 throw KeyRefusal.fenced
             }
-            let results = try execution.perform(operation)
+            let result = try execution.perform(operation)
             try commit(execution.draft, in: &turn)
-            return .done(index: results.first?.record.modified ?? state.keysIndex)
+            return .done(index: result?.record.modified ?? state.keysIndex)
         } catch let refusal as KeyRefusal {
             return .refusedKey(refusal, index: state.keysIndex)
         }
@@ -87,7 +94,7 @@ public struct CatalogSpace: Space {
         for entry in draft.entries {
             // What came and went is as if it had never been, but for the numbers under which somebody had it.
             guard entry.before != nil || entry.after != nil || entry.wasAcquired else { continue }
-            if let before = entry.before, let after = entry.after, before == after { continue }
+            if try draft.isUnchanged(entry) { continue }
             hasChanged = true
             try turn.allowance?.spend()
             if entry.before?.session != entry.after?.session {
@@ -111,6 +118,14 @@ public struct CatalogSpace: Space {
         guard hasChanged else { return }
         state.keysIndex = revision
         try state.write(to: turn.transaction)
+    }
+
+    /// Commits the draft and empties it once it has grown large. Keys must be added in ascending order, so
+    /// that history gets the same changes in the same order as from a single draft.
+    mutating func commitIfLarge(_ draft: inout KeyDraft, in turn: inout Turn) throws {
+        guard draft.isLarge else { return }
+        try commit(draft, in: &turn)
+        draft = KeyDraft(turn.transaction)
     }
 
     mutating func record(
@@ -198,7 +213,9 @@ public struct CatalogSpace: Space {
     }
 
     /// Clients rely on twice the time that they ask for.
-    private func deadline(of session: CatalogSession) -> UInt64 { state.clock + 2 * session.span }
+    private func deadline(of session: CatalogSession) -> UInt64 {
+        state.clock.saturatingAdding(session.span).saturatingAdding(session.span)
+    }
 
     private mutating func onCreate(
         _ id: UniqueID, _ wanted: CatalogSession, in turn: inout Turn
@@ -247,6 +264,16 @@ public struct CatalogSpace: Space {
             return true
         }
         try turn.allowance?.spend(10 * keys.count)
+        for key in keys where session.delayMilliseconds > 0 {
+            let delay = KeyDelay(length: session.delayMilliseconds, begun: turn.nextRevision)
+            try set(delay, of: key, in: turn.transaction)
+        }
+        try CatalogTable.sessions.remove(id.tableKey, in: turn.transaction)
+        try CatalogTable.sessionsOfNodes.remove(
+            CatalogNames.key(session.node) + id.tableKey, in: turn.transaction)
+        try record(.session, id.tableKey, isThere: false, in: &turn)
+        state.sessionsIndex = turn.nextRevision
+        try removeQueries(of: id, in: &turn)
         var draft = KeyDraft(turn.transaction)
         for key in keys {
             guard var record = try draft[key] else {
@@ -255,17 +282,8 @@ public struct CatalogSpace: Space {
             record.session = nil
             record.modified = turn.nextRevision
             try draft.set(key, session.behavior == .release ? record : nil)
-            if session.delayMilliseconds > 0 {
-                let delay = KeyDelay(length: session.delayMilliseconds, begun: turn.nextRevision)
-                try set(delay, of: key, in: turn.transaction)
-            }
+            try commitIfLarge(&draft, in: &turn)
         }
-        try CatalogTable.sessions.remove(id.tableKey, in: turn.transaction)
-        try CatalogTable.sessionsOfNodes.remove(
-            CatalogNames.key(session.node) + id.tableKey, in: turn.transaction)
-        try record(.session, id.tableKey, isThere: false, in: &turn)
-        state.sessionsIndex = turn.nextRevision
-        try removeQueries(of: id, in: &turn)
         try commit(draft, in: &turn)
         try state.write(to: turn.transaction)
     }
@@ -321,7 +339,7 @@ public struct CatalogSpace: Space {
                 }
                 guard var delay, delay.begun <= seen else { continue }
                 // Times are cut to whole milliseconds.
-                delay.end = now + delay.length + 1
+                delay.end = now.saturatingAdding(delay.length + 1)
                 try set(delay, of: name, in: turn.transaction)
             }
         }

@@ -2,6 +2,7 @@
 struct KeyDraft {
     struct Entry {
         let key: [UInt8]
+        /// The stored record without its value, so that a deletion holds no value in memory.
         let before: CatalogKey?
         var after: CatalogKey?
         /// The highest that it has had, also while it was gone amid the operations.
@@ -14,7 +15,13 @@ struct KeyDraft {
     /// What the operations have touched, by key.
     private(set) var entries: [Entry] = []
 
+    /// The size of all values that were set in this draft.
+    private(set) var valueBytes: Int = 0
+
     init(_ reader: any OrderedReader) { self.reader = reader }
+
+    /// Whether a command that changes many keys and cannot fail should commit this draft and start another.
+    var isLarge: Bool { valueBytes >= 1 << 20 || entries.count >= 1024 }
 
     subscript(key: [UInt8]) -> CatalogKey? {
         get throws {
@@ -26,11 +33,12 @@ struct KeyDraft {
     mutating func set(_ key: [UInt8], _ record: CatalogKey?) throws {
         let (place, isThere) = find(key)
         if !isThere {
-            let before = try stored(key)
+            let before = try stored(key, withValue: false)
             entries.insert(Entry(key: key, before: before, lockIndex: before?.lockIndex ?? 0), at: place)
         }
         entries[place].after = record
         guard let record else { return }
+        valueBytes += record.value.count
         if record.session != nil, record.lockIndex > entries[place].lockIndex {
             entries[place].wasAcquired = true
         }
@@ -43,39 +51,68 @@ struct KeyDraft {
         return isThere ? entries[place].lockIndex : nil
     }
 
-    /// All that begin with the prefix, in order.
-    func tree(_ prefix: [UInt8], within allowance: WorkAllowance?) throws -> [(
-        key: [UInt8], record: CatalogKey
-    )] {
-        var found: [(key: [UInt8], record: CatalogKey)] = []
+    /// Deletes every key that begins with the prefix, without reading any value.
+    mutating func removeTree(_ prefix: [UInt8], within allowance: WorkAllowance?) throws {
+        let start = find(prefix).place
+        var end = start
+        while end < entries.count, entries[end].key.starts(with: prefix) {
+            entries[end].after = nil
+            end += 1
+        }
+        // One merge replaces an insertion per key, each of which would move all later entries.
+        var merged: [Entry] = []
+        var next = start
+        try CatalogTable.keys.visit(from: prefix, in: reader) { key, value in
+            try allowance?.spend()
+            while next < end, entries[next].key.withUnsafeBytes({ compareBytes($0, key) <= 0 }) {
+                merged.append(entries[next])
+                next += 1
+            }
+            if merged.last?.key.withUnsafeBytes({ compareBytes($0, key) == 0 }) != true {
+                let before = try CatalogKey(tableValue: value, withValue: false)
+                merged.append(Entry(key: [UInt8](key), before: before, lockIndex: before.lockIndex))
+            }
+            return true
+        }
+        entries.replaceSubrange(start..<next, with: merged)
+    }
+
+    /// Calls `body` with each key that begins with the prefix, in order, until it returns false.
+    func visitTree(
+        _ prefix: [UInt8], within allowance: WorkAllowance?, _ body: ([UInt8], CatalogKey) -> Bool
+    ) throws {
         var next = find(prefix).place
-        func take(_ entry: Entry) {
-            if let record = entry.after { found.append((entry.key, record)) }
+        var continues = true
+        func visitNextEntry() {
+            if continues, let record = entries[next].after { continues = body(entries[next].key, record) }
+            next += 1
         }
         try CatalogTable.keys.visit(from: prefix, in: reader) { key, value in
             try allowance?.spend()
             try allowance?.spend(bytes: value.count)
             while next < entries.count, entries[next].key.withUnsafeBytes({ compareBytes($0, key) < 0 }) {
-                take(entries[next])
-                next += 1
+                visitNextEntry()
             }
             if next < entries.count, entries[next].key.withUnsafeBytes({ compareBytes($0, key) == 0 }) {
-                take(entries[next])
-                next += 1
-            } else {
-                found.append(([UInt8](key), try CatalogKey(tableValue: value)))
+                visitNextEntry()
+            } else if continues {
+                continues = body([UInt8](key), try CatalogKey(tableValue: value))
             }
-            return true
+            return continues
         }
-        while next < entries.count, entries[next].key.starts(with: prefix) {
-            take(entries[next])
-            next += 1
-        }
-        return found
+        while continues, next < entries.count, entries[next].key.starts(with: prefix) { visitNextEntry() }
     }
 
-    private func stored(_ key: [UInt8]) throws -> CatalogKey? {
-        try CatalogTable.keys.withValue(of: key, in: reader) { try CatalogKey(tableValue: $0) }
+    /// Whether writing the entry would leave the stored record as it is.
+    func isUnchanged(_ entry: Entry) throws -> Bool {
+        guard let after = entry.after, after.modified == entry.before?.modified else { return false }
+        return try stored(entry.key) == after
+    }
+
+    private func stored(_ key: [UInt8], withValue: Bool = true) throws -> CatalogKey? {
+        try CatalogTable.keys.withValue(of: key, in: reader) {
+            try CatalogKey(tableValue: $0, withValue: withValue)
+        }
     }
 
     /// Where the key stands, or would.

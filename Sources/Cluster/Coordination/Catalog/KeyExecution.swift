@@ -26,40 +26,50 @@ struct KeyExecution {
             within: allowance)
     }
 
-    /// Throws `KeyRefusal`, and what the store throws.
-    mutating func perform(_ operation: KeyOperation) throws -> [KeyResult] {
+    /// Returns the result of an operation on a single key. A tree is read with `readTree`. Throws
+    /// `KeyRefusal`, and what the store throws.
+    mutating func perform(_ operation: KeyOperation) throws -> KeyResult? {
         switch operation {
         case .put(let key, let value, let flags, let condition):
             let record = try put(key, value, flags, condition)
-            return [KeyResult(key: key, record: record, showsValue: false)]
+            return KeyResult(key: key, record: record, showsValue: false)
         case .delete(let key, let index):
-            guard let record = try draft[key] else { return [] }
+            guard let record = try draft[key] else { return nil }
             if let index, index != UInt64(record.modified) { throw KeyRefusal.staleIndex }
             try draft.set(key, nil)
-            return []
+            return nil
         case .deleteTree(let prefix):
-            for (key, _) in try draft.tree(prefix, within: allowance) { try draft.set(key, nil) }
-            return []
+            try draft.removeTree(prefix, within: allowance)
+            return nil
         case .get(let key, let orEmpty):
-            if let record = try draft[key] { return [KeyResult(key: key, record: record, showsValue: true)] }
+            if let record = try draft[key] { return KeyResult(key: key, record: record, showsValue: true) }
             guard orEmpty else { throw KeyRefusal.absent }
-            return [KeyResult(key: key, record: CatalogKey(value: []), showsValue: true)]
-        case .getTree(let prefix):
-            return try draft.tree(prefix, within: allowance).map {
-                KeyResult(key: $0.key, record: $0.record, showsValue: true)
-            }
+            return KeyResult(key: key, record: CatalogKey(value: []), showsValue: true)
+        case .getTree: return nil
         case .checkIndex(let key, let index):
             guard let record = try draft[key] else { throw KeyRefusal.absent }
             guard UInt64(record.modified) == index else { throw KeyRefusal.otherIndex(record.modified) }
-            return [KeyResult(key: key, record: record, showsValue: false)]
+            return KeyResult(key: key, record: record, showsValue: false)
         case .checkSession(let key, let session):
             guard let record = try draft[key] else { throw KeyRefusal.absent }
             guard record.session == session else { throw KeyRefusal.otherSession(record.session) }
-            return [KeyResult(key: key, record: record, showsValue: false)]
+            return KeyResult(key: key, record: record, showsValue: false)
         case .checkAbsence(let key):
             guard try draft[key] == nil else { throw KeyRefusal.present }
-            return []
+            return nil
         }
+    }
+
+    /// Returns the keys that begin with the prefix, as far as `response` admits them. It cannot be refused.
+    func readTree(_ prefix: [UInt8], into response: inout ResponseBudget) throws -> [KeyResult] {
+        guard response.isOpen else { return [] }
+        var results: [KeyResult] = []
+        try draft.visitTree(prefix, within: allowance) { key, record in
+            guard response.admit(bytes: key.count + record.value.count) else { return false }
+            results.append(KeyResult(key: key, record: record, showsValue: true))
+            return true
+        }
+        return results
     }
 
     private mutating func put(
@@ -80,6 +90,7 @@ struct KeyExecution {
                 guard try CatalogTable.delays.value(of: key, in: reader) == nil else {
                     throw KeyRefusal.delayed
                 }
+                guard record.lockIndex < .max else { throw KeyRefusal.lockIndexExhausted }
                 record.session = session
                 record.lockIndex += 1
             }

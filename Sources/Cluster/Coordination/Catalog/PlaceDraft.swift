@@ -25,13 +25,11 @@ struct PlaceDraft {
     }
 
     private func service(_ id: String, on node: String) throws -> Int64? {
-        try known(Self.place(.service, node, id))
-            ?? reader.services(of: node).first { CatalogNames.key($0.id) == CatalogNames.key(id) }?.modified
+        try known(Self.place(.service, node, id)) ?? reader.storedService(id, on: node)?.modified
     }
 
     private func check(_ id: String, on node: String) throws -> Int64? {
-        try known(Self.place(.check, node, id))
-            ?? reader.checks(of: node).first { CatalogNames.key($0.id) == CatalogNames.key(id) }?.modified
+        try known(Self.place(.check, node, id)) ?? reader.storedCheck(id, on: node)?.modified
     }
 
     /// Throws `OperationRefusal`, and what the store throws.
@@ -90,7 +88,8 @@ struct PlaceDraft {
                 touch(Self.place(.check, node.name, check.id), nil)
             }
         case .service(let service, let node):
-            for check in try reader.checks(of: node) where check.serviceID == service.id {
+            for check in try reader.checks(of: node) where StableUnicode.areEqual(check.serviceID, service.id)
+            {
                 touch(Self.place(.check, node, check.id), nil)
             }
         case .check: break

@@ -4,8 +4,8 @@ import Automata
 struct TransactionExecution {
     private(set) var keys: KeyExecution
     private var places: PlaceDraft
-    /// Of the operations on keys, by operation.
-    private(set) var results: [[TransactionResult]] = []
+    /// The results that the response budget has admitted, by operation.
+    private var results: [[TransactionResult]] = []
     private(set) var failures: [CatalogOutcome.Failure] = []
 
     init(_ keys: KeyExecution, _ reader: CatalogReader, at revision: Int64) {
@@ -14,13 +14,23 @@ struct TransactionExecution {
     }
 
     /// All of them, also behind one that fails; the results count where none does.
-    mutating func perform(_ operations: [TransactionOperation], within allowance: WorkAllowance?) throws {
+    mutating func perform(
+        _ operations: [TransactionOperation], into response: inout ResponseBudget,
+        within allowance: WorkAllowance?
+    ) throws {
         for (number, operation) in operations.enumerated() {
             try allowance?.spend()
             var found: [TransactionResult] = []
             do {
                 switch operation {
-                case .key(let operation): found = try keys.perform(operation).map { .key($0) }
+                case .key(.getTree(let prefix)):
+                    found = try keys.readTree(prefix, into: &response).map { .key($0) }
+                case .key(let operation):
+                    guard var result = try keys.perform(operation) else { break }
+                    if !result.showsValue { result.record.value = [] }
+                    if response.admit(bytes: result.key.count + result.record.value.count) {
+                        found = [.key(result)]
+                    }
                 case .place(let operation): try places.perform(operation)
                 }
             } catch let refusal as KeyRefusal {
@@ -31,6 +41,23 @@ struct TransactionExecution {
             results.append(found)
         }
     }
+
+    /// Reads the result of the node, service or check operation at position `number`, if the response needs
+    /// it.
+    mutating func readResult(
+        of operation: PlaceOperation, at number: Int, from reader: CatalogReader,
+        into response: inout ResponseBudget
+    ) throws {
+        guard response.isOpen, let result = try reader.result(of: operation),
+            response.admit(bytes: result.byteCount)
+        else { return }
+        results[number] = [result]
+    }
+
+    /// The outcome of a transaction in which no operation has failed.
+    func outcome(within response: ResponseBudget) -> CatalogOutcome {
+        response.isExceeded ? .responseTooLarge : .transaction(results.flatMap { $0 })
+    }
 }
 
 extension CatalogSpace {
@@ -39,18 +66,18 @@ extension CatalogSpace {
     ) throws -> CatalogOutcome {
         var execution = TransactionExecution(
             execution(in: turn), CatalogReader(turn.transaction), at: turn.nextRevision)
-        try execution.perform(operations, within: turn.allowance)
+        var response = turn.response
+        defer { turn.response = response }
+        try execution.perform(operations, into: &response, within: turn.allowance)
         guard execution.failures.isEmpty else { return .failedTransaction(execution.failures) }
         try commit(execution.keys.draft, in: &turn)
-        var results = execution.results
         for (number, operation) in operations.enumerated() {
             guard case .place(let operation) = operation else { continue }
             try write(operation, in: &turn)
-            if let result = try CatalogReader(turn.transaction).result(of: operation) {
-                results[number] = [result]
-            }
+            try execution.readResult(
+                of: operation, at: number, from: CatalogReader(turn.transaction), into: &response)
         }
-        return .transaction(results.flatMap { $0 })
+        return execution.outcome(within: response)
     }
 
     private mutating func write(_ operation: PlaceOperation, in turn: inout Turn) throws {
@@ -76,23 +103,23 @@ extension CatalogSpace {
 }
 
 extension CatalogReader {
-    /// What operations would come to, of which nothing is to be written.
+    /// Evaluates the operations without writing. The outcome is `.transaction`, `.failedTransaction` or
+    /// `.responseTooLarge`.
     public func outcome(
-        of operations: [TransactionOperation], within allowance: WorkAllowance? = nil
-    ) throws -> (results: [TransactionResult], failures: [CatalogOutcome.Failure]) {
+        of operations: [TransactionOperation], budget: ResponseBudget = ResponseBudget(),
+        within allowance: WorkAllowance? = nil
+    ) throws -> CatalogOutcome {
         var execution = TransactionExecution(
             try KeyExecution(reading: reader, within: allowance), self,
             at: try LedgerReader(reader).revision() + 1)
-        try execution.perform(operations, within: allowance)
-        guard execution.failures.isEmpty else { return ([], execution.failures) }
-        var results = execution.results
+        var response = budget
+        try execution.perform(operations, into: &response, within: allowance)
+        guard execution.failures.isEmpty else { return .failedTransaction(execution.failures) }
         for (number, operation) in operations.enumerated() {
-            guard case .place(let operation) = operation, let result = try result(of: operation) else {
-                continue
-            }
-            results[number] = [result]
+            guard case .place(let operation) = operation else { continue }
+            try execution.readResult(of: operation, at: number, from: self, into: &response)
         }
-        return (results.flatMap { $0 }, [])
+        return execution.outcome(within: response)
     }
 
     /// Nil for what was removed.
@@ -101,11 +128,35 @@ extension CatalogReader {
         switch operation.place {
         case .node(let node): return try self.node(node.name).map { .node($0) }
         case .service(let service, let node):
-            return try services(of: node).first { $0.id == service.id }.map { .service($0) }
+            return try storedService(service.id, on: node).map { .service($0) }
         case .check(let check, let node):
-            guard let found = try checks(of: node).first(where: { $0.id == check.id }) else { return nil }
-            let service = try services(of: node).first { $0.id == found.serviceID }
-            return .check(found, on: node, of: found.serviceID.isEmpty ? nil : service)
+            guard let found = try storedCheck(check.id, on: node) else { return nil }
+            let service = try found.serviceID.isEmpty ? nil : storedService(found.serviceID, on: node)
+            return .check(found, on: node, of: service)
+        }
+    }
+
+    package func storedService(_ id: String, on node: String) throws -> CatalogService? {
+        try CatalogTable.services.withValue(of: CatalogNames.key(node, id), in: reader) {
+            try CatalogService(tableValue: $0)
+        }
+    }
+
+    func storedCheck(_ id: String, on node: String) throws -> CatalogCheck? {
+        try CatalogTable.checks.withValue(of: CatalogNames.key(node, id), in: reader) {
+            try CatalogCheck(tableValue: $0)
+        }
+    }
+}
+
+extension TransactionResult {
+    /// The size of the stored data that the result holds.
+    package var byteCount: Int {
+        switch self {
+        case .key(let result): result.key.count + result.record.value.count
+        case .node(let node): node.tableValue.count
+        case .service(let service): service.tableValue.count
+        case .check(let check, _, let service): check.tableValue.count + (service?.tableValue.count ?? 0)
         }
     }
 }

@@ -153,6 +153,9 @@ public enum KeyValueOutcome: SpaceOutcome, Hashable {
     case transaction(KeyValueTransactionOutcome, revision: Int64)
     case compacted(revision: Int64)
     case refused(KeyValueRefusal, revision: Int64)
+    /// The command took effect, but its read results exceed the `ResponseBudget`. Holds the outcome without
+    /// them.
+    indirect case responseTooLarge(KeyValueOutcome)
 
     public init(refused refusal: LedgerRefusal, revision: Int64) {
         self = .refused(.ledger(refusal), revision: revision)
@@ -163,7 +166,20 @@ public enum KeyValueOutcome: SpaceOutcome, Hashable {
         case .put: "puts_total"
         case .deleted: "deletes_total"
         case .transaction: "transactions_total"
+        case .responseTooLarge(let applied): applied.operation
         case .compacted, .refused: nil
+        }
+    }
+
+    public var withoutReadResults: KeyValueOutcome {
+        switch self {
+        case .put(_, let revision): .put(previous: nil, revision: revision)
+        case .deleted(let count, _, let revision): .deleted(count: count, previous: [], revision: revision)
+        case .transaction(let outcome, let revision):
+            .transaction(
+                KeyValueTransactionOutcome(succeeded: outcome.succeeded, answers: []), revision: revision)
+        case .responseTooLarge(let applied): applied
+        case .compacted, .refused: self
         }
     }
 }
@@ -190,6 +206,8 @@ public struct KeyValueTransactionOutcome: Hashable, Sendable {
 public enum KeyValueRefusal: Error, Hashable, Sendable {
     case compacted, futureRevision, keyNotFound, valueProvided, leaseProvided
     case duplicateKey, tooManyOperations, emptyKey, unknownCommand
+    /// The results of a read-only transaction exceed the `ResponseBudget`.
+    case responseTooLarge
     /// Of the ledger.
     case ledger(LedgerRefusal)
 

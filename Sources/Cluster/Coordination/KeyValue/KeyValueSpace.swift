@@ -65,6 +65,11 @@ public struct KeyValueSpace: Space {
     public mutating func settle(in turn: inout Turn) throws { try writer.counts.settle(in: &turn) }
 
     public mutating func apply(_ command: KeyValueCommand, in turn: inout Turn) throws -> KeyValueOutcome {
+        let outcome = try perform(command, in: &turn)
+        return turn.response.isExceeded ? .responseTooLarge(outcome.withoutReadResults) : outcome
+    }
+
+    private mutating func perform(_ command: KeyValueCommand, in turn: inout Turn) throws -> KeyValueOutcome {
         do {
             switch command {
             case .put(let put): return try onPut(put, in: &turn)

@@ -84,18 +84,25 @@ extension KeyValueTransaction {
         var answers: [KeyValueTransactionOutcome.Answer] = []
         for operation in chosen(branches, &position) {
             switch operation {
-            case .range(let query): answers.append(.range(try turn.reader.range(query)))
+            case .range(let query):
+                // A range cannot fail after `checkRanges`, so skipping it changes nothing but the response.
+                guard turn.response.isOpen else { continue }
+                let plan = try turn.reader.plan(query)
+                if try turn.response.admit(plan) { answers.append(.range(try RangeResult(plan))) }
             case .put(let put):
                 // What the check found may have been deleted by an operation before this one: the key is then
                 // put as if it had had an empty value and no lease.
                 let previous = try writer.put(put, requiringPrevious: false, in: &turn)
+                guard turn.response.isOpen else { continue }
                 answers.append(.put(previous: previous, revision: turn.revision))
             case .delete(let delete):
                 let (count, previous) = try writer.delete(delete, in: &turn)
+                guard turn.response.isOpen else { continue }
                 answers.append(.deleted(count: count, previous: previous, revision: turn.revision))
             case .transaction(let nested):
                 let outcome = try nested.run(
                     by: &writer, in: &turn, branches: branches, position: &position)
+                guard turn.response.isOpen else { continue }
                 answers.append(.transaction(outcome, revision: turn.revision))
             }
         }
@@ -125,10 +132,14 @@ extension KeyValueTransaction {
 
 extension KeyValueReader {
     /// A transaction whose operations are all ranges. Throws `KeyValueRefusal`, `.unknownCommand` when one is
-    /// not, or `StoreError`.
-    public func readOnly(_ transaction: KeyValueTransaction) throws -> KeyValueTransactionOutcome {
+    /// not, `.responseTooLarge` when the results exceed `budget`, or `StoreError`.
+    public func readOnly(
+        _ transaction: KeyValueTransaction, budget: ResponseBudget = ResponseBudget()
+    ) throws -> KeyValueTransactionOutcome {
+        var budget = budget
         let (succeeded, answers) = try transaction.read(
-            in: self, range: { KeyValueTransactionOutcome.Answer.range(try range($0)) },
+            in: self,
+            range: { KeyValueTransactionOutcome.Answer.range(try RangeResult(plan($0, charging: &budget))) },
             nested: { succeeded, answers, revision in
                 .transaction(
                     KeyValueTransactionOutcome(succeeded: succeeded, answers: answers), revision: revision)

@@ -17,7 +17,7 @@ struct VersionWriter: Sendable {
             throw KeyValueRefusal.keyNotFound
         }
         var previous: KeyValue?
-        if let current, put.previousKeyValue || put.ignoreValue {
+        if let current, put.ignoreValue || (put.previousKeyValue && turn.response.isOpen) {
             previous = try turn.reader.keyValue(at: current.position)
         }
         let position = turn.nextPosition
@@ -41,7 +41,8 @@ struct VersionWriter: Sendable {
         if leaseBefore != written.lease {
             try moveAttachment(of: put.key, from: leaseBefore, to: written.lease, in: turn.transaction)
         }
-        return put.previousKeyValue ? previous : nil
+        guard put.previousKeyValue, let previous, turn.response.admit(previous) else { return nil }
+        return previous
     }
 
     /// How many keys were deleted, and their last pairs where the operation asks for them.
@@ -49,19 +50,19 @@ struct VersionWriter: Sendable {
         _ delete: DeleteOperation, in turn: inout Turn
     ) throws -> (count: Int64, previous: [KeyValue]) {
         guard delete.range.end != nil else {
-            guard
-                let previous = try self.delete(
-                    delete.range.key, keepingPrevious: delete.previousKeyValue, in: &turn)
+            let keepsPrevious = delete.previousKeyValue && turn.response.isOpen
+            guard let previous = try self.delete(delete.range.key, keepingPrevious: keepsPrevious, in: &turn)
             else { return (0, []) }
-            return (1, delete.previousKeyValue ? [previous] : [])
+            return (1, keepsPrevious && turn.response.admit(previous) ? [previous] : [])
         }
         var keys: [[UInt8]] = []
         var walk = try VersionWalk(over: delete.range, at: .max, in: turn.transaction, within: turn.allowance)
         while try walk.next() != nil { keys.append(walk.userKey) }
         var previous: [KeyValue] = []
         for key in keys {
-            let pair = try self.delete(key, keepingPrevious: delete.previousKeyValue, in: &turn)
-            if delete.previousKeyValue, let pair { previous.append(pair) }
+            let keepsPrevious = delete.previousKeyValue && turn.response.isOpen
+            let pair = try self.delete(key, keepingPrevious: keepsPrevious, in: &turn)
+            if keepsPrevious, let pair, turn.response.admit(pair) { previous.append(pair) }
         }
         return (Int64(keys.count), previous)
     }

@@ -130,11 +130,17 @@ extension SpaceCommand {
     }
 }
 
-/// What a command did, or why it did nothing: equal at every member.
+/// The result of a command, or why it did nothing: equal at every member, apart from its read results.
 public protocol SpaceOutcome: Sendable, Equatable {
     init(refused refusal: LedgerRefusal, revision: Int64)
     /// Which of `Space.operations` counts it; nil where none does.
     var operation: String? { get }
+    /// The outcome that the command has at a member with `ResponseBudget.unwanted`.
+    var withoutReadResults: Self { get }
+}
+
+extension SpaceOutcome {
+    public var withoutReadResults: Self { self }
 }
 
 /// A command as it stands in the log: its space says which state machine it is for, its version how the

@@ -9,6 +9,12 @@ public struct Turn {
     /// What all of them may cost.
     public let allowance: WorkAllowance?
     public internal(set) var consequences = Consequences()
+    /// The budget that each command starts with. The host sets it before a command that needs another one.
+    public var responseBudget: ResponseBudget = ResponseBudget()
+    /// The budget of the command that is being applied, or was applied last.
+    public internal(set) var response: ResponseBudget = ResponseBudget()
+    /// The size of all changes that this turn has appended to history. `consequences` holds a copy of them.
+    public private(set) var recordedBytes: Int = 0
     var state = LedgerState()
     var counted = CountedLast()
     private var revisionBefore: Int64 = 0
@@ -22,6 +28,7 @@ public struct Turn {
     /// The next command begins, on a ledger at this revision.
     mutating func begin(after revision: Int64, _ state: LedgerState) {
         self.state = state
+        response = responseBudget
         revisionBefore = revision
         sub = 0
     }
@@ -52,6 +59,7 @@ public struct Turn {
         }
         consequences.changes.append(change)
         consequences.changes[consequences.changes.count - 1].revision = nextRevision
+        recordedBytes += record.count
         sub += 1
     }
 

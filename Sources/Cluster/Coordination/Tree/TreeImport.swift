@@ -35,6 +35,14 @@ package struct TreeImport {
 
     package mutating func add(_ node: Node, at path: [UInt8], to transaction: any OrderedTransaction) throws {
         var (record, tally, stat) = (NodeRecord(), ChildTally(), node.stat)
+        for zxid in [stat.createRevision, stat.modRevision, stat.childRevision] {
+            try ImportedNumber.check(zxid, "zxid")
+        }
+        for time in [stat.createTime, stat.modTime] { try ImportedNumber.check(time, "timestamp") }
+        for counter in [stat.version, stat.accessVersion, stat.childCount, node.createdChildren] {
+            try ImportedNumber.check(counter, "node version")
+        }
+        if case .timed(let ttl) = node.kind { try ImportedNumber.check(ttl, "node TTL") }
         if node.kind != .ephemeral { stat.owner = nil }
         (record.kind, record.owner, record.access) = (node.kind, stat.owner, node.access)
         (record.createRevision, record.modRevision) = (stat.createRevision, stat.modRevision)
@@ -77,6 +85,7 @@ package struct TreeImport {
 
     /// - Parameter revision: the latest that clients of the other server can have seen.
     package mutating func finish(revision: Int64, in transaction: any OrderedTransaction) throws {
+        try ImportedNumber.check(revision, "zxid")
         try StretchCounts<TreeNodeKeys>.countAll(in: transaction, within: nil)
         var quotas = QuotaDraft(transaction, count: 0, isEnforced: false)
         for (target, text) in limits { try quotas.limit(target, to: text) }

@@ -9,7 +9,10 @@ import Paxos
 public struct Applier: Sendable {
     /// Of one transaction.
     private static let batchEntries = 4096
+    /// Counts the commands and their read results.
     private static let batchBytes = 8 << 20
+    /// A small command can record large changes, such as a put that keeps the stored value.
+    private static let batchRecordedBytes: Int = 32 << 20
 
     public private(set) var ledger: Ledger
     public private(set) var applied: Slot
@@ -19,6 +22,8 @@ public struct Applier: Sendable {
     /// How many entries of `queue[0]` are applied.
     private var offset = 0
     public private(set) var queuedEntries = 0
+    /// Only these commands get read results in their outcomes.
+    public var awaited: AwaitedProposals = .none
 
     public init(_ families: [any Space.Type] = Ledger.families, from reader: any OrderedReader) throws {
         ledger = try Ledger(families, from: reader)
@@ -64,6 +69,7 @@ public struct Applier: Sendable {
                 if batch.entries >= Applier.batchEntries || batch.bytes >= Applier.batchBytes {
                     break filling
                 }
+                if turn.recordedBytes >= Applier.batchRecordedBytes { break filling }
                 // Members compare what they hold right behind that command.
                 if turn.consequences.comparisons.contains(.compare) { break filling }
                 let slot = first.advanced(by: batch.position)
@@ -97,11 +103,12 @@ public struct Applier: Sendable {
             batch.configuration = configuration
             batch.changes.append(.init(id: id, slot: slot))
         case .payload(let id, let payload):
+            turn.responseBudget = awaited.contains(id) ? ResponseBudget() : .unwanted
             let outcome = try EntryPayload.withCommand(in: payload) { command, version, space in
                 try batch.ledger.apply(command, version: version, of: space, in: &turn)
             }
             batch.results.append(.init(id: id, slot: slot, outcome: outcome))
-            batch.bytes += payload.count
+            batch.bytes += payload.count + turn.response.usedBytes
         }
     }
 
@@ -143,7 +150,7 @@ public struct AppliedBatch: Sendable {
         public let slot: Slot
     }
 
-    /// Of every command, whoever proposed it.
+    /// One for every command. Only those in `Applier.awaited` have read results.
     public fileprivate(set) var results: [Result] = []
     public fileprivate(set) var changes: [Change] = []
     public fileprivate(set) var consequences = Consequences()

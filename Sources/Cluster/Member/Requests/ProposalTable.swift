@@ -42,6 +42,9 @@ struct ProposalTable {
     /// No number from `first` on may have been given in an earlier life of the process.
     init(first: UInt64) { self.first = first }
 
+    /// Contains the number of every pending proposal.
+    var numbers: Range<UInt64> { first..<first + UInt64(items.count - start) }
+
     mutating func add(_ pending: Pending) -> UInt64 {
         let number = first + UInt64(items.count - start)
         items.append(pending)

@@ -175,6 +175,8 @@ extension ConsulCall {
 
     func deleteKey(_ key: [UInt8]) throws(ConsulFault) {
         try refuseConflicts("cas", "recurse")
+        // A fence is the LockIndex of one key and has no meaning for a tree.
+        try refuseConflicts("fence", "recurse")
         if query.contains("recurse") {
             let rights = try rights()
             guard rights.allowsWriting(below: key) else {
@@ -184,8 +186,54 @@ extension ConsulCall {
         }
         guard !key.isEmpty else { throw ConsulFault(.badRequest, "Missing key name") }
         let index = try number("cas")
+        let fence = try number("fence")
         try demandWriting(key)
-        change(.delete(key, index: index), fence: nil)
+        guard let fence else { return change(.delete(key, index: index), fence: nil) }
+        try deleteFenced(key, cas: index, fence: fence, attempt: 1)
+    }
+
+    private static let mostFencedAttempts: Int = 16
+
+    /// Checks the fence against this member's copy of the key and deletes exactly that version.
+    ///
+    /// Every acquisition changes the key's `ModifyIndex`, so the deletion fails if the copy was stale or
+    /// another session acquires the key first. The member has then caught up, and the check is repeated. A
+    /// plain compare-and-delete has the same effect at members of release 0.3, which ignore the fence of a
+    /// deletion.
+    private func deleteFenced(_ key: [UInt8], cas: UInt64?, fence: UInt64, attempt: Int) throws(ConsulFault) {
+        let (modified, lockIndex, keysIndex) = try now {
+            (
+                UInt64(try $0.all.key(key)?.modified ?? 0), try $0.all.lockIndex(of: key),
+                try $0.all.keysIndex()
+            )
+        }
+        guard lockIndex <= fence else { return respond(flagResponse(false, at: keysIndex)) }
+        // No key has the index 0, so that deletion only finds out whether the key exists.
+        let expected = cas == nil || cas == modified ? modified : 0
+        submit(.key(.delete(key, index: expected), fence: nil)) { [self] outcome in
+            switch outcome {
+            case .done(let index):
+                // The key was absent, but a stale copy may have hidden a later holder.
+                let isFenced = try expected == 0 && now { try $0.all.lockIndex(of: key) } > fence
+                return flagResponse(!isFenced, at: index)
+            case .refusedKey(.staleIndex, let index):
+                if cas != nil, attempt > 1 { return flagResponse(false, at: index) }
+                guard attempt < Self.mostFencedAttempts else {
+                    throw ConsulFault(
+                        "the key was not deleted because other writes kept changing it; try again")
+                }
+                try deleteFenced(key, cas: cas, fence: fence, attempt: attempt + 1)
+                endpoint.flush()
+                return nil
+            default: throw ConsulFault("\(outcome)")
+            }
+        }
+    }
+
+    private func flagResponse(_ isDone: Bool, at index: Int64) -> ConsulAnswer {
+        var answer = ConsulAnswer.json(.flag(isDone))
+        if query.contains("index") { answer.headers = [("X-Consul-Index", "\(max(1, index))")] }
+        return answer
     }
 
     /// Clients come back for a lock in whole numbers of seconds after its holder's end, and the delay is over a moment behind the
@@ -195,22 +243,18 @@ extension ConsulCall {
 
     /// - Parameter deadline: until when it is tried again, where it was refused for a delay.
     private func change(_ operation: KeyOperation, fence: UInt64?, until deadline: NIODeadline? = nil) {
-        let wantsIndex = query.contains("index")
         submit(.key(operation, fence: fence)) { [self] outcome in
             if case .refusedKey(.delayed, _) = outcome, case .put(let key, _, _, _) = operation,
                 holds(key, until: deadline, { [self] in change(operation, fence: fence, until: $0) })
             {
                 return nil
             }
-            func answer(_ isDone: Bool, _ index: Int64) -> ConsulAnswer {
-                var answer = ConsulAnswer.json(.flag(isDone))
-                if wantsIndex { answer.headers = [("X-Consul-Index", "\(max(1, index))")] }
-                return answer
-            }
             switch outcome {
-            case .done(let index): return answer(true, index)
+            case .done(let index): return flagResponse(true, at: index)
             case .refusedKey(.noSession(let id), _): throw Self.refusal("invalid session \"\(id)\"")
-            case .refusedKey(_, let index): return answer(false, index)
+            case .refusedKey(.lockIndexExhausted, _):
+                throw Self.refusal("the key cannot be locked because its LockIndex has reached the maximum")
+            case .refusedKey(_, let index): return flagResponse(false, at: index)
             default: throw ConsulFault("\(outcome)")
             }
         }

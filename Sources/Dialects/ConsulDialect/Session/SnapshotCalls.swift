@@ -53,6 +53,9 @@ extension ConsulCall {
             if case .noSuchPlace = outcome {
                 throw ConsulFault("another snapshot was restored meanwhile; try again")
             }
+            if case .unreadableSnapshot = outcome {
+                throw ConsulFault("the snapshot contains a row that cannot be decoded; nothing was restored")
+            }
             guard end < rows.endIndex else { return ConsulAnswer() }
             send(rows[end...], of: picture, from: number + UInt64(part.rows.count))
             endpoint.flush()

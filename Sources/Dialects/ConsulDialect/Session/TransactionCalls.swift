@@ -1,9 +1,14 @@
 import Coordination
+import NIOCore
 import TextForms
 
 // `/v1/txn`: several operations that take effect together.
 extension ConsulCall {
     private static let mostOperations = 128
+    /// Larger results are not encoded on the event loop.
+    private static let mostInlineBytes: Int = 256 << 10
+    private static let exceedsLimit: String =
+        "exceeds the limit of \(ResponseBudget.defaultLimitBytes >> 20) MiB"
 
     /// An operation, or why it is none.
     struct Part: Sendable {
@@ -46,11 +51,14 @@ extension ConsulCall {
         let operations = parts.compactMap(\.operation)
         guard operations.count == parts.count, writes else { return try look(parts, writes: writes) }
         let rights = try rights()
-        submit(.transaction(operations)) { [datacenter] outcome in
+        submit(.transaction(operations)) { [self] outcome in
             switch outcome {
-            case .transaction(let results):
-                let seen = Self.json(results, for: rights, in: datacenter)
-                return .json(.object(["Results": seen, "Errors": .null]))
+            case .transaction(let results): return response(with: results, for: rights)
+            case .responseTooLarge:
+                // Status 413 would tell clients that the request was rejected.
+                throw ConsulFault(
+                    "The transaction was applied, but its response \(Self.exceedsLimit); "
+                        + "do not repeat it, and read the keys with GET /v1/kv")
             case .failedTransaction(let failures):
                 let errors = failures.map {
                     ($0.operation, Self.text($0.refusal, of: operations[$0.operation]))
@@ -59,6 +67,29 @@ extension ConsulCall {
             default: throw ConsulFault("\(outcome)")
             }
         }
+    }
+
+    /// Returns the response of an applied transaction, or nil if it is large and the read pool encodes it.
+    private func response(with results: [TransactionResult], for rights: AccessRights) -> ConsulAnswer? {
+        let datacenter = datacenter
+        let body: @Sendable () -> JSONValue = {
+            .object(["Results": Self.json(results, for: rights, in: datacenter), "Errors": .null])
+        }
+        guard
+            results.count > Self.mostOperations
+                || results.reduce(0, { $0 + $1.byteCount }) > Self.mostInlineBytes
+        else { return .json(body()) }
+        let (kept, isPretty) = (NIOLoopBound(self, eventLoop: endpoint.eventLoop), query.contains("pretty"))
+        endpoint.server.reads.submit(for: ObjectIdentifier(self)) {
+            let encoded = body().encoded(isPretty: isPretty)
+            kept.eventLoop.execute {
+                var answer = ConsulAnswer(body: .raw(encoded))
+                answer.type = "application/json"
+                kept.value.respond(answer)
+                kept.value.endpoint.flush()
+            }
+        }
+        return nil
     }
 
     /// Where anything may not be done nothing is, and only that is told.
@@ -86,7 +117,18 @@ extension ConsulCall {
                 try parts[$0].operation.map { try reader.allows($0) } ?? false
             }
             let operations = places.map { parts[$0].operation! }
-            let (results, failures) = try reader.all.outcome(of: operations, within: allowance)
+            var results: [TransactionResult] = []
+            var failures: [CatalogOutcome.Failure] = []
+            // A transaction with a malformed operation returns errors only.
+            let budget: ResponseBudget = parts.allSatisfy(\.fault.isEmpty) ? ResponseBudget() : .unwanted
+            switch try reader.all.outcome(of: operations, budget: budget, within: allowance) {
+            case .transaction(let found): results = found
+            case .failedTransaction(let found): failures = found
+            default:
+                throw ConsulFault(
+                    .payloadTooLarge,
+                    "The response of the read-only transaction \(Self.exceedsLimit); read fewer keys at once")
+            }
             var errors = failures.map {
                 (places[$0.operation], Self.text($0.refusal, of: operations[$0.operation]))
             }

@@ -124,6 +124,7 @@ extension ConsulCall {
         case (.otherSession(let current), .checkSession(_, let wanted)):
             let holder = current.map { "\($0)" } ?? ""
             return "failed session check for \(name), current session \"\(holder)\" != \"\(wanted)\""
+        case (.lockIndexExhausted, _): return "failed to lock \(name), its LockIndex has reached the maximum"
         case (.otherIndex, _), (.otherSession, _), (.fenced, _): return "\(refusal)"
         }
     }

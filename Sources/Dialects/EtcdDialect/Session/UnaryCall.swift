@@ -238,7 +238,7 @@ extension KeyValueOutcome {
         case .put(let previous, _): previous?.weight ?? 0
         case .deleted(_, let previous, _): previous.reduce(0) { $0 + $1.weight }
         case .transaction(let outcome, _): outcome.weight
-        case .compacted, .refused: 0
+        case .compacted, .refused, .responseTooLarge: 0
         }
     }
 }

@@ -141,6 +141,7 @@ extension EtcdFault {
         case .duplicateKey: self = .duplicateKey
         case .tooManyOperations: self = .tooManyOperations
         case .emptyKey: self = .keyNotProvided
+        case .responseTooLarge: self = .readResponseTooLarge
         case .ledger(let refusal): self.init(refusal)
         case .unknownCommand: self.init(.unimplemented, "etcdserver: command of a later version")
         }

@@ -75,6 +75,7 @@ extension ProtobufWriter {
             self.header(header, revision: revision)
             transactionResult(result)
         case .compacted(let revision): self.header(header, revision: revision)
+        case .responseTooLarge(let applied): throw EtcdFault(responseTooLargeAfter: applied)
         case .refused(let refusal, _): throw EtcdFault(refusal)
         }
     }

@@ -45,6 +45,7 @@ struct MemberJudge {
         once = OnceJudge(first)
         digests = [try stores[0].read { try MemberDigest(of: $0) }]
         applier = try stores[0].read { try Applier(from: $0) }
+        applier.awaited = .all
     }
 
     var last: Slot { Slot(UInt64(entries.count)) }
@@ -89,7 +90,9 @@ struct MemberJudge {
             process, upTo: first.advanced(by: more.count - 1), digest, by: "after a batch", at: now)
         for result in results {
             let expected = outcomes[Int(result.slot.rawValue)]
-            guard result.outcome.equals(expected) else {
+            // Only the member that proposed a command may have built its read results.
+            let isComplete = result.id.process == process && result.outcome.equals(expected)
+            guard isComplete || result.outcome.equals(expected?.withoutReadResults) else {
                 throw Violation(
                     .state,
                     "\(process) in \(result.slot) came to \(result.outcome), the log gives "

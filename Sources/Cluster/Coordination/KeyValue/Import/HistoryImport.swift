@@ -17,6 +17,11 @@ public struct HistoryImport {
         let position = HistoryPosition(revision: event.revision, sub: sub)
         guard position >= next, position.revision > 0, !event.key.isEmpty
         else { throw CheckpointError(.damaged, "a history whose events are out of order") }
+        try ImportedNumber.check(position.revision, "revision")
+        try ImportedNumber.check(event.version, "key version")
+        guard sub < .max else {
+            throw CheckpointError(.damaged, "the sub-revision \(sub) in the imported data is out of range")
+        }
         next = HistoryPosition(revision: position.revision, sub: position.sub + 1)
         var record: [UInt8] = []
         ChangeRecord.append(event, to: &record)
@@ -47,6 +52,9 @@ public struct HistoryImport {
     }
 
     public func add(_ lease: LeaseID, seconds: Int64, to transaction: any OrderedTransaction) throws {
+        guard seconds <= Ledger.longestLeaseSeconds else {
+            throw CheckpointError(.damaged, "the lease TTL \(seconds) in the imported data is out of range")
+        }
         try transaction.put(
             lease.tableValue(of: .seconds(UInt64(max(seconds, 0)))), for: lease.tableKey, in: .lease)
     }
@@ -55,6 +63,7 @@ public struct HistoryImport {
 
     /// The key by which tokens are known is drawn when the first user asks for one.
     public func set(rulesEnabled: Bool, revision: Int64, in transaction: any OrderedTransaction) throws {
+        try ImportedNumber.check(revision, "auth revision")
         var rules = AccessRules()
         (rules.areEnabled, rules.revision) = (rulesEnabled, max(revision, 1))
         try rules.write(to: transaction)
@@ -82,6 +91,8 @@ public struct HistoryImport {
     public mutating func finish(
         revision last: Int64, compactedAt compacted: Int64, in transaction: any OrderedTransaction
     ) throws {
+        try ImportedNumber.check(last, "revision")
+        try ImportedNumber.check(compacted, "compact revision")
         if last > revision {
             // A change of no key, which the history of keys passes over.
             var record: [UInt8] = []

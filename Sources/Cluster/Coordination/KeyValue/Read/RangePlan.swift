@@ -115,9 +115,13 @@ extension KeyValueReader {
     }
 
     /// As `plan`, of a transaction whose operations are all ranges.
-    public func plan(_ transaction: KeyValueTransaction) throws -> ReadPlan {
+    /// Throws `KeyValueRefusal.responseTooLarge` when the results exceed `budget`.
+    public func plan(
+        _ transaction: KeyValueTransaction, budget: ResponseBudget = ResponseBudget()
+    ) throws -> ReadPlan {
+        var budget = budget
         let (succeeded, answers) = try transaction.read(
-            in: self, range: { ReadPlan.range(try plan($0)) },
+            in: self, range: { ReadPlan.range(try plan($0, charging: &budget)) },
             nested: { .transaction(succeeded: $0, $1, revision: $2) })
         return .transaction(succeeded: succeeded, answers, revision: try revision())
     }

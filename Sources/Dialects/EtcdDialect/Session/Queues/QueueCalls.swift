@@ -69,6 +69,7 @@ extension KeyValueOutcome {
         case .put(_, let revision), .deleted(_, _, let revision), .transaction(_, let revision),
             .compacted(let revision), .refused(_, let revision):
             revision
+        case .responseTooLarge(let applied): applied.revision
         }
     }
 }
