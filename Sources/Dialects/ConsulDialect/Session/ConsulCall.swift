@@ -393,7 +393,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     ) {
         let request = ServiceRequest.command(command.command)
         perform { [self] in
-            if !isOver { onOutcome = body }
+            if !isOver { onOutcome = relinkingChecks(after: command, then: body) }
             endpoint.submit(request, for: self)
         }
     }
