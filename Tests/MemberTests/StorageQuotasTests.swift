@@ -36,6 +36,17 @@ import Testing
         #expect(limits(configured) == [800, nil, 70, 3000])
     }
 
+    @Test("an API that takes writes without credentials is protected from open APIs, but limited beside a secured one")
+    func partlySecured() {
+        var quotas = StorageQuotas(
+            accounts: StorageUsage.accounts(of: Ledger.families), secured: [], partlySecured: [.tree],
+            storeQuotaBytes: 4800
+        ) { _ in nil }
+        #expect(limits(quotas) == [800, nil, 800, 800])
+        quotas.setEtcdAuthentication(isEnabled: true)
+        #expect(limits(quotas) == [nil, 800, 800, 800])
+    }
+
     @Test("commands without a result count against the quota, and upkeep may exceed it by a quarter")
     func admission() {
         var quotas = makeQuotas(configured: [.catalog: 400])

@@ -76,6 +76,9 @@ public struct ServerOptions: Sendable {
     /// The state machines of the APIs that flags secure. While there is one, the other APIs get a default
     /// storage quota. etcd also counts as secured while its authentication is enabled in the store.
     public var securedSpaces: [SpaceID] = []
+    /// The state machines of the APIs that have authentication but also take writes without credentials. They
+    /// count as secured for the quotas unless another API is fully secured.
+    public var partlySecuredSpaces: [SpaceID] = []
     /// The storage quota of an API in bytes, by its state machine. Zero turns the default quota off.
     public var apiQuotaBytes: [SpaceID: Int] = [:]
     /// What there is on the log. All members must have the same.

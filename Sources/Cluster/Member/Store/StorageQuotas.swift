@@ -20,6 +20,7 @@ package struct StorageQuotas: Sendable {
         /// The operator's setting; 0 turns the default quota off.
         let configuredBytes: Int?
         let isSecuredByFlags: Bool
+        let isPartlySecured: Bool
         var quotaBytes: Int?
         var isKeptFromReserve: Bool = false
         /// The size of the commands that were admitted and have no result yet.
@@ -32,19 +33,26 @@ package struct StorageQuotas: Sendable {
     /// The size of the store at the last measurement, plus all commands that have finished since.
     private var storeBytes: Int = 0
 
+    /// - Parameter partlySecured: the APIs that have authentication but also take writes without credentials.
+    ///   They are protected from the open APIs, but count as open beside a fully secured one.
     package init(
-        accounts: [SpaceID], secured: [SpaceID], storeQuotaBytes: Int, configuredBytes: (SpaceID) -> Int?
+        accounts: [SpaceID], secured: [SpaceID], partlySecured: [SpaceID] = [], storeQuotaBytes: Int,
+        configuredBytes: (SpaceID) -> Int?
     ) {
         let secured = secured.map(StorageUsage.account(of:))
+        let partlySecured = partlySecured.map(StorageUsage.account(of:))
         self.accounts = accounts.map {
-            Account(id: $0, configuredBytes: configuredBytes($0), isSecuredByFlags: secured.contains($0))
+            Account(
+                id: $0, configuredBytes: configuredBytes($0), isSecuredByFlags: secured.contains($0),
+                isPartlySecured: partlySecured.contains($0))
         }
         self.storeQuotaBytes = storeQuotaBytes
         setEtcdAuthentication(isEnabled: false)
     }
 
     package mutating func setEtcdAuthentication(isEnabled: Bool) {
-        let isSecured = accounts.map { $0.isSecuredByFlags || isEnabled && $0.id == .keyValue }
+        var isSecured = accounts.map { $0.isSecuredByFlags || isEnabled && $0.id == .keyValue }
+        if !isSecured.contains(true) { isSecured = accounts.map(\.isPartlySecured) }
         let unsecuredCount = isSecured.count { !$0 }
         let protects = storeQuotaBytes > 0 && unsecuredCount < accounts.count
         for index in accounts.indices {

@@ -16,6 +16,7 @@ extension ReplicaThread {
         init(_ options: ServerOptions) {
             quotas = StorageQuotas(
                 accounts: StorageUsage.accounts(of: options.families), secured: options.securedSpaces,
+                partlySecured: options.partlySecuredSpaces,
                 storeQuotaBytes: options.limits.quotaBytes
             ) { options.apiQuotaBytes[$0] }
         }

@@ -59,7 +59,9 @@ struct ChubbyFrontend: Frontend {
         }
     }
 
-    mutating func fit(_ options: inout ServerOptions) {}
+    mutating func fit(_ options: inout ServerOptions) {
+        if administrators != nil { options.securedSpaces.append(.cell) }
+    }
 
     var administrators: (any AdministratorCheck)? {
         encryption?.clientCertificates == .need ? SecuredWithoutSecrets(api: "chubby") : nil

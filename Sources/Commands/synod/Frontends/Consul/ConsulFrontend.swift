@@ -1,4 +1,5 @@
 import ConsulDialect
+import Coordination
 import Endpoints
 import Glibc
 import NIOCore
@@ -124,6 +125,11 @@ struct ConsulFrontend: Frontend {
 
     mutating func fit(_ options: inout ServerOptions) {
         server.nodeName = options.name
+        if server.requiresCertificates || server.access.isOn && !server.access.allowsByDefault {
+            options.securedSpaces.append(.catalog)
+        } else if server.access.isOn {
+            options.partlySecuredSpaces.append(.catalog)
+        }
         let file = options.dataDirectory + "/acl-bootstrap-reset"
         server.access.takeReset = { Self.takeReset(from: file) }
         // What a command says beside the value comes on top.

@@ -1,4 +1,5 @@
 import Automata
+import Coordination
 import Endpoints
 import EtcdDialect
 import GRPC
@@ -70,6 +71,7 @@ struct EtcdFrontend: Frontend {
         // What a command says of its client comes on top.
         options.limits.commandBytes = max(options.limits.commandBytes, 2 * requestBytes)
         logThreshold = options.logThreshold
+        if access.requiresCertificates { options.securedSpaces.append(.keyValue) }
         encryption?.madeIdentityFolder = "\(options.dataDirectory)/fixtures/client"
     }
 

@@ -5,6 +5,13 @@ import ZooKeeperDialect
 extension ZooKeeperFrontend {
     var administrators: (any AdministratorCheck)? { server.isSecured ? ZooKeeperAdministrators(server) : nil }
 
+    /// Whether every client must prove an identity. The scheme `digest` proves none: it accepts any password.
+    var requiresCredentials: Bool {
+        let schemes = server.authentication.requiredSchemes
+        return !schemes.isEmpty && !schemes.contains("digest")
+            || addresses.isEmpty && encryption?.clientCertificates == .need
+    }
+
     mutating func use(_ authorizer: ClusterAuthorizer) { server.authorizer = authorizer }
 
     /// Encryption, and how ZooKeeper's clients prove who they are.

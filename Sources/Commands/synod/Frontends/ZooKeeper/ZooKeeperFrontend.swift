@@ -1,3 +1,4 @@
+import Coordination
 import NIOCore
 import Runtime
 import TLS
@@ -71,6 +72,11 @@ struct ZooKeeperFrontend: Frontend {
     }
 
     mutating func fit(_ options: inout ServerOptions) {
+        if requiresCredentials {
+            options.securedSpaces.append(.tree)
+        } else if server.isSecured {
+            options.partlySecuredSpaces.append(.tree)
+        }
         installation.dataDirectory = options.dataDirectory
         installation.logDirectory = options.logDirectory ?? "\(options.dataDirectory)/log"
         // What a command says of its client comes on top.
