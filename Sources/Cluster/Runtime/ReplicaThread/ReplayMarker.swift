@@ -10,7 +10,7 @@ import WriteAheadLog
 /// gives the process no chance to log, so a file in the data directory records the slots being applied.
 ///
 ///     start 1   records each batch of the replay, and dies in one
-///     start 2   finds that batch in the file, applies its entries one at a time in a dry run, and dies in one
+///     start 2   finds that batch in the file, applies its entries singly in a dry run, and dies in one
 ///     start 3   finds that entry in the file and logs it, as does every later start
 ///
 /// The file exists only during a replay, and costs two small writes per batch. It is not synced, because it
@@ -107,6 +107,6 @@ final class ReplayMarker {
         let subject: LogLine =
             "the previous process exited while it replayed the WAL entry at slot \(slot.rawValue, as: "slot") "
         return subject + "(API \(StorageUsage.apiName(of: space), as: "api"), \(bytes, as: "bytes") bytes). "
-            + "If this repeats, see \"An entry crashes members on replay\" in docs/operations/disaster.md"
+            + "If this repeats, follow the recovery steps in docs/operations/disaster.md"
     }
 }

@@ -45,7 +45,7 @@ final class StorageMeter: Sendable {
 
     // MARK: Scanning
 
-    /// Starts to measure the store. No transaction may be open. The previous usage applies until the scan ends.
+    /// Starts to measure the store. No transaction may be open. The old usage applies until the scan ends.
     func beginScan(of store: any ServerStore, _ report: Reporter) {
         cancelScan()
         guard let view = try? store.openView() else { return }
