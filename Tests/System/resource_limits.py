@@ -167,6 +167,22 @@ def unread_responses(cluster: LimitedCluster) -> None:
                         read(stream)
 
 
+def bodies_through_the_agent(cluster: LimitedCluster) -> None:
+    with agent(cluster) as (relay, pid):
+        expect(request(relay, "PUT", "/v1/kv/relayed", LARGE)[0] == 200, "the agent does not pass a large value on")
+        expect(request(relay, "GET", "/v1/kv/relayed?raw") == (200, LARGE), "the value is damaged")
+        before = resident_megabytes(pid, "VmHWM")
+        # The first request opens the agent's connection to the server, and the second one finds it open.
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", relay, timeout=30)) as connection:
+            for body in b"small", LARGE * 150:
+                connection.request("PUT", "/v1/kv/relayed", body)
+                response = connection.getresponse()
+                response.read()
+        status = response.status
+        grown = resident_megabytes(pid, "VmHWM") - before
+        expect(status == 413 and grown < 25, f"a body of 60 MB got status {status}, and the agent grew by {grown} MB")
+
+
 def slow_senders(cluster: LimitedCluster) -> None:
     ports = cluster.ports[0]
     request(ports.consul, "PUT", "/v1/kv/watched", b"old")
@@ -293,6 +309,7 @@ def main() -> int:
     with LimitedCluster(1) as cluster:
         report.check("a client that offers h2c gets a response to every request", upgrade_offers, cluster)
         report.check("unread responses take little memory, and none is lost", unread_responses, cluster)
+        report.check("the agent passes request bodies on without buffering them", bodies_through_the_agent, cluster)
         report.check("HTTP/2 streams cannot use up the descriptors", flood_of_http2_pages, cluster)
         report.check("a flood from many addresses leaves room on the other listeners", flood_from_many_addresses, cluster)
         report.check("floods on all ports leave room for other addresses", floods_from_single_addresses, cluster)
