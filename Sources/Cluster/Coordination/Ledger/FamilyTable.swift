@@ -140,6 +140,7 @@ public struct FamilyTable: Sendable {
     ) throws {
         let cursor = try reader.cursor(in: .family)
         let common = prefix + common
+        cursor.confine(toPrefix: common)
         var stands = try cursor.seek(atOrAfter: prefix + start)
         while stands, common.withUnsafeBytes({ cursor.key.starts(withBytes: $0) }),
             try body(UnsafeRawBufferPointer(rebasing: cursor.key[prefix.count...]), cursor.value)

@@ -16,6 +16,8 @@ final class MergedCursor: OrderedCursor {
     /// Both stand on the same row, of which the file's version is hidden.
     private var isHiding = false
     private var isForward = true
+    /// Empty unless the cursor is confined.
+    private var prefix: [UInt8] = []
 
     init(_ view: LayeredView, _ table: StoreTable, _ file: any DataFileCursor) {
         self.view = view
@@ -43,8 +45,11 @@ final class MergedCursor: OrderedCursor {
     func release() {
         standing = .nowhere
         period = 0
+        prefix = []
         file.release()
     }
+
+    func confine(toPrefix prefix: [UInt8]) { self.prefix = prefix }
 
     func seek(atOrAfter key: UnsafeRawBufferPointer) throws -> Bool {
         prepare()
@@ -146,6 +151,10 @@ final class MergedCursor: OrderedCursor {
                 return true
             }
             if forward {
+                guard prefix.isEmpty || node.key.starts(with: prefix) else {
+                    standing = .nowhere
+                    return false
+                }
                 layers.next()
                 if isHiding { fileStands = try file.next() }
             } else {
