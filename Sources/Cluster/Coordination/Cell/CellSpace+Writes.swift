@@ -34,6 +34,10 @@ extension CellSpace {
     private mutating func carryOut(_ write: NodeWrite, by principal: String, in turn: inout Turn) throws
         -> CellOutcome
     {
+        // The master proposes only valid paths. A zero byte in one would corrupt the keys of the lock table.
+        guard write.path.isWellFormed else {
+            throw CellRefusal(.invalid, "the path is not a valid node name")
+        }
         let reader = CellReader(turn.transaction)
         if let sequencer = write.sequencer, try !reader.isValid(sequencer) {
             throw CellRefusal.staleSequencer
@@ -166,5 +170,13 @@ extension CellSpace {
                     .notFound, "there is no access list \"\(name.prefix(200))\" in /ls/local/acl")
             }
         }
+    }
+}
+
+extension CellPath {
+    fileprivate var isWellFormed: Bool {
+        let parts = bytes.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+        return self == .root
+            || parts.count > 1 && parts[0].isEmpty && parts.dropFirst().allSatisfy(Self.isName)
     }
 }
