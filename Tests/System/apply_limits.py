@@ -1,0 +1,160 @@
+#!/usr/bin/env python3
+"""Checks that commands with large results or extreme values leave every member running, within bounded memory."""
+
+import hashlib
+import http.client
+import io
+import struct
+import sys
+import tarfile
+
+from harness.consul import Agents
+from harness.gateway import GatewayError, decode, encode
+from harness.report import Report, expect
+from harness.servers import until
+
+VALUE = "v" * 400_000
+KEYS = 3
+# 127 ranges over these keys return 152 MB, which is above the limit of 64 MiB.
+TOO_MANY = 127
+MOST_FOLLOWER_GROWTH_KIB = 32 << 10
+
+
+def etcd_transaction(cluster: Agents, ranges: int, key: str | None) -> dict:
+    read = {"request_range": {"key": encode("data/"), "range_end": encode("data0")}}
+    write = [{"request_put": {"key": encode(key)}}] if key else []
+    return cluster.members[0].gateway.call("/v3/kv/txn", {"success": write + [read] * ranges}, timeout=60)
+
+
+def consul_transaction(cluster: Agents, ranges: int, key: str | None) -> tuple:
+    write = [{"KV": {"Verb": "set", "Key": key}}] if key else []
+    reads = [{"KV": {"Verb": "get-tree", "Key": "data/"}}] * ranges
+    return cluster.of(cluster.members[0]).ask("PUT", "txn", write + reads, timeout=60)[:2]
+
+
+def etcd_error(cluster: Agents, key: str | None) -> str:
+    try:
+        etcd_transaction(cluster, TOO_MANY, key)
+    except GatewayError as error:
+        expect(error.code == 8, f"expected RESOURCE_EXHAUSTED, got {error}")
+        return str(error)
+    raise AssertionError("the oversized response was sent")
+
+
+def oversized_etcd(cluster: Agents) -> None:
+    message = etcd_error(cluster, "written")
+    expect("was applied (succeeded: true" in message and "64 MiB" in message, message)
+    for member in cluster.members:
+        expect(member.gateway.range("written").get("kvs"), f"{member.name} lacks the transaction's write")
+    message = etcd_error(cluster, None)
+    expect("read-only transaction" in message and "applied" not in message, message)
+    responses = etcd_transaction(cluster, 2, "written")["responses"][1:]
+    values = [decode(pair["value"]) for response in responses for pair in response["response_range"]["kvs"]]
+    expect([len(value) for value in values] == [len(VALUE)] * 2 * KEYS, "a response below the limit is incomplete")
+
+
+def oversized_consul(cluster: Agents) -> None:
+    status, body = consul_transaction(cluster, TOO_MANY, "written")
+    expect(status == 500 and "was applied" in body and "64 MiB" in body, f"{status} {str(body)[:200]}")
+    for member in cluster.members:
+        cluster.of(member).get("kv/written")
+    status, body = consul_transaction(cluster, TOO_MANY, None)
+    expect(status == 413 and "read-only transaction" in body, f"{status} {str(body)[:200]}")
+    status, body = consul_transaction(cluster, 1, "written")
+    expect(status == 200 and len(body["Results"]) == 1 + KEYS, "a response below the limit is incomplete")
+
+
+def followers_stay_small(cluster: Agents, peaks: dict[str, int]) -> str:
+    growth = {member.name: member.reading("VmHWM") - peaks[member.name] for member in cluster.members[1:]}
+    expect(max(growth.values()) < MOST_FOLLOWER_GROWTH_KIB, f"peak memory grew by {growth} KiB")
+    return f"peak memory grew by at most {max(growth.values())} KiB"
+
+
+def replay_stays_small(cluster: Agents, peaks: dict[str, int]) -> None:
+    member = cluster.members[0]
+    member.kill()
+    member.start()
+    cluster.wait_ready()
+    expect(member.gateway.range("written").get("kvs"), "the write was lost")
+    excess = member.reading("VmHWM") - peaks[member.name]
+    expect(excess < MOST_FOLLOWER_GROWTH_KIB, f"the replay needed {excess} KiB more than before the transactions")
+
+
+def snapshot_with_lock_index(varint: bytes) -> bytes:
+    # The fields of a key are CreateIndex, ModifyIndex, LockIndex, Flags and a marker for the session.
+    record = b"\x01\x01" + varint + b"\x00\x00"
+    state = b"synod catalog 1\n\x01" + b"".join(struct.pack(">I", len(part)) + part for part in (b"lock", record))
+    files = {"state.bin": state, "SHA256SUMS": hashlib.sha256(state).hexdigest().encode() + b"  state.bin\n"}
+    output = io.BytesIO()
+    with tarfile.open(fileobj=output, mode="w:gz", format=tarfile.USTAR_FORMAT) as archive:
+        for name, content in files.items():
+            header = tarfile.TarInfo(name)
+            header.size = len(content)
+            archive.addfile(header, io.BytesIO(content))
+    return output.getvalue()
+
+
+def extreme_lock_index(cluster: Agents) -> None:
+    client = cluster.of(cluster.members[0])
+    connection = http.client.HTTPConnection("127.0.0.1", client.port, timeout=30)
+    connection.request("PUT", "/v1/snapshot", snapshot_with_lock_index(b"\xff" * 9 + b"\x01"))
+    response = connection.getresponse()
+    message = response.read().decode()
+    connection.close()
+    expect(response.status == 500 and "LockIndex" in message, f"{response.status} {message}")
+    client.get("kv/data/0")
+
+
+def fenced_delete(cluster: Agents) -> None:
+    first, second = (cluster.of(member) for member in cluster.members[:2])
+    sessions = [first.put("session/create", {"LockDelay": "0s", "Checks": []})["ID"] for _ in range(2)]
+    expect(first.put(f"kv/fenced?acquire={sessions[0]}"), "the lock is not free")
+    fence = first.get("kv/fenced")[0]["LockIndex"]
+    first.put(f"kv/fenced?release={sessions[0]}")
+    expect(first.put(f"kv/fenced?acquire={sessions[1]}"), "the lock was not released")
+    expect(second.ask("DELETE", f"kv/fenced?fence={fence}")[1] is False, "the former holder deleted the lock")
+    expect(first.ask("DELETE", f"kv/fenced?recurse&fence={fence}")[0] == 400, "a tree was deleted with a fence")
+    index = first.get("kv/fenced")[0]["ModifyIndex"]
+    for cas, wanted in (index - 1, False), (index + 1, False), (index, True):
+        deleted = second.ask("DELETE", f"kv/fenced?fence={fence + 1}&cas={cas}")[1]
+        expect(deleted is wanted, f"cas={cas} at index {index} returned {deleted}")
+    expect(first.ask("GET", "kv/fenced")[0] == 404, "the holder's deletion had no effect")
+    expect(first.ask("DELETE", f"kv/fenced?fence={fence}")[1] is False, "a deleted key forgot its fence")
+    first.put("kv/fenced", "again")
+    expect(second.ask("DELETE", f"kv/fenced?fence={fence + 1}")[1] is True, "a valid fence was refused")
+    expect(first.ask("GET", "kv/fenced")[0] == 404, "the deletion without cas had no effect")
+
+
+def respelled_service(cluster: Agents) -> None:
+    client = cluster.of(cluster.members[0])
+    node = {"Node": "host", "Address": "10.0.0.1"}
+    check = {"CheckID": "alive", "Name": "alive", "ServiceID": "Web", "Status": "critical"}
+    client.put("catalog/register", {**node, "Service": {"ID": "Web", "Service": "web"}, "Check": check})
+    client.put("catalog/register", {**node, "Service": {"ID": "web", "Service": "web"}})
+    checks = client.get("health/service/web")[0]["Checks"]
+    expect([(one["ServiceID"], one["Status"]) for one in checks] == [("web", "critical")], checks)
+    client.put("catalog/deregister", {"Node": "host", "ServiceID": "web"})
+    expect(client.get("health/node/host") == [], "the check outlived its service")
+
+
+def main() -> int:
+    report = Report("limits of applying a command")
+    with Agents(3) as cluster:
+        first = cluster.members[0]
+        for number in range(KEYS):
+            first.gateway.put(f"data/{number}", VALUE)
+            cluster.of(first).put(f"kv/data/{number}", VALUE)
+        until(30, lambda: len(cluster.of(first).get("catalog/nodes")) == 3, "the members are not in the catalog")
+        report.check("DELETE honours a fence", fenced_delete, cluster)
+        report.check("a service registered in another letter case keeps its checks", respelled_service, cluster)
+        peaks = {member.name: member.reading("VmHWM") for member in cluster.members}
+        report.check("an oversized etcd response is refused and reports the write", oversized_etcd, cluster)
+        report.check("an oversized Consul response is refused and reports the write", oversized_consul, cluster)
+        report.check("followers build no read results", followers_stay_small, cluster, peaks)
+        report.check("a replay builds no read results", replay_stays_small, cluster, peaks)
+        report.check("a snapshot with an extreme LockIndex is refused", extreme_lock_index, cluster)
+    return report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
