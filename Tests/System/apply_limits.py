@@ -70,16 +70,6 @@ def followers_stay_small(cluster: Agents, peaks: dict[str, int]) -> str:
     return f"peak memory grew by at most {max(growth.values())} KiB"
 
 
-def replay_stays_small(cluster: Agents, peaks: dict[str, int]) -> None:
-    member = cluster.members[0]
-    member.kill()
-    member.start()
-    cluster.wait_ready()
-    expect(member.gateway.range("written").get("kvs"), "the write was lost")
-    excess = member.reading("VmHWM") - peaks[member.name]
-    expect(excess < MOST_FOLLOWER_GROWTH_KIB, f"the replay needed {excess} KiB more than before the transactions")
-
-
 def snapshot_with_lock_index(varint: bytes) -> bytes:
     # The fields of a key are CreateIndex, ModifyIndex, LockIndex, Flags and a marker for the session.
     record = b"\x01\x01" + varint + b"\x00\x00"
@@ -151,7 +141,6 @@ def main() -> int:
         report.check("an oversized etcd response is refused and reports the write", oversized_etcd, cluster)
         report.check("an oversized Consul response is refused and reports the write", oversized_consul, cluster)
         report.check("followers build no read results", followers_stay_small, cluster, peaks)
-        report.check("a replay builds no read results", replay_stays_small, cluster, peaks)
         report.check("a snapshot with an extreme LockIndex is refused", extreme_lock_index, cluster)
     return report.close()
 

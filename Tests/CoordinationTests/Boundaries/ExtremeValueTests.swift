@@ -71,6 +71,15 @@ import Testing
             outcome as? CellOutcome == .refused(CellRefusal(.invalid, "the path is not a valid node name")))
     }
 
+    @Test("a numbered write without a session does not create the session 0")
+    func numberedWriteWithoutSession() throws {
+        let harness = try SpaceHarness()
+        let write = NodeWrite(path: .root, instance: 1, change: .delete, session: 0, number: 1)
+        try harness.apply(CellCommand(.write(write), in: 0).command)
+        let outcome = try harness.apply(CellCommand(.endSessions([0], haveFailed: false), in: 0).command)
+        #expect(outcome as? CellOutcome == .freed([]))
+    }
+
     @Test("an event with a negative index decodes")
     func negativeEventIndex() throws {
         var event = CatalogEvent(name: "e", chance: 1)

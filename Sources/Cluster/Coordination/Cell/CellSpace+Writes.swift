@@ -18,6 +18,8 @@ extension CellSpace {
         {
             outcome = .refused(refusal)
         }
+        // The master's own writes have no session in which their outcome could be stored.
+        guard write.session != 0 else { return outcome }
         guard write.number != 0 else { return outcome }
         switch outcome {
         case .written(let stat):
