@@ -36,7 +36,9 @@ import Testing
         #expect(limits(configured) == [800, nil, 70, 3000])
     }
 
-    @Test("an API that takes writes without credentials is protected from open APIs, but limited beside a secured one")
+    @Test(
+        "an API that takes writes without credentials is protected from open APIs, but limited beside a secured one"
+    )
     func partlySecured() {
         var quotas = StorageQuotas(
             accounts: StorageUsage.accounts(of: Ledger.families), secured: [], partlySecured: [.tree],

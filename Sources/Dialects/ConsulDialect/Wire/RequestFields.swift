@@ -15,8 +15,8 @@ package struct RequestFields {
     /// What stands there, be it alone, in a list, or in several blocks of HCL.
     package func all(_ name: String) -> [JSONValue] {
         guard case .members(let members) = value else { return [] }
-        let wanted = name.lowercased()
-        return members.filter { $0.name.lowercased().replacing("_", with: "") == wanted }.flatMap {
+        let wanted = Array(name.lowercased().utf8)
+        return members.filter { $0.hasName(like: wanted) }.flatMap {
             member -> [JSONValue] in
             if case .list(let elements) = member.value { elements } else { [member.value] }
         }.filter { $0 != .null }
