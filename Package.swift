@@ -299,7 +299,7 @@ let tests: [Floor] = [
         part: .core),
     Floor(
         level: 10, name: "CoordinationTests",
-        uses: ["Coordination", "Member", "Automata", "ChubbyProtocol", "ProtobufWire"], part: .core),
+        uses: ["Coordination", "Member", "Automata", "Paxos", "ChubbyProtocol", "ProtobufWire"], part: .core),
     Floor(
         level: 10, name: "ClientSessionsTests",
         uses: ["ClientSessions", "ChubbyProtocol", "ProtobufWire", "Automata"], part: .core),

@@ -28,9 +28,9 @@ import Testing
     func defaultQuotas() {
         var quotas = makeQuotas(secured: [.catalog])
         #expect(limits(quotas) == [800, 800, nil, 800])
-        quotas.setEtcdAuthentication(isEnabled: true)
+        quotas.setAuthenticationEnabled(in: [.keyValue])
         #expect(limits(quotas) == [nil, 1200, nil, 1200])
-        quotas.setEtcdAuthentication(isEnabled: false)
+        quotas.setAuthenticationEnabled(in: [])
         #expect(limits(quotas) == [800, 800, nil, 800])
         let configured = makeQuotas(secured: [.catalog], configured: [.catalog: 70, .tree: 0, .cell: 3000])
         #expect(limits(configured) == [800, nil, 70, 3000])
@@ -45,7 +45,7 @@ import Testing
             storeQuotaBytes: 4800
         ) { _ in nil }
         #expect(limits(quotas) == [800, nil, 800, 800])
-        quotas.setEtcdAuthentication(isEnabled: true)
+        quotas.setAuthenticationEnabled(in: [.keyValue])
         #expect(limits(quotas) == [nil, 800, 800, 800])
     }
 

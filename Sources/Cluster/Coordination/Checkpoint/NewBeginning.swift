@@ -10,7 +10,7 @@ public enum NewBeginning {
     ///
     /// Throws `CheckpointError` if the store holds a counter or a duration that commands could not use.
     public static func begin(in transaction: any OrderedTransaction) throws {
-        try RestoredNumbers(reader: transaction).check()
+        try RestoredNumbers(reader: transaction).checkAll()
         try forgetMembers(except: nil, in: transaction)
         try transaction.remove(MetaKey.configuration.bytes, in: .meta)
         try AppliedState.setSlot(slot, in: transaction)

@@ -42,6 +42,17 @@ public protocol Space: Sendable {
     /// Whether the family has a say in what clients may do: it is then asked before every command.
     static var judges: Bool { get }
 
+    /// The name of its API in flags, metrics and the server log.
+    static var apiName: String { get }
+    /// The state machine whose storage usage and quota include this one's: its own unless it says otherwise.
+    static var account: SpaceID { get }
+    /// Whether a row of its family tables counts as storage usage. Rows that clients cannot delete do not.
+    static func countsAsUsage(rowKey: UnsafeRawBufferPointer) -> Bool
+    /// Whether the stored state, as opposed to a flag, requires the clients of its API to authenticate.
+    static func isAuthenticationEnabled(in reader: any OrderedReader) throws -> Bool
+    /// Throws if its rows in a restored store hold a number that its commands could not use.
+    static func checkRestored(_ numbers: RestoredNumbers) throws
+
     init(from reader: any OrderedReader) throws
 
     /// Why a command is not to be carried out, as far as that depends on who asks for it. `user` is nil where a client has
@@ -81,6 +92,12 @@ extension Space {
     public static var tablesVersion: UInt8 { 1 }
     public static var judges: Bool { false }
 
+    public static var apiName: String { "space-\(id.rawValue)" }
+    public static var account: SpaceID { id }
+    public static func countsAsUsage(rowKey: UnsafeRawBufferPointer) -> Bool { true }
+    public static func isAuthenticationEnabled(in reader: any OrderedReader) throws -> Bool { false }
+    public static func checkRestored(_ numbers: RestoredNumbers) throws {}
+
     public static var operations: [String] { [] }
     public static var tallies: [Tally] { [] }
     public static func compactRevision(in reader: any OrderedReader) throws -> Int64 { -1 }
@@ -116,9 +133,13 @@ public protocol SpaceCommand: Hashable, Sendable {
 
     /// Whether it may make the store grow, so that it is refused while there is no room.
     var takesRoom: Bool { get }
+    /// How it is treated when its API has reached a storage quota.
+    var storageDemand: StorageDemand { get }
 }
 
 extension SpaceCommand {
+    public var storageDemand: StorageDemand { takesRoom ? .growth : .exempt }
+
     /// As it goes into the log.
     public var command: Command {
         Command(space: Self.space, version: Self.currentVersion, payload: encoded())

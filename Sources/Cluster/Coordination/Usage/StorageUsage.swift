@@ -53,21 +53,25 @@ package struct StorageUsage: Sendable {
     static func account(ofKey key: UnsafeRawBufferPointer, in table: StoreTable) -> SpaceID? {
         switch table {
         case .meta: return nil
-        case .index, .history, .attachment: return .keyValue
+        case .index, .history, .attachment: return .unmarked
         case .lease: return (try? LeaseID(tableKey: key))?.space
         case .family:
-            // The key-value space keeps only derived key counts here.
-            guard let space = key.first.map(SpaceID.init(rawValue:)), space != .keyValue else { return nil }
-            let isTombstone =
-                space == .catalog && (CatalogTable.gone.has(key) || CatalogTable.deletions.has(key))
-            return isTombstone ? nil : account(of: space)
+            guard let space = key.first.map(SpaceID.init(rawValue:)) else { return nil }
+            return family(of: space)?.countsAsUsage(rowKey: key) == false ? nil : account(of: space)
         }
     }
 
     // MARK: Accounts
 
-    /// The account that is charged for a state machine. Users and roles belong to the etcd API.
-    package static func account(of space: SpaceID) -> SpaceID { space == .users ? .keyValue : space }
+    /// Indexed by the raw value of the `SpaceID`.
+    private static let families: [(any Space.Type)?] = (0...UInt8.max).map { number in
+        Ledger.families.first { $0.id.rawValue == number }
+    }
+
+    private static func family(of space: SpaceID) -> (any Space.Type)? { families[Int(space.rawValue)] }
+
+    /// The account that is charged for a state machine.
+    package static func account(of space: SpaceID) -> SpaceID { family(of: space)?.account ?? space }
 
     package static func accounts(of families: [any Space.Type]) -> [SpaceID] {
         families.map { $0.id }.filter { account(of: $0) == $0 }
@@ -75,13 +79,6 @@ package struct StorageUsage: Sendable {
 
     /// The name of the API in flags, metrics and the server log.
     package static func apiName(of space: SpaceID) -> String {
-        switch account(of: space) {
-        case .keyValue: "etcd"
-        case .tree: "zookeeper"
-        case .catalog: "consul"
-        case .cell: "chubby"
-        case .ledger: "internal"
-        default: "space-\(space.rawValue)"
-        }
+        space == .ledger ? "internal" : family(of: account(of: space))?.apiName ?? "space-\(space.rawValue)"
     }
 }

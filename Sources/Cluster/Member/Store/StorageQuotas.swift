@@ -47,11 +47,12 @@ package struct StorageQuotas: Sendable {
                 isPartlySecured: partlySecured.contains($0))
         }
         self.storeQuotaBytes = storeQuotaBytes
-        setEtcdAuthentication(isEnabled: false)
+        setAuthenticationEnabled(in: [])
     }
 
-    package mutating func setEtcdAuthentication(isEnabled: Bool) {
-        var isSecured = accounts.map { $0.isSecuredByFlags || isEnabled && $0.id == .keyValue }
+    /// - Parameter enabled: the accounts whose stored state requires authentication, whatever the flags say.
+    package mutating func setAuthenticationEnabled(in enabled: [SpaceID]) {
+        var isSecured = accounts.map { $0.isSecuredByFlags || enabled.contains($0.id) }
         if !isSecured.contains(true) { isSecured = accounts.map(\.isPartlySecured) }
         let unsecuredCount = isSecured.count { !$0 }
         let protects = storeQuotaBytes > 0 && unsecuredCount < accounts.count

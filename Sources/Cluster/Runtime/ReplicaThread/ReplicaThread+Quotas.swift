@@ -10,7 +10,7 @@ extension ReplicaThread {
         /// The admitted commands that have no result yet.
         var pending: [ClientToken: (account: SpaceID, bytes: Int)] = [:]
         var lastWarnings: [SpaceID: Instant] = [:]
-        /// The slot at which the store was last asked whether etcd's authentication is enabled.
+        /// The slot at which the store was last asked which APIs have authentication enabled.
         var authenticationSlot: Slot?
 
         init(_ options: ServerOptions) {
@@ -53,14 +53,17 @@ extension ReplicaThread {
         quotaState.quotas.finish(bytes: command.bytes, of: command.account)
     }
 
-    /// Follows the size of the store, and whether etcd's authentication is enabled in it.
+    /// Follows the size of the store, and which APIs have authentication enabled in it.
     func refreshQuotas(_ reading: StoreReading?) {
         if let reading { quotaState.quotas.noteStoreSize(bytes: reading.bytesInUse) }
+        let families = member.applier.ledger.families
         guard quotaState.authenticationSlot != member.applier.applied,
-            let rules = try? store.read({ try UserReader($0).rules() })
+            let enabled = try? store.read({ view in
+                try families.filter { try $0.isAuthenticationEnabled(in: view) }
+            })
         else { return }
         quotaState.authenticationSlot = member.applier.applied
-        quotaState.quotas.setEtcdAuthentication(isEnabled: rules.areEnabled)
+        quotaState.quotas.setAuthenticationEnabled(in: enabled.map { $0.account })
         instruments.storage.publish(quotaState.quotas)
     }
 
