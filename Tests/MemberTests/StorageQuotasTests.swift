@@ -113,6 +113,7 @@ import Testing
             let scanned = try store.read { try StorageUsage(scanning: $0) }
             for account in StorageUsage.accounts(of: Ledger.families) {
                 #expect(usage[account] == scanned[account])
+                #expect(usage.retainedBytes(of: account) == scanned.retainedBytes(of: account))
             }
         }
         func apply(_ command: Command) throws {

@@ -142,6 +142,43 @@ def unsecured_apis() -> None:
             response.read()
 
 
+def deletes_of_an_unsecured_api() -> None:
+    """A delete is never refused, but leaves a tombstone and history that are larger than the key was."""
+    limit = 16 << 20
+    with Server(f"--quota-backend-bytes={limit}", f"--api-quota-bytes=consul={limit // 3}") as server:
+        gateway = server.member.gateway
+        gateway.call("/v3/auth/user/add", {"name": "root", "password": "secret"})
+        gateway.call("/v3/auth/role/add", {"name": "root"})
+        gateway.call("/v3/auth/user/grant", {"user": "root", "role": "root"})
+        gateway.call("/v3/auth/enable", {})
+        token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
+        until(10, lambda: server.metric("quota_bytes", "chubby") > 0, "etcd does not count as secured")
+
+        def transaction(verb: str, number: int) -> bool:
+            keys = [f"{number}/{index}/{'n' * 200}" for index in range(128)]
+            return server.consul.ask("PUT", "txn", [{"KV": {"Verb": verb, "Key": key}} for key in keys])[0] == 200
+
+        def as_root(path: str, body: str) -> str:
+            gateway.connection.request("POST", path, body, {"Authorization": token})
+            response = gateway.connection.getresponse()
+            text = response.read().decode()
+            expect(response.status == 200, f"{path} as root: {text}")
+            return text
+
+        written = next(number for number in range(1000) if not transaction("set", number))
+        expect(all(transaction("delete", number) for number in range(written)), "a delete was refused")
+        size = int(re.search(r'"dbSizeInUse":"(\d+)"', as_root("/v3/maintenance/status", "{}"))[1])
+        expect(size > limit, f"the store has only {size} bytes, so the check shows nothing")
+        # A member looks at its quota with every heartbeat, and a restart takes longer than that.
+        expect(server.member.stop() == 0, "exit code")
+        server.member.start()
+        until(30, lambda: gateway.get("/readyz")[0] == 200, "the member is not ready")
+        server.metric("usage_bytes", "consul")
+        token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
+        as_root("/v3/kv/put", f'{{"key":"{encode("a")}"}}')
+        expect("NOSPACE" not in as_root("/v3/maintenance/alarm", "{}"), "the alarm was raised")
+
+
 def bad_flags() -> None:
     for value, message in [("redis=1", "unknown API"), ("etcd=1G", "API=BYTES"), ("etcd=1,etcd=2", "listed twice")]:
         done = subprocess.run(
@@ -155,6 +192,7 @@ def main() -> int:
     tests: list[tuple[str, Callable[[], None]]] = [
         ("each API refuses writes at its quota, and still deletes", configured_quotas),
         ("unsecured APIs leave space for etcd once its authentication is enabled", unsecured_apis),
+        ("the deletes of an unsecured API do not stop the writes of a secured one", deletes_of_an_unsecured_api),
         ("a malformed quota stops the start", bad_flags),
     ]
     for name, test in tests:

@@ -2,9 +2,6 @@
 extension KeyValueSpace {
     public static var apiName: String { "etcd" }
 
-    /// Its family tables hold only derived key counts.
-    public static func countsAsUsage(rowKey: UnsafeRawBufferPointer) -> Bool { false }
-
     public static func checkRestored(_ numbers: RestoredNumbers) throws {
         let progress = try CompactionProgress(from: numbers.reader)
         try numbers.check("compacted revision", progress.target, progress.next.revision)

@@ -2,12 +2,15 @@
 ///
 /// An API is identified by its *account*, the `SpaceID` of its state machine. A row counts with its key, its
 /// value and a fixed overhead. Rows that clients cannot delete and that the server bounds by itself do not
-/// count, so an API can always get below its quota. See docs/operations/quotas.md.
+/// count, so an API can always get below its quota. They are added up apart, as *retained* bytes. See
+/// docs/operations/quotas.md.
 package struct StorageUsage: Sendable {
+    private typealias Amounts = (used: Int, retained: Int)
+
     private static let rowOverheadBytes: Int = 16
 
     /// Indexed by the raw value of the account.
-    private var bytes: [Int] = []
+    private var bytes: [Amounts] = []
 
     package init() {}
 
@@ -24,40 +27,51 @@ package struct StorageUsage: Sendable {
         }
     }
 
-    package subscript(account: SpaceID) -> Int {
-        get { Int(account.rawValue) < bytes.count ? bytes[Int(account.rawValue)] : 0 }
-        set {
-            let index = Int(account.rawValue)
-            if index >= bytes.count { bytes += repeatElement(0, count: index + 1 - bytes.count) }
-            bytes[index] = newValue
-        }
+    package subscript(account: SpaceID) -> Int { amounts(of: account).used }
+
+    /// The watch history and the tombstones that the account's writes and deletes have left behind.
+    package func retainedBytes(of account: SpaceID) -> Int { amounts(of: account).retained }
+
+    private func amounts(of account: SpaceID) -> Amounts {
+        Int(account.rawValue) < bytes.count ? bytes[Int(account.rawValue)] : (0, 0)
+    }
+
+    private mutating func add(_ change: Amounts, at index: Int) {
+        if index >= bytes.count { bytes += repeatElement(Amounts(0, 0), count: index + 1 - bytes.count) }
+        bytes[index].used += change.used
+        bytes[index].retained += change.retained
     }
 
     package mutating func add(_ change: StorageUsage) {
-        for (index, amount) in change.bytes.enumerated() where amount != 0 {
-            self[SpaceID(rawValue: UInt8(index))] += amount
-        }
+        for (index, amounts) in change.bytes.enumerated() { add(amounts, at: index) }
     }
 
     /// `count` is 1 for a row that is written and -1 for one that is removed or replaced.
     mutating func addRows(
         _ count: Int, key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer, in table: StoreTable
     ) {
-        guard let account = Self.account(ofKey: key, in: table) else { return }
-        // The other APIs keep a bounded window of history for their watches.
-        if table == .history, !ChangeRecord.isUnmarked(value) { return }
-        self[account] += count * (key.count + value.count + Self.rowOverheadBytes)
+        guard var account = Self.account(ofKey: key, in: table) else { return }
+        var isRetained = false
+        if table == .history, !ChangeRecord.isUnmarked(value), let space = value.first {
+            // The other APIs keep a bounded window of history for their watches.
+            (account, isRetained) = (Self.account(of: SpaceID(rawValue: space)), true)
+        } else if table == .family {
+            isRetained = Self.family(of: SpaceID(rawValue: key[0]))?.countsAsUsage(rowKey: key) == false
+        }
+        let size = count * (key.count + value.count + Self.rowOverheadBytes)
+        add(isRetained ? (0, size) : (size, 0), at: Int(account.rawValue))
     }
 
-    /// Nil for a row that does not count.
+    /// Nil for a row that belongs to no account.
     static func account(ofKey key: UnsafeRawBufferPointer, in table: StoreTable) -> SpaceID? {
         switch table {
         case .meta: return nil
         case .index, .history, .attachment: return .unmarked
         case .lease: return (try? LeaseID(tableKey: key))?.space
         case .family:
-            guard let space = key.first.map(SpaceID.init(rawValue:)) else { return nil }
-            return family(of: space)?.countsAsUsage(rowKey: key) == false ? nil : account(of: space)
+            // The unmarked space keeps only derived key counts here.
+            guard let space = key.first.map(SpaceID.init(rawValue:)), space != .unmarked else { return nil }
+            return account(of: space)
         }
     }
 

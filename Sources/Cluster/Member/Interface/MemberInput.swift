@@ -108,6 +108,8 @@ public enum PeerMessage: Sendable {
 /// What the store says of itself.
 public struct StoreReading: Hashable, Sendable {
     public var bytesInUse: Int
+    /// The part of `bytesInUse` that does not count against the store's quota; see `StorageQuotas`.
+    public var exemptBytes: Int = 0
     public var bytesWrittenSincePoint: Int
     public var isSpaceLow: Bool
     /// Its memory has so much that is not on the disk that it should come there before more is written.

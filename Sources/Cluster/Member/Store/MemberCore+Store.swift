@@ -117,11 +117,12 @@ extension MemberCore {
     /// Looks at the quota, and whether what is applied is to be made durable.
     mutating func measure(_ store: StoreReading, _ outputs: inout [MemberOutput]) {
         let quota = settings.limits.quotaBytes
-        room.isOverQuota = quota > 0 && store.bytesInUse > quota
+        let countedBytes = store.bytesInUse - store.exemptBytes
+        room.isOverQuota = quota > 0 && countedBytes > quota
         room.isStoreSpaceLow = store.isSpaceLow
         if room.isOverQuota || room.isStoreSpaceLow { raiseNoSpaceAlarm(&outputs) }
         // With a tenth to spare, so that the alarm does not come and go with every write.
-        if !room.isWanting, quota <= 0 || store.bytesInUse < quota / 10 * 9 { disarmNoSpace(&outputs) }
+        if !room.isWanting, quota <= 0 || countedBytes < quota / 10 * 9 { disarmNoSpace(&outputs) }
         // A copy brings a point of its own; one of the store that it replaces would let the log be trimmed for nothing.
         let isDue =
             !renewal.isUnderWay

@@ -69,6 +69,21 @@ package struct StorageQuotas: Sendable {
 
     package mutating func noteStoreSize(bytes: Int) { storeBytes = bytes }
 
+    /// Whether some API is limited for the sake of a secured one.
+    package var protectsSecuredAPIs: Bool { accounts.contains(where: \.isKeptFromReserve) }
+
+    /// The bytes of the store that must not raise the NOSPACE alarm, which would stop the secured APIs too.
+    ///
+    /// Deletes are never refused, yet they make the store grow by tombstones and history. An unsecured API
+    /// can therefore exceed any limit on its writes, by an amount that its earlier usage bounds. That amount
+    /// counts twice, because rows take up to twice their size in memory and in half-empty pages.
+    package func exemptBytes(given usage: StorageUsage) -> Int {
+        accounts.filter(\.isKeptFromReserve).reduce(0) { sum, account in
+            let excess = account.quotaBytes.map { max(0, usage[account.id] - $0) } ?? 0
+            return sum + 2 * (excess + max(0, usage.retainedBytes(of: account.id)))
+        }
+    }
+
     package func quotaBytes(of account: SpaceID) -> Int? { accounts.first { $0.id == account }?.quotaBytes }
 
     /// Whether any command of the account can be refused. If not, the host need not call `admit`.

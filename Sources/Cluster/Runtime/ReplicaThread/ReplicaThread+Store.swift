@@ -18,9 +18,16 @@ extension ReplicaThread {
 
     var storeReading: StoreReading? {
         guard let store = try? store.store else { return nil }
-        return StoreReading(
+        var reading = StoreReading(
             bytesInUse: store.size.inUse, bytesWrittenSincePoint: store.bytesWrittenSincePoint,
             isSpaceLow: store.isSpaceLow, isBehind: store.isBehind)
+        if quotaState.quotas.protectsSecuredAPIs {
+            // Until the store is measured, any part of it could belong to an unsecured API.
+            reading.exemptBytes =
+                instruments.storage.measuredUsage.map(quotaState.quotas.exemptBytes(given:))
+                ?? reading.bytesInUse
+        }
+        return reading
     }
 
     /// Counts in the background what there is at this moment; what is applied later is added as it comes.

@@ -28,6 +28,9 @@ final class StorageMeter: Sendable {
 
     func usedBytes(of account: SpaceID) -> Int { state.withLock { max(0, $0.usage[account]) } }
 
+    /// Nil until the first scan has ended.
+    var measuredUsage: StorageUsage? { state.withLock { $0.isMeasured ? $0.usage : nil } }
+
     /// Runs `body` in a transaction of the store, and records its change if it commits.
     func write<R>(to store: any ServerStore, _ body: (any OrderedTransaction) throws -> R) throws -> R {
         var change = StorageUsage()
