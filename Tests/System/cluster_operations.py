@@ -202,12 +202,18 @@ def reconfiguration():
             admin.ask("auth", 0, "digest", SUPERUSER.encode())
             admin.ask("setACL", "/zookeeper/config", [(31, ("world", "anyone"))], -1)
             lines = admin.ask("getData", "/zookeeper/config", False)["data"].decode().splitlines()
-            own = f":{server.members[0].peer_port}:"
-            number = next(line for line in lines if line.startswith("server.") and own not in line).split("=")[0].split(".")[1]
+            # Removing the leader would end the connections of these sessions.
+            follower = next(member for member in server.members[1:] if member is not server.leader())
+            number = next(line for line in lines if f":{follower.peer_port}:" in line).split("=")[0].split(".")[1]
             anonymous.connection.write(anonymous.connection.request("reconfig", (None, number, None, -1))[1])
             expect(anonymous.connection.receive().error == -102, "an ACL for world:anyone lets every client remove a member")
             admin.ask("reconfig", None, number, None, -1)
-        for text in ('set the ACL of "/zookeeper/config" by "digest:super"', "reconfigure the members by an unauthenticated",
+            anonymous.ask("auth", 0, "digest", b"super:guessed")
+        for member in server.members[1:]:
+            member.kill()
+        subprocess.run([places.synod(), "backup", os.path.join(server.directory, "backup"), f"--user={SUPERUSER}",
+                        f"--endpoint={server.members[0].endpoint}"], capture_output=True, check=True, timeout=60)
+        for text in ('log in with scheme "digest"', 'set the ACL of "/zookeeper/config" by "digest:super"', "reconfigure the members by an unauthenticated",
                      'reconfigure the members to "server.'):
             expect(text in server.log(), f"the log lacks {text!r}")
 
@@ -275,7 +281,7 @@ def main():
     report.check("a client without credentials cannot make itself an administrator", becoming_an_administrator)
     report.check("ordinary users and default permissions make no administrator", ordinary_users)
     report.check("etcdctl and synod backup take another API's administrator", tools)
-    report.check("ZooKeeper's reconfig needs an authenticated client", reconfiguration)
+    report.check("ZooKeeper's reconfig needs an authenticated client, and its superuser gets a backup without a quorum", reconfiguration)
     report.check("a backup has no CORS header", no_cors_for_backups)
     report.check("administration and failed logins are logged, without secrets", audit_log)
     return report.close()

@@ -1,6 +1,7 @@
 """A server whose four APIs are each open or secured, with the credentials of their administrators."""
 
 import base64
+import functools
 import hashlib
 import http.client
 import json
@@ -43,6 +44,12 @@ def request(port, method, path, body=None, token="", context=None, streams=False
         link.close()
 
 
+@functools.cache
+def client_context(authority, certificate):
+    """Loading a key takes longer than a request."""
+    return authority.context(certificate)
+
+
 class Secured(Cluster):
     """`authority` must have signed the certificates `server` and `client`."""
 
@@ -75,7 +82,7 @@ class Secured(Cluster):
 
     def ask(self, port, method, path, body=None, token="", certificate=None, streams=False):
         is_encrypted = getattr(self.mix, port, "") == "certificates"
-        context = self.authority.context(certificate) if is_encrypted else None
+        context = client_context(self.authority, certificate) if is_encrypted else None
         return request(self.ports[port], method, path, body, token, context, streams)
 
     def enable_etcd_users(self, send):

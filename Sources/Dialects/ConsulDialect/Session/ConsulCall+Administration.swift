@@ -146,7 +146,7 @@ extension ConsulCall {
     func auditUnknownToken() {
         let event = AuditEvent(
             api: ConsulAdministrators.name, action: "authenticate with a token", address: origin.address)
-        endpoint.server.settings.authorizer.audit.failed(event, because: ConsulFault.noToken.text)
+        endpoint.server.settings.authorizer.audit.loginFailed(event, because: ConsulFault.noToken.text)
     }
 }
 

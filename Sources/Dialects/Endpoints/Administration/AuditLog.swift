@@ -65,6 +65,7 @@ public final class AuditLog: Sendable {
 
     private let write: @Sendable (Entry) -> Void
     private let failures: Mutex<RateLimit> = Mutex(RateLimit())
+    private let failedLogins: Mutex<RateLimit> = Mutex(RateLimit())
     private let clientChanges: Mutex<RateLimit> = Mutex(RateLimit())
 
     public init(write: @escaping @Sendable (Entry) -> Void = { _ in }) { self.write = write }
@@ -78,7 +79,14 @@ public final class AuditLog: Sendable {
         write(Entry(event: event, failure: nil, omitted: omitted))
     }
 
-    /// Records an operation or login that was refused or failed.
+    /// Records a failed login. These have a rate limit of their own, so that a misconfigured client does not
+    /// hide refused operations.
+    package func loginFailed(_ event: AuditEvent, because reason: String, at now: NIODeadline = .now()) {
+        guard let omitted = failedLogins.withLock({ $0.admit(at: now) }) else { return }
+        write(Entry(event: event, failure: reason, omitted: omitted))
+    }
+
+    /// Records an operation that was refused or failed.
     package func failed(_ event: AuditEvent, because reason: String, at now: NIODeadline = .now()) {
         guard let omitted = failures.withLock({ $0.admit(at: now) }) else { return }
         write(Entry(event: event, failure: reason, omitted: omitted))

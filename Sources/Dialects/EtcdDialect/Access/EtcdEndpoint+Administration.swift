@@ -73,7 +73,7 @@ extension EtcdEndpoint {
 
     func auditFailedLogin(of name: String, from origin: ClientOrigin, _ reason: String) {
         let action = "log in as user \(AuditEvent.quoted(name))"
-        server.authorizer.audit.failed(
+        server.authorizer.audit.loginFailed(
             AuditEvent(api: EtcdAdministrators.name, action: action, address: origin.address), because: reason
         )
     }

@@ -8,7 +8,7 @@ extension UnaryCall {
         switch method {
         case .authEnable: submit(.enable(tokenKey: Self.drawnKey))
         case .authDisable: submit(.disable)
-        case .authenticate: onAuthenticate(try decode(EtcdAuthenticateRequest.self, message))
+        case .authenticate: try onAuthenticate(try decode(EtcdAuthenticateRequest.self, message))
         case .userAdd: try onUserAdd(try decode(EtcdAuthUserAddRequest.self, message))
         case .userDelete:
             submit(.deleteUser(bytes(try decode(EtcdAuthUserDeleteRequest.self, message).name)))
@@ -142,18 +142,20 @@ extension UnaryCall {
             })
     }
 
-    private func onAuthenticate(_ request: EtcdAuthenticateRequest) {
+    private func onAuthenticate(_ request: EtcdAuthenticateRequest) throws(EtcdFault) {
+        // This needs no quorum, so that a backup can still be taken from the last member of a cluster.
+        if try !endpoint.withRules({ _ in endpoint.access.rules.areEnabled }),
+            let token = endpoint.tokenOfOtherAdministrator(
+                name: request.name, password: request.password, from: origin)
+        {
+            return try respond(
+                EtcdAuthenticateResponse.with { $0.token = token },
+                revision: endpoint.refreshStatus().revision)
+        }
         readLinearizably(
             .other { call, reader in
                 let endpoint = call.endpoint
-                guard endpoint.access.rules.areEnabled else {
-                    guard
-                        let token = endpoint.tokenOfOtherAdministrator(
-                            name: request.name, password: request.password, from: call.origin)
-                    else { throw EtcdFault.authNotEnabled }
-                    return try call.respond(
-                        EtcdAuthenticateResponse.with { $0.token = token }, revision: try reader.revision())
-                }
+                guard endpoint.access.rules.areEnabled else { throw EtcdFault.authNotEnabled }
                 let name = call.bytes(request.name)
                 guard let user = try reader.users.user(name) else {
                     endpoint.auditFailedLogin(of: request.name, from: call.origin, "no such user")

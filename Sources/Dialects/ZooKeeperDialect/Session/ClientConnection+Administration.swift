@@ -38,7 +38,7 @@ extension ClientConnection {
     }
 
     func auditFailedLogin(scheme: some Collection<UInt8>) {
-        audit.failed(
+        audit.loginFailed(
             event("log in with scheme \(AuditEvent.quoted(bytes: scheme))"), because: "authentication failed")
     }
 

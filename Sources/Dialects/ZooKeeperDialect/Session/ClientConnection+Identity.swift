@@ -20,7 +20,12 @@ extension ClientConnection {
             let id = Array(user) + [UInt8(ascii: ":")] + Base64.encode(SHA1.hash(credentials))
             let held = actor.identities.reduce(id.count) { $0 + $1.id.count }
             guard held <= Self.identityBytes else { break }
-            if id == endpoint.settings.superDigest { becomeSuperuser() }
+            if id == endpoint.settings.superDigest {
+                becomeSuperuser()
+            } else if endpoint.settings.superDigest?.starts(with: id.prefix(user.count + 1)) == true {
+                // The scheme accepts any password, but this one was meant for the superuser.
+                auditFailedLogin(scheme: scheme)
+            }
             add(ClientIdentity(scheme: Self.digest, id: id))
             return .done
         default: break
