@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`synod chubby lock` and `synod consul lock` stop the job's whole process group before the lock passes on.
+"""`synod chubby lock` and `synod consul lock` stop all processes of the job before the lock passes on.
 
 With `--long`, the test also waits 45 s for the next holder of a Consul lock whose holder is cut off.
 """
@@ -56,11 +56,11 @@ def python(program: str, path: str) -> str:
 
 
 @contextlib.contextmanager
-def holder(lock: LockCommand, port: int, then: str = "wait") -> Iterator[tuple[Terminal, str, str]]:
+def holder(lock: LockCommand, port: int, then: str = "wait", wrapper: str = "") -> Iterator[tuple[Terminal, str, str]]:
     """A holder whose job has a worker in the background; also the lock's name and the probe's shell line."""
     with tempfile.NamedTemporaryFile(prefix="job") as file:
         name = os.path.basename(file.name)
-        with Terminal(None, *lock(name, f"{python(WORKER, file.name)} & {then}", port)) as first:
+        with Terminal(None, *lock(name, f"{wrapper} {python(WORKER, file.name)} & {then}", port)) as first:
             first.wait("^working")
             yield first, name, python(PROBE, file.name)
 
@@ -70,24 +70,24 @@ def expect_alone(command: list[str]) -> None:
     expect(done.stdout == "alone\n", f"the next job ran beside the first: {done.stderr[-200:]}")
 
 
-def signalled(lock: LockCommand, port: int, number: int) -> None:
-    with holder(lock, port) as (first, name, probe):
+def signalled(lock: LockCommand, port: int, number: int, wrapper: str = "") -> None:
+    with holder(lock, port, wrapper=wrapper) as (first, name, probe):
         first.process.send_signal(number)
         expect_alone(lock(name, probe, port))
         first.process.wait(30)
         until(10, lambda: "asked" in first.lines, f"the worker got no SIGTERM: {first.lines}")
 
 
-def leader_exits(lock: LockCommand, port: int) -> None:
-    with holder(lock, port, then="read line; echo got $line") as (first, name, probe):
+def leader_exits(lock: LockCommand, port: int, wrapper: str = "") -> None:
+    with holder(lock, port, then="read line; echo got $line", wrapper=wrapper) as (first, name, probe):
         first.type("input")
         expect_alone(lock(name, probe, port))
         expect(first.process.wait(30) == 0, f"the command failed: {first.lines}")
         until(10, lambda: "got input" in first.lines, f"the job did not read its standard input: {first.lines}")
 
 
-def killed(lock: LockCommand, port: int) -> None:
-    with holder(lock, port) as (first, _, probe):
+def killed(lock: LockCommand, port: int, wrapper: str = "") -> None:
+    with holder(lock, port, wrapper=wrapper) as (first, _, probe):
         first.kill()
         until(20, lambda: subprocess.run(["sh", "-c", probe], capture_output=True).returncode == 0, "the job outlives its holder")
 
@@ -110,6 +110,21 @@ def suspended(port: int) -> None:
         expect(first.process.wait(30) == 1, f"the holder does not report the loss: {first.lines}")
         expect_alone(["sh", "-c", probe])
         expect("asked" not in first.lines, "the job ran again without its lock")
+
+
+def frozen(port: int) -> None:
+    with holder(chubby_lock, port, wrapper="setsid --fork", then="sleep 90") as (first, name, probe):
+        first.process.send_signal(signal.SIGSTOP)
+        expect_alone(chubby_lock(name, probe, port))
+        first.process.send_signal(signal.SIGCONT)
+        expect(first.process.wait(30) == 1, f"the holder does not report the loss: {first.lines}")
+
+
+def inherited_child(lock: LockCommand, port: int) -> None:
+    """Bash makes the reader of a process substitution a child of the lock command, but it is not part of the job."""
+    line = f"exec {shlex.join(lock('inherited', 'echo job', port))} > >(cat; echo survived)"
+    done = subprocess.run(["bash", "-c", line], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30)
+    expect(done.stdout == "job\nsurvived\n", f"the reader was stopped: {done}")
 
 
 def on_terminal(lock: LockCommand, port: int, is_in_script: bool) -> None:
@@ -150,7 +165,8 @@ def main() -> int:
     with Cell(1, "--chubby-lease=6s", f"--listen-consul=127.0.0.1:{consul_port}") as cell:
         chubby_port = int(cell.cell_endpoints.split(":")[1])
         # The tests that wait for a lease to expire overlap with the others.
-        with ThreadPoolExecutor(3) as pool:
+        with ThreadPoolExecutor(4) as pool:
+            pool.submit(report.check, "chubby: the job of a frozen holder is killed before the lock passes on", frozen, chubby_port)
             pool.submit(report.check, "chubby: a suspended job is not resumed after its lock has expired", suspended, chubby_port)
             kinds = (("chubby", chubby_lock, chubby_port, chubby_relay_port), ("consul", consul_lock, consul_port, consul_relay_port))
             for kind, lock, port, relay_port in kinds:
@@ -161,6 +177,10 @@ def main() -> int:
                     report.check(f"{kind}: {number.name} stops the whole job first", signalled, lock, port, number)
                 report.check(f"{kind}: processes that the command leaves behind are stopped first", leader_exits, lock, port)
                 report.check(f"{kind}: the job dies with a holder that is killed", killed, lock, port)
+                report.check(f"{kind}: SIGTERM stops another process group first", signalled, lock, port, signal.SIGTERM, "timeout 60")
+                report.check(f"{kind}: a daemon is stopped first", leader_exits, lock, port, "setsid --fork")
+                report.check(f"{kind}: another process group dies with a holder that is killed", killed, lock, port, "timeout 60")
+                report.check(f"{kind}: a child that is older than the job is left alone", inherited_child, lock, port)
                 report.check(f"{kind}: the job uses the terminal", on_terminal, lock, port, False)
                 report.check(f"{kind}: the job uses the terminal of a script and returns it", on_terminal, lock, port, True)
     return report.close()

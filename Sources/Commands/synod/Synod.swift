@@ -20,6 +20,9 @@ enum Synod {
         }
         let invokedAs = CommandLine.arguments[0].split(separator: "/").last.map(String.init) ?? "synod"
         let arguments = Array(CommandLine.arguments.dropFirst())
+        if CommandLine.arguments.starts(with: JobWatchdog.command) {
+            exit(JobWatchdog.run(Array(arguments.dropFirst())))
+        }
         if invokedAs == "etcd" { ServeCommand(personality: .etcd).run(arguments) }
         if invokedAs == "etcdutl" { exit(SnapshotCommand.runAsTool(arguments)) }
         if invokedAs == "consul" { exit(ConsulCommand.run(arguments)) }

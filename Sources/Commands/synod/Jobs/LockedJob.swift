@@ -2,11 +2,11 @@ import Glibc
 
 /// Runs a command under a lock, for `synod chubby lock` and `synod consul lock`.
 ///
-/// The command leads a process group of its own, and `run` returns only when no process of that group is
-/// left. The group gets SIGTERM, and SIGKILL after the grace period, when
+/// The command leads a process group of its own, and `run` returns only when none of its descendants is
+/// left, in that group or outside it. They all get SIGTERM, and SIGKILL after the grace period, when
 /// - this process receives SIGTERM, SIGINT, SIGHUP or SIGQUIT,
 /// - the lock is lost, or would expire because it cannot be renewed, or
-/// - the command exits and leaves other processes of the group behind.
+/// - the command exits and leaves other processes behind.
 ///
 /// SIGKILL never comes later than the lock's expiry, whatever the grace period is.
 struct LockedJob {
@@ -69,20 +69,30 @@ struct LockedJob {
     func run(under lock: LockStatus, signals: Signals, report: (Interruption) -> Void) throws(UsageError)
         -> Outcome
     {
+        if !JobProcesses.adoptOrphans() {
+            writeAll(
+                "warning: cannot become a subreaper, so daemons that the job starts will keep running\n",
+                to: 2)
+        }
+        let unrelated = JobProcesses.currentDescendants()
         let leader = try ChildProcess(
             words, usesShell: usesShell, adding: variables, input: input, leadsGroup: true)
         let group = ProcessGroup(id: leader.id)
-        let watchdog = JobWatchdog(for: group)
+        var job = JobProcesses(group: group, holder: getpid(), unrelated: unrelated, watchdog: nil)
+        let watchdog = JobWatchdog(for: job)
+        job.watchdog = watchdog?.process.id
+        var deadline = lock.snapshot.expiry
+        watchdog?.setDeadline(deadline)
         if watchdog == nil {
             writeAll(
-                "warning: cannot start /bin/sh, so the job will keep running if this process is killed\n",
+                "warning: cannot start the watchdog, so the job will keep running if this process is killed\n",
                 to: 2)
         }
         let terminal = JobTerminal(for: group)
         defer {
             // A process that was forked during the last look at the group must not survive either.
             group.send(SIGKILL)
-            watchdog?.cancel()
+            watchdog?.cancel(isReaped: job.watchdog == nil)
             terminal.reclaim()
         }
         var wantsTerminal = terminal.isInteractive
@@ -93,30 +103,38 @@ struct LockedJob {
         while true {
             var stopSignal: Int32?
             var change: Int32 = 0
-            if status == nil, waitpid(leader.id, &change, WNOHANG | WUNTRACED) == leader.id {
-                if change & 0xFF == 0x7F { stopSignal = (change >> 8) & 0xFF } else { status = change }
-            }
-            if let status, !group.hasLiveMembers {
-                return Outcome(status: status, interruption: interruption)
+            // Adopted orphans are reaped here too.
+            while case let child = waitpid(-1, &change, WNOHANG | WUNTRACED), child > 0 {
+                let isStopped = change & 0xFF == 0x7F
+                if child == job.watchdog, !isStopped { job.watchdog = nil }
+                guard child == leader.id, status == nil else { continue }
+                if isStopped { stopSignal = (change >> 8) & 0xFF } else { status = change }
             }
 
             let (now, state) = (ContinuousClock.now, lock.snapshot)
-            let reason = reasonToStop(signal, state, at: now)
+            // Once the watchdog's deadline has passed, a renewal comes too late to save the job.
+            let isExpired = now >= deadline
+            if !isExpired, state.expiry > deadline {
+                deadline = state.expiry
+                watchdog?.setDeadline(deadline)
+            }
+            let reason = isExpired ? Interruption.lockExpiring : reasonToStop(signal, state, at: now)
             // A second Ctrl-C skips the rest of the grace period.
-            if now >= min(killTime ?? state.expiry, state.expiry) || killTime != nil && signal == SIGINT {
-                group.send(SIGKILL)
+            if isExpired || now >= killTime ?? deadline || killTime != nil && signal == SIGINT {
+                job.killAll()
             }
             if killTime == nil, reason != nil || status != nil {
                 killTime = now + grace
-                group.send(SIGTERM)
-                group.send(SIGCONT)
-                if status == nil, let reason {
+                job.send(SIGTERM)
+                job.send(SIGCONT)
+                if status == nil || isExpired && status == SIGKILL, let reason {
                     interruption = reason
                     report(reason)
                 }
             }
+            if let status, !job.isRunning { return Outcome(status: status, interruption: interruption) }
 
-            if isSuspended { group.send(SIGCONT) }
+            if isSuspended { job.send(SIGCONT) }
             if stopSignal == SIGTTIN || stopSignal == SIGTTOU { wantsTerminal = true }
             if wantsTerminal, terminal.lend() {
                 wantsTerminal = false
@@ -126,7 +144,7 @@ struct LockedJob {
             if isSuspended {
                 // Ctrl-Z also stops the renewals, so the job continues only after the lock has been checked
                 // again.
-                group.send(SIGSTOP)
+                job.send(SIGSTOP)
                 let hadTerminal = terminal.reclaim()
                 wantsTerminal = wantsTerminal || hadTerminal
                 // The terminal's signal reached only the job, and the shell waits for this process group to

@@ -142,7 +142,7 @@ struct ChubbyCommand: ParsableCommand {
             abstract: "Hold a file's lock while a command runs, or until a signal comes.",
             discussion:
                 "The command finds the sequencer in SYNOD_SEQUENCER and its generation in SYNOD_FENCE. "
-                + "It runs in its own process group, which gets SIGTERM and then SIGKILL before the lock can pass "
+                + "The command and all its descendants get SIGTERM and then SIGKILL before the lock can pass "
                 + "to another client."
         )
         @OptionGroup var options: CellOptions
