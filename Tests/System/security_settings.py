@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Security settings are enforced or stop the start, and no secret reaches a message."""
 
+import base64
 import contextlib
+import hashlib
 import http.client
 import json
 import os
@@ -21,6 +23,7 @@ from harness.servers import free_port, until
 from harness.terminal import Terminal
 
 SECRET = "hunter2-1234"
+DIGEST = base64.b64encode(hashlib.sha1(f"super:{SECRET}".encode()).digest()).decode()
 SERVER_NAME = "server.dc1.consul"
 
 
@@ -76,6 +79,9 @@ def consul_refusals(folder: str) -> None:
         ({**server, "acl": {"enabled": True, "default_policy": "Deny"}}, "acl.default_policy"),
         ({**server, "acl": {"enabled": True, "tokens": {"inital_management": SECRET}}}, "acl.tokens.inital_management"),
         ({**server, "verify_incoming": True}, "verify_incoming"),
+        ({**server, "verify_incoming_https": True}, "verify_incoming_https"),
+        ({**server, "tls": {"https": {"verify_incoming": True}}}, "tls.https.verify_incoming"),
+        ({**server, "tls": {"defaults": {"verify_incoming": True}, "internal_rpc": {"verify_incoming": False}}}, "verify_incoming"),
         ({**server, "retry_join": [f"provider=none secret_access_key={SECRET}"]}, "retry_join"),
         ({**client, "encrypt": SECRET}, "encrypt"),
         ({**client, "auto_encrypt": {"tls": True}}, "auto_encrypt.tls"),
@@ -109,13 +115,65 @@ def zookeeper_passwords(folder: str) -> None:
     with open(os.path.join(folder, "zoo.cfg"), "w", encoding="utf-8") as file:
         file.write(f"dataDir={folder}/zoo\nclientPortAddress=127.0.0.1\nclientPort={free_port()}\nadmin.serverPort={admin}\n"
                    f"#ssl.keyStore.password={SECRET}\nssl.trustStore.password={SECRET}\n"
-                   f"DigestAuthenticationProvider.superDigest=super:{SECRET}\n")
+                   f"DigestAuthenticationProvider.superDigest=super:{DIGEST}\n")
     with Terminal(folder, places.synod(), "zookeeper", "zoo.cfg") as process:
         until(30, lambda: "dataDir" in request(admin, "GET", "/commands/initial_configuration")[1], "no configuration")
         for command in ("initial_configuration", "configuration", "environment", "system_properties"):
             body = request(admin, "GET", f"/commands/{command}")[1]
-            expect(SECRET not in body, f"{command} shows a secret: {body}")
-        expect(SECRET not in "".join(process.lines), f"a secret is logged: {process.lines}")
+            expect(SECRET not in body and DIGEST not in body, f"{command} shows a secret: {body}")
+        log = "".join(process.lines)
+        expect(SECRET not in log and DIGEST not in log, f"a secret is logged: {log}")
+
+
+def serve_command(scheme: str = "http") -> list[str]:
+    """The command of a server with etcd's and ZooKeeper's APIs on free ports."""
+    client = f"{scheme}://127.0.0.1:{free_port()}"
+    return [places.synod(), "serve", "--apis=etcd,zookeeper", f"--data-dir=data{free_port()}",
+            f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
+            f"--listen-peer-urls=http://127.0.0.1:{free_port()}", f"--listen-zookeeper=127.0.0.1:{free_port()}"]
+
+
+def zookeeper_command(folder: str, lines: str = "") -> list[str]:
+    port = free_port()
+    with open(os.path.join(folder, f"{port}.cfg"), "w", encoding="utf-8") as file:
+        file.write(f"dataDir={folder}/zoo{port}\nclientPortAddress=127.0.0.1\nclientPort={port}\n"
+                   f"admin.enableServer=false\n{lines}")
+    return [places.synod(), "zookeeper", f"{port}.cfg"]
+
+
+def malformed_digests(folder: str) -> None:
+    flag, key = "--zookeeper-super-digest", "DigestAuthenticationProvider.superDigest"
+    for value in (f"super:{SECRET}", SECRET, "super:", "super:YWJj", f":{DIGEST}", f"a:b:{DIGEST}", f"super:{DIGEST[:-1]}"):
+        expect_refusal([*serve_command(), f"{flag}={value}"], folder, flag)
+    expect_refusal(zookeeper_command(folder, f"{key}=super:{SECRET}"), folder, key)
+    expect_refusal(zookeeper_command(folder), folder, key, SERVER_JVMFLAGS=f"-Dzookeeper.{key}=super:{SECRET}")
+
+
+def stores_without_tls(folder: str) -> None:
+    lines = "ssl.keyStore.location=key.pem\nssl.trustStore.location=trust.pem\n"
+    for flag in ("--zookeeper-key-store", "--zookeeper-trust-store"):
+        for command in (serve_command(), zookeeper_command(folder, lines)):
+            expect_refusal([*command, f"{flag}=store.pem"], folder, f"{flag} is not enforced")
+    with Terminal(folder, *zookeeper_command(folder, lines)) as process:
+        process.wait("ssl.keyStore.location has no effect")
+        process.wait("ssl.trustStore.location has no effect")
+        process.wait("ready to serve")
+
+
+def system_authorities(folder: str) -> None:
+    with Terminal(folder, *serve_command("https"), "--auto-tls", "--client-cert-auth") as process:
+        process.wait("--client-cert-auth without --trusted-ca-file trusts the system's CAs")
+        process.wait("ready to serve")
+
+
+def etcd_variables(folder: str) -> None:
+    with Terminal(folder, "env", "ETCD_CLIENT_CERT_AUTH=true", f"ETCD_AUTH_TOKEN={SECRET}", "ETCD_NAME=other",
+                  "ETCD_AUTO_TLS=0", *serve_command()) as process:
+        process.wait("ready to serve")
+        log = "".join(process.lines)
+        for name in ("CLIENT_CERT_AUTH", "AUTH_TOKEN"):
+            expect(f"ETCD_{name} is ignored" in log and f"SYNOD_{name}" in log, f"no warning of ETCD_{name}: {log}")
+        expect(not any(word in log for word in (SECRET, "ETCD_NAME", "ETCD_AUTO_TLS")), f"too much is logged: {log}")
 
 
 def expect_http_config(port: int) -> None:
@@ -218,6 +276,10 @@ def main() -> int:
         report.check("a Consul agent names the setting that it cannot enforce", consul_refusals, folder)
         report.check("a configuration file overrides no security setting", configuration_file, folder)
         report.check("ZooKeeper's AdminServer shows no password", zookeeper_passwords, folder)
+        report.check("a malformed super digest stops the start", malformed_digests, folder)
+        report.check("ZooKeeper's stores without a TLS port are refused, or logged for a zoo.cfg", stores_without_tls, folder)
+        report.check("client certificates without a CA file get a warning", system_authorities, folder)
+        report.check("etcd's security variables get a warning under the name synod", etcd_variables, folder)
         report.check("a server enforces http_config", server_http_config, folder)
         report.check("addresses and limits apply; a client agent enforces http_config and survives SIGHUP",
                      addresses_and_client, folder)

@@ -157,7 +157,7 @@ private let three = """
                     reconfigEnabled=true
                     readonlymode.enabled=true
                     4lw.commands.whitelist=stat, ruok
-                    DigestAuthenticationProvider.superDigest=super:abc=
+                    DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=
                     admin.serverPort=9000
                     admin.serverAddress=0.0.0.0
                     metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
@@ -172,7 +172,7 @@ private let three = """
         #expect(server.allowsReconfiguration && server.servesReadsAlone)
         // Who reads without a quorum looks for one by this word.
         #expect(server.answeredWords == ["stat", "ruok", "isro"])
-        #expect(server.superDigest == Array("super:abc=".utf8))
+        #expect(server.superDigest == Array("super:D/InIHSb7yEEbrWz8b9l71RjZJU=".utf8))
         #expect(it.zooKeeper.adminAddresses.map(\.text) == ["http://0.0.0.0:9000"])
         #expect(it.zooKeeper.metricsAddresses.map(\.text) == ["http://0.0.0.0:7000"])
         #expect(

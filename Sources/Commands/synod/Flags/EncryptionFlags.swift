@@ -56,6 +56,12 @@ struct EncryptionFlags {
         let wantsCertificates =
             GoSyntax.bool(values[self.wantsCertificates]) == true || settings.authorities != nil
         settings.clientCertificates = wantsCertificates ? .need : .none
+        if wantsCertificates, settings.authorities == nil, !urls.isEmpty {
+            notices.append(
+                "--\(self.wantsCertificates) without --\(authorities) trusts the system's CAs: a client "
+                    + "certificate from any of them is accepted, and all others are rejected; "
+                    + "set --\(authorities) to your own CA certificate")
+        }
         settings.clientLimits.revocationList = path(revocationList)
         settings.clientLimits.hostNames = values.list(hostNames)
         settings.clientLimits.commonNames = commonNames.map(values.list) ?? []

@@ -8,6 +8,8 @@ struct FlagValues: Equatable, Sendable {
     private(set) var given: [String: String] = [:]
     /// Sentences for the log.
     private(set) var notices: [String] = []
+    /// The flags whose values were translated from another product's configuration, such as a zoo.cfg.
+    private(set) var translated: Set<String> = []
     /// What holds where nothing is given, by the flag's own name.
     private let standards: [String: String]
 
@@ -39,6 +41,7 @@ struct FlagValues: Equatable, Sendable {
         given = line.values.merging(environmentValues) { onLine, _ in onLine }.merging(beneath) { own, _ in
             own
         }
+        translated = Set(beneath.keys).subtracting(line.values.keys).subtracting(environmentValues.keys)
         if let path = given["config-file"], !path.isEmpty {
             let ignored = given.keys.filter { $0 != "config-file" }.sorted()
             if !ignored.isEmpty {
@@ -61,6 +64,9 @@ struct FlagValues: Equatable, Sendable {
             notices += file.notices
         }
         try judge(flags)
+        if prefix != Personality.etcd.environmentPrefix {
+            warnOfEtcdVariables(in: environment, prefix: prefix, flags: flags)
+        }
     }
 
     subscript(_ name: String) -> String {
@@ -111,6 +117,24 @@ struct FlagValues: Equatable, Sendable {
             values[flag.name] = value
         }
         return values
+    }
+
+    /// Warns of etcd's security variables, which this command does not read. They do not stop the start,
+    /// because they may be meant for an etcd on the same machine.
+    private mutating func warnOfEtcdVariables(
+        in environment: [String: String], prefix: String, flags: [ServerFlag]
+    ) {
+        for flag in flags where flag.isSecuritySetting {
+            for suffix in flag.names.map(ServerFlag.environmentSuffix) {
+                let variable = "\(Personality.etcd.environmentPrefix)_\(suffix)"
+                guard let value = environment[variable], !value.isEmpty,
+                    !flag.isEquivalent(value, self[flag.name])
+                else { continue }
+                notices.append(
+                    "the security setting \(variable) is ignored, because this command does not run under the "
+                        + "name etcd; set \(prefix)_\(suffix) if it is meant for this server")
+            }
+        }
     }
 
     /// Refuses what would be unsafe to ignore and notes what is ignored.

@@ -1,5 +1,6 @@
 import Endpoints
 import TLS
+import TextForms
 import ZooKeeperDialect
 
 extension ZooKeeperFrontend {
@@ -20,7 +21,10 @@ extension ZooKeeperFrontend {
         unifiesPorts = values.isTrue("zookeeper-port-unification") && !addresses.isEmpty
         if !secureAddresses.isEmpty || unifiesPorts {
             encryption = try Self.encryption(values, &context.notices)
+        } else if !addresses.isEmpty {
+            try Self.reportUnusedStores(values, &context.notices)
         }
+        server.superDigest = try Self.superDigest(values)
         var authentication = AuthenticationSettings()
         authentication.takesCertificates =
             encryption.map { $0.clientCertificates != .none } ?? false
@@ -44,6 +48,45 @@ extension ZooKeeperFrontend {
 
     private static func given(_ flag: String, in values: FlagValues) -> String? {
         values[flag].isEmpty ? nil : values[flag]
+    }
+
+    /// Returns the superuser's digest, or throws if no password could match it. The message leaves out the
+    /// value, which is often the password itself.
+    private static func superDigest(_ values: FlagValues) throws(UsageError) -> [UInt8]? {
+        let flag = "zookeeper-super-digest"
+        guard let digest = given(flag, in: values).map({ Array($0.utf8) }) else { return nil }
+        let parts = digest.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
+        // A login is compared with the encoded form, so only the canonical encoding can match.
+        guard parts.count == 2, !parts[0].isEmpty,
+            let hash = try? Base64.decode(String(decoding: parts[1], as: UTF8.self)),
+            hash.count == 20, Base64.encode(hash).elementsEqual(parts[1])
+        else {
+            let source =
+                values.translated.contains(flag) ? "DigestAuthenticationProvider.superDigest" : "--\(flag)"
+            throw UsageError(
+                message: "\(source) is not a digest: expected NAME:HASH, where HASH is the output of "
+                    + "printf %s 'NAME:PASSWORD' | openssl sha1 -binary | base64")
+        }
+        return digest
+    }
+
+    /// Refuses a key store or trust store when no port has TLS. A zoo.cfg gets a warning instead, because
+    /// such files often keep the `ssl.*` keys without a secure port.
+    private static func reportUnusedStores(_ values: FlagValues, _ notices: inout [String]) throws(UsageError)
+    {
+        for (flag, key) in [
+            ("zookeeper-key-store", "ssl.keyStore.location"),
+            ("zookeeper-trust-store", "ssl.trustStore.location"),
+        ] where !values[flag].isEmpty {
+            guard values.translated.contains(flag) else {
+                throw UsageError(
+                    message: "--\(flag) is not enforced, because no ZooKeeper port has TLS; set "
+                        + "--listen-zookeeper-secure or --zookeeper-port-unification, or remove the flag")
+            }
+            notices.append(
+                "\(key) has no effect, because no ZooKeeper port has TLS; set secureClientPort or "
+                    + "client.portUnification to encrypt client connections")
+        }
     }
 
     private static func encryption(

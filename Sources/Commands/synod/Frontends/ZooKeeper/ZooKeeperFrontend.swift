@@ -65,8 +65,6 @@ struct ZooKeeperFrontend: Frontend {
         server.maxAnswerBytes = answer == 0 ? nil : answer
         let mirror = values["zookeeper-mirror"]
         if !mirror.isEmpty { server.mirror = mirror == "off" ? [] : Array(mirror.utf8) }
-        let digest = values["zookeeper-super-digest"]
-        server.superDigest = digest.isEmpty ? nil : Array(digest.utf8)
         installation.release = "synod-\(Versions.synod)"
         try takeSecurity(values, &context)
     }

@@ -53,6 +53,14 @@ struct AgentSecurity {
         serverName != nil ? "verify_server_hostname" : internalRPC.verifiesOutgoing ? "verify_outgoing" : nil
     }
 
+    /// The setting that asks for client certificates on HTTPS in particular; nil if there is none. A general
+    /// `verify_incoming` counts only if it does not also apply between servers.
+    var httpsVerificationSetting: String? {
+        guard https.verifiesIncoming else { return nil }
+        return ["tls.https.verify_incoming", "verify_incoming_https"].first { configuration.isTrue($0) }
+            ?? (internalRPC.verifiesIncoming ? nil : "verify_incoming")
+    }
+
     /// Whether any protocol asks for TLS 1.3. Synod has one minimum version for all of them.
     var requiresTLS13: Bool {
         AgentSecurityKey.tlsPaths("tls_min_version").contains {

@@ -129,7 +129,12 @@ struct AgentSettings {
 
     private mutating func takeHTTPS() throws(UsageError) {
         let addresses = try security.listenAddresses("https", defaultPort: -1)
-        guard !addresses.isEmpty else { return }
+        guard !addresses.isEmpty else {
+            guard let setting = security.httpsVerificationSetting else { return }
+            throw UsageError(
+                message: "\(setting) is not enforced without an HTTPS listener; set ports.https, cert_file, "
+                    + "key_file and ca_file, or remove the setting")
+        }
         let tls = security.https
         guard tls.certFile != nil else {
             throw UsageError(message: "ports.https needs cert_file and key_file")
