@@ -196,6 +196,36 @@ import Testing
         withExtendedLifetime(owners) {}
     }
 
+    @Test("no further job starts until the event loop has handled the results of earlier ones")
+    func waitsForDelivery() throws {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        defer { try? group.syncShutdownGracefully() }
+        let threads = NIOThreadPool(numberOfThreads: 1)
+        threads.start()
+        defer { try? threads.syncShutdownGracefully() }
+        let (pool, loop) = (ReadPool(threads, limit: 2), group.next())
+        let owners = (0..<10).map { _ in Owner() }
+        let started = Atomic<Int>(0)
+        let (gate, done) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
+        loop.execute { gate.wait() }
+        for owner in owners {
+            pool.submit(for: ObjectIdentifier(owner), deliveringTo: loop) {
+                started.add(1, ordering: .relaxed)
+                loop.execute { done.signal() }
+            }
+        }
+        // The only thread runs tasks in order, so each round lets it finish the jobs that are queued.
+        for _ in owners {
+            threads.submit { _ in done.signal() }
+            done.wait()
+        }
+        #expect(started.load(ordering: .relaxed) == 2)
+        gate.signal()
+        for _ in owners { done.wait() }
+        #expect(started.load(ordering: .relaxed) == owners.count)
+        withExtendedLifetime(owners) {}
+    }
+
     @Test("with threads to spare a client's jobs still come one after the other")
     func oneAtATime() throws {
         let threads = NIOThreadPool(numberOfThreads: 4)

@@ -282,6 +282,32 @@ def buffered_bytes(cluster: LimitedCluster) -> None:
         until(20, lambda: metric(ports.etcd, "synod_client_buffered_bytes") == 0, f"{name} stay counted")
 
 
+def concurrent_large_reads(cluster: LimitedCluster) -> None:
+    """Each kind of request asks for 150 MB in all, and no client reads its response."""
+    ports, member = cluster.ports[0], cluster.members[0]
+    for number in range(4):
+        expect(request(ports.consul, "PUT", f"/v1/kv/many/{number}", LARGE)[0] == 200, "a write failed")
+        member.gateway.put(f"m{number}", LARGE.decode())
+    recurse = b"GET /v1/kv/many?recurse HTTP/1.1\r\nHost: x\r\n"
+    body = b'{"key":"bQ==","range_end":"bg=="}'
+    before = resident_megabytes(member.process.pid, "VmHWM")
+    for name, port, data in (
+        ("compressed Consul reads", ports.consul, recurse + b"Accept-Encoding: gzip\r\n\r\n"),
+        ("JSON ranges", ports.etcd,
+         b"POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body)),
+    ):
+        with contextlib.ExitStack() as stack:
+            served = 0
+            for connection in [opened(stack, port, "127.0.0.4", data) for _ in range(70)]:
+                connection.settimeout(120)
+                with contextlib.suppress(ConnectionError):
+                    served += connection.recv(12) == b"HTTP/1.1 200"
+            expect(served > 0, f"none of the {name} was served")
+        grown = resident_megabytes(member.process.pid, "VmHWM") - before
+        expect(grown < 80, f"{name} raised the peak memory by {grown} MB")
+        until(20, lambda: metric(ports.etcd, "synod_client_buffered_bytes") == 0, f"{name} stay counted")
+
+
 def dns_queries(cluster: LimitedCluster) -> None:
     """The recursor never responds, so forwarded queries stay in progress for 2 s."""
     ports = cluster.ports[0]
@@ -316,6 +342,8 @@ def main() -> int:
         report.check("a limit that leaves no descriptors for the WAL stops the start", impossible_limit, cluster)
     with LimitedCluster(1, "--request-read-timeout=1s") as cluster:
         report.check("slow senders time out, while watches and idle connections stay", slow_senders, cluster)
+    with LimitedCluster(1, "--max-buffered-bytes=8000000") as cluster:
+        report.check("the memory of large reads does not grow with the connections", concurrent_large_reads, cluster)
     with socket.socket(type=socket.SOCK_DGRAM) as recursor:
         recursor.bind(("127.0.0.1", 0))
         with LimitedCluster(

@@ -39,7 +39,7 @@ final class LargeResponseQueue {
         isBuilding = true
         let (loop, build) = (desk.loop, job.build)
         let bound = NIOLoopBound((queue: self, job: job), eventLoop: loop)
-        desk.reads.submit(for: ObjectIdentifier(self)) {
+        desk.reads.submit(for: ObjectIdentifier(self), deliveringTo: loop) {
             let response = build()
             loop.execute { bound.value.queue.onBuilt(response, by: bound.value.job) }
         }

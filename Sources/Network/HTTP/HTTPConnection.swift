@@ -50,6 +50,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     private var isClosed = false
     private var timer: Scheduled<Void>?
     private var meter: HTTPRequestMeter?
+    private var uncompressed: PendingResponse?
     /// The end of a response waits until the client has read enough, and the next request waits behind it.
     private var isEndDeferred: Bool = false
     private var deferredEndPromise: EventLoopPromise<Void>?
@@ -119,6 +120,8 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
 
     private func abandon() {
         head = nil
+        uncompressed?.discard()
+        uncompressed = nil
         requests?.onAbandon()
     }
 
@@ -209,14 +212,15 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
             return respond(to: head, status, Gzip.compress(body), type: type, extra: extra)
         }
         responseHasBegun = true
-        let (connection, eventLoop) = (NIOLoopBound(self, eventLoop: context.eventLoop), context.eventLoop)
-        background.submit(for: ObjectIdentifier(self)) {
-            let compressed = Gzip.compress(body)
-            eventLoop.execute {
-                // Its client may be gone.
-                guard connection.value.head != nil else { return }
-                connection.value.respond(to: head, status, compressed, type: type, extra: extra)
-            }
+        let pending = PendingResponse(body, byteCount: body.count, meter: ConnectionMeter.of(context.channel))
+        uncompressed = pending
+        pending.convert(in: background, for: ObjectIdentifier(self), on: context.eventLoop) {
+            Gzip.compress($0)
+        } completion: { [self] compressed in
+            uncompressed = nil
+            // Its client may be gone.
+            guard self.head != nil else { return }
+            respond(to: head, status, compressed, type: type, extra: extra)
         }
     }
 

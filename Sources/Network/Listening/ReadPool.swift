@@ -1,4 +1,5 @@
 import Glibc
+import NIOCore
 import NIOPosix
 import Synchronization
 
@@ -9,9 +10,14 @@ import Synchronization
 package final class ReadPool: Sendable {
     package typealias Job = @Sendable () -> Void
 
+    private struct Entry {
+        let job: Job
+        let eventLoop: (any EventLoop)?
+    }
+
     private struct State {
         /// Jobs that wait, by client; a client that has one running is here also when it has none waiting.
-        var jobs: [ObjectIdentifier: [Job]] = [:]
+        var jobs: [ObjectIdentifier: [Entry]] = [:]
         /// Clients with jobs and none running, the one that has waited longest first.
         var ready: [ObjectIdentifier] = []
         var workers = 0
@@ -27,13 +33,19 @@ package final class ReadPool: Sendable {
         self.limit = limit
     }
 
-    package func submit(for client: ObjectIdentifier, _ job: @escaping Job) {
+    /// - Parameter eventLoop: the loop to which the job passes its result. The job counts as running until
+    ///   that loop has handled the result, so results cannot accumulate in the task queue of a busy loop,
+    ///   where no memory limit counts them.
+    package func submit(
+        for client: ObjectIdentifier, deliveringTo eventLoop: (any EventLoop)? = nil, _ job: @escaping Job
+    ) {
+        let entry = Entry(job: job, eventLoop: eventLoop)
         let startsWorker = state.withLock { state in
             if state.jobs[client] == nil {
-                state.jobs[client] = [job]
+                state.jobs[client] = [entry]
                 state.ready.append(client)
             } else {
-                state.jobs[client]!.append(job)
+                state.jobs[client]!.append(entry)
             }
             guard state.workers < limit, !state.ready.isEmpty else { return false }
             state.workers += 1
@@ -45,22 +57,26 @@ package final class ReadPool: Sendable {
 
     /// Runs one job and then queues for a thread again, so that pools that share the threads take turns.
     private func schedule(after finished: ObjectIdentifier?) {
-        guard let (client, job) = next(after: finished) else { return }
+        guard let (client, entry) = next(after: finished) else { return }
         threads.submit { [self] state in
             // The system lets a thread that never sleeps keep its core for milliseconds, while a write waits.
             if finished != nil { sched_yield() }
-            job()
-            guard state == .cancelled else { return schedule(after: client) }
+            entry.job()
+            guard state == .cancelled else {
+                guard let eventLoop = entry.eventLoop else { return schedule(after: client) }
+                // An event loop runs its tasks in order, so this one follows the job's result.
+                return eventLoop.execute { self.schedule(after: client) }
+            }
             // A pool that is shutting down runs its jobs as well, on the thread that submits them.
             var last = client
-            while let (client, job) = next(after: last) {
-                job()
+            while let (client, entry) = next(after: last) {
+                entry.job()
                 last = client
             }
         }
     }
 
-    private func next(after finished: ObjectIdentifier?) -> (ObjectIdentifier, Job)? {
+    private func next(after finished: ObjectIdentifier?) -> (ObjectIdentifier, Entry)? {
         state.withLock { state in
             if let finished {
                 if state.jobs[finished]!.isEmpty {

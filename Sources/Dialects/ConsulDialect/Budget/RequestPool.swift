@@ -1,5 +1,6 @@
 import Coordination
 import Listening
+import NIOCore
 import NIOPosix
 import Synchronization
 
@@ -58,8 +59,10 @@ final class RequestPool: Sendable {
     ///
     /// - Parameter isAdmitted: true for a blocking query that has woken up. One change can wake any number of
     ///   them, and the connection limit already bounds that number, so a full queue does not refuse them.
+    /// - Parameter eventLoop: the loop to which `completion` passes a large result; see `ReadPool.submit`.
     func run<Value>(
         in queue: Queue, scope: Scope = .all, isAdmitted: Bool = false,
+        deliveringTo eventLoop: (any EventLoop)? = nil,
         _ job: @escaping @Sendable (any OrderedReader, RequestBudget) throws -> Value,
         completion: @escaping @Sendable (Result<Value, any Error>) -> Void
     ) {
@@ -77,7 +80,7 @@ final class RequestPool: Sendable {
         guard isAccepted else { return completion(.failure(Self.queueFull)) }
         let ticket = Ticket()
         let pool = queue == .reads ? reads : queue == .writes ? writes : dns
-        pool.submit(for: ObjectIdentifier(ticket)) { [self] in
+        pool.submit(for: ObjectIdentifier(ticket), deliveringTo: eventLoop) { [self] in
             let result = Result { try perform(job, scope) }
             state.withLock { state in
                 state.lengths[queue, default: 0] -= 1

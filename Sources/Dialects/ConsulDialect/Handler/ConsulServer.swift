@@ -44,6 +44,8 @@ public final class ConsulServer: Sendable {
     let access: AccessDesk
     /// For what would keep an event loop too long.
     let reads: ReadPool
+    /// A pool of its own, so that finished responses do not wait in memory behind all queued reads.
+    private let compression: ReadPool
     let pool: RequestPool
     /// The bytes that all snapshot uploads in progress have reserved.
     let snapshotUploadBytes: Mutex<Int> = Mutex(0)
@@ -63,6 +65,7 @@ public final class ConsulServer: Sendable {
         programs = ScriptPermission(trustsCatalog: settings.scripts == .all)
         access = AccessDesk(settings.access, datacenter: settings.datacenter)
         reads = ReadPool(background, limit: Self.concurrentReads)
+        compression = ReadPool(background, limit: Self.concurrentReads)
         pool = RequestPool(
             service: service, limits: settings.requestLimits, reads: reads, threads: background)
     }
@@ -76,7 +79,7 @@ public final class ConsulServer: Sendable {
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(
             withErrorHandling: true, withOutboundHeaderValidation: false)
         try channel.pipeline.syncOperations.addHandler(
-            HTTPConnection(.init(background: reads)) { ConsulRequests(on: $0, endpoint) })
+            HTTPConnection(.init(background: compression)) { ConsulRequests(on: $0, endpoint) })
     }
 
     /// Tells the time by which sessions end, while this process leads.

@@ -254,7 +254,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
         nonisolated(unsafe) let (call, job, finish) = (self, job, finish)
         let (eventLoop, isRead) = (endpoint.eventLoop, method == .GET)
         endpoint.server.pool.run(
-            in: isRead ? .reads : .writes, scope: poolScope, isAdmitted: firstIndex != nil
+            in: isRead ? .reads : .writes, scope: poolScope, isAdmitted: firstIndex != nil,
+            deliveringTo: eventLoop
         ) {
             view, budget -> Value in
             // A write takes effect even if its client does not wait for the response.

@@ -80,7 +80,7 @@ extension ConsulCall {
                 || results.reduce(0, { $0 + $1.byteCount }) > Self.mostInlineBytes
         else { return .json(body()) }
         let (kept, isPretty) = (NIOLoopBound(self, eventLoop: endpoint.eventLoop), query.contains("pretty"))
-        endpoint.server.reads.submit(for: ObjectIdentifier(self)) {
+        endpoint.server.reads.submit(for: ObjectIdentifier(self), deliveringTo: endpoint.eventLoop) {
             let encoded = body().encoded(isPretty: isPretty)
             kept.eventLoop.execute {
                 var answer = ConsulAnswer(body: .raw(encoded))

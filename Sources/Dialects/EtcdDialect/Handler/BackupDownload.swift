@@ -107,7 +107,7 @@ final class BackupDownload {
         guard let connection else { return }
         isProducing = true
         let download = NIOLoopBound((self, `continue`), eventLoop: endpoint.eventLoop)
-        endpoint.server.reads.submit(for: ObjectIdentifier(connection)) {
+        endpoint.server.reads.submit(for: ObjectIdentifier(connection), deliveringTo: endpoint.eventLoop) {
             let result = Result { try body() }
             download.eventLoop.execute {
                 let (download, `continue`) = download.value

@@ -1,4 +1,5 @@
 import GRPC
+import Listening
 import NIOCore
 
 /// A call that came as JSON over HTTP: to its receiver it looks like one over gRPC.
@@ -13,7 +14,7 @@ final class GatewayCall: GRPCCall {
     /// The response of a unary call, until its status is known.
     private var response: [UInt8]?
     /// A response that comes in pieces, and whose JSON another thread makes.
-    private var large: LargeResponse?
+    private var large: PendingResponse?
     private var streamHasBegun = false
     private var isOver = false
     private var deadline: (at: NIODeadline, timer: Scheduled<Void>)?
@@ -110,6 +111,7 @@ final class GatewayCall: GRPCCall {
         guard !isOver else { return }
         isOver = true
         deadline?.timer.cancel()
+        large?.discard()
         let receiver = receiver
         self.receiver = nil
         receiver?.cancelled()
@@ -135,7 +137,7 @@ final class GatewayCall: GRPCCall {
     func begin(byteCount: Int) {
         guard !isOver, let handler else { return }
         precondition(!isStream, "only a unary call has a large response")
-        large = LargeResponse(byteCount: byteCount, method.transcoder, handler.background)
+        large = PendingResponse(byteCount: byteCount, meter: handler.meter)
     }
 
     func append(_ piece: [UInt8]) {
@@ -148,7 +150,10 @@ final class GatewayCall: GRPCCall {
             return finish(status, asUnary: method.kind == .unary)
         }
         receiver = nil
-        large.transcode(for: connection, on: handler.eventLoop) { [self] json in
+        let transcoder = method.transcoder
+        large.convert(in: handler.background, for: connection, on: handler.eventLoop) { message in
+            message.withUnsafeBytes { transcoder.response($0) }
+        } completion: { [self] json in
             guard !isOver else { return }
             self.large = nil
             response = json
@@ -165,6 +170,7 @@ final class GatewayCall: GRPCCall {
         guard !isOver else { return }
         isOver = true
         deadline?.timer.cancel()
+        large?.discard()
         receiver = nil
         if !asUnary {
             finishStream(status)

@@ -6,6 +6,7 @@ import NIOHTTP1
 protocol GatewayConnection: AnyObject {
     var maxMessageBytes: Int { get }
     var background: ReadPool { get }
+    var meter: ConnectionMeter? { get }
     var eventLoop: any EventLoop { get }
     /// Written and not yet taken by the kernel.
     var unwrittenBytes: Int { get }

@@ -32,6 +32,7 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
     private var bodyLimit: Int { maxMessageBytes / 3 * 4 + (64 << 10) }
     var maxMessageBytes: Int { endpoint.limits.requestBytes + (512 << 10) }
     var background: ReadPool { endpoint.server.reads }
+    var meter: ConnectionMeter? { connection.channel.flatMap { ConnectionMeter.of($0) } }
     var eventLoop: any EventLoop { endpoint.eventLoop }
 
     // MARK: The connection

@@ -21,7 +21,7 @@ final class WebSocketHandler: ChannelInboundHandler, GatewayConnection {
     private var context: ChannelHandlerContext!
     private var call: GatewayCall?
     private var isClosing = false
-    private var meter: ConnectionMeter?
+    private(set) var meter: ConnectionMeter?
     private(set) var unwrittenBytes = 0
 
     init(endpoint: EtcdEndpoint, maxMessageBytes: Int, bodyLimit: Int) {

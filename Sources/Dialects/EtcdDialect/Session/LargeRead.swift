@@ -134,7 +134,7 @@ final class LargeRead {
         isWorking = true
         // The call, which owns this, lives until its job is done.
         let kept = NIOLoopBound((self, call, `continue`), eventLoop: call.endpoint.eventLoop)
-        call.endpoint.server.reads.submit(for: call.connection) {
+        call.endpoint.server.reads.submit(for: call.connection, deliveringTo: kept.eventLoop) {
             let result = Result { try body() }
             kept.eventLoop.execute {
                 let (read, call, `continue`) = kept.value

@@ -202,7 +202,7 @@ final class UnaryCall: EtcdCall, TurnReader {
         stage = .nothing
         let header = endpoint.header
         let kept = NIOLoopBound(self, eventLoop: endpoint.eventLoop)
-        endpoint.server.reads.submit(for: connection) {
+        endpoint.server.reads.submit(for: connection, deliveringTo: endpoint.eventLoop) {
             let message = Result {
                 var writer = ProtobufWriter()
                 try writer.outcome(outcome, header: header)

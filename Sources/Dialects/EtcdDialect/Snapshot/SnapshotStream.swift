@@ -86,7 +86,7 @@ final class SnapshotStream: EtcdCall {
     ) {
         isProducing = true
         let stream = NIOLoopBound((self, `continue`), eventLoop: endpoint.eventLoop)
-        endpoint.server.reads.submit(for: connection) {
+        endpoint.server.reads.submit(for: connection, deliveringTo: endpoint.eventLoop) {
             let result = Result { try body() }
             stream.eventLoop.execute {
                 let (stream, `continue`) = stream.value

@@ -121,7 +121,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
         _ body: @escaping @Sendable () throws -> ZooKeeperReply
     ) {
         let waiting = NIOLoopBound(connection, eventLoop: eventLoop)
-        server.reads.submit(for: ObjectIdentifier(connection)) { [self] in
+        server.reads.submit(for: ObjectIdentifier(connection), deliveringTo: eventLoop) { [self] in
             let reply = Result { try body() }
             eventLoop.execute {
                 self.traffic.readClock()

@@ -55,6 +55,7 @@ package final class ConnectionMeter: ChannelDuplexHandler {
     /// Bytes of incomplete requests that arrived after the last call of `setHeldBytes`.
     package private(set) var unparsedBytes: Int = 0
     private var heldBytes: Int = 0
+    private var pendingResponseBytes: Int = 0
     /// An upper bound of the written bytes that the kernel has not taken.
     private var unsentBytes: Int = 0
     private var countedBytes: Int = 0
@@ -225,11 +226,18 @@ package final class ConnectionMeter: ChannelDuplexHandler {
         count()
     }
 
+    /// Reports the size of the connection's `PendingResponse`. As with `setHeldBytes`, the connection never
+    /// closes during this call.
+    func setPendingResponseBytes(_ bytes: Int) {
+        pendingResponseBytes = bytes
+        count()
+    }
+
     /// The bytes that the protocol's handlers hold, as far as the meter knows.
     package var inputBytes: Int { heldBytes + unparsedBytes }
 
     private func count() {
-        let bytes = (inputBytes + unsentBytes) & ~(Self.stepBytes - 1)
+        let bytes = (inputBytes + pendingResponseBytes + unsentBytes) & ~(Self.stepBytes - 1)
         guard bytes != countedBytes, let entry else { return }
         countedBytes = bytes
         if !limiter.table.setBytes(bytes, of: entry) { isEvicted = true }
