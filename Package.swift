@@ -476,6 +476,14 @@ func swiftSettings(of floor: Floor) -> [SwiftSetting] {
 
 func path(_ floor: Floor) -> String { "Sources/\(floor.in!.rawValue)/\(floor.name)" }
 
+/// Tests are in the folder that has the target they are named after. Tests of the whole package are in `Tests` itself.
+func testPath(_ floor: Floor) -> String {
+    let tested = (floors + [command]).first {
+        floor.name.lowercased().hasPrefix($0.name.lowercased() + "test")
+    }
+    return ["Tests", tested?.in?.rawValue, floor.name].compactMap { $0 }.joined(separator: "/")
+}
+
 func target(_ floor: Floor) -> Target {
     check(floor)
     return .target(
@@ -494,14 +502,14 @@ func testTarget(_ floor: Floor) -> Target {
     if floor.name == "FuzzTests", let fuzzRuntime { return fuzzTarget(floor, runtime: fuzzRuntime) }
     return .testTarget(
         name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        exclude: stories[floor.name] ?? (floor.name == "FuzzTests" ? ["Driver"] : []),
+        path: testPath(floor), exclude: stories[floor.name] ?? (floor.name == "FuzzTests" ? ["Driver"] : []),
         swiftSettings: settings)
 }
 
 func fuzzTarget(_ floor: Floor, runtime: String) -> Target {
     .executableTarget(
         name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: "Tests/\(floor.name)", exclude: ["Suites"], swiftSettings: settings,
+        path: testPath(floor), exclude: ["Suites"], swiftSettings: settings,
         linkerSettings: [.unsafeFlags(["-Xlinker", runtime]), .linkedLibrary("stdc++")])
 }
 
@@ -509,7 +517,7 @@ func testSupportTarget(_ floor: Floor) -> Target {
     check(floor)
     return .target(
         name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: "Tests/\(floor.name)", swiftSettings: settings)
+        path: testPath(floor), swiftSettings: settings)
 }
 
 func executableTarget(_ floor: Floor) -> Target {

@@ -43,9 +43,10 @@ import Testing
         }
         // What tests the built program or the libraries from outside stands on no floor.
         let fromOutside = ["Compatibility", "Conformance", "Mutations", "System"]
-        #expect(
-            try names(in: "Tests").filter { !fromOutside.contains($0) }
-                == floors.all.filter(\.isTest).map(\.name).sorted())
+        let groups = Set(floors.all.compactMap(\.folder))
+        let tests = try names(in: "Tests").filter { !fromOutside.contains($0) }
+            .flatMap { groups.contains($0) ? try names(in: "Tests/\($0)") : [$0] }
+        #expect(tests.sorted() == floors.all.filter(\.isTest).map(\.name).sorted())
     }
 
     /// Modules of the toolchain, and the lowest floor that may import them.

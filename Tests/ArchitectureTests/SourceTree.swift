@@ -10,8 +10,13 @@ struct SourceTree {
         let code: [String]
 
         var name: String { String(path.split(separator: "/").last ?? "") }
-        /// `Replica` in `Sources/Cluster/Replica/Replica.swift`, and `ReplicaTests` in `Tests/ReplicaTests/Cluster.swift`.
-        var target: String { String(path.split(separator: "/")[path.hasPrefix("Sources/") ? 2 : 1]) }
+        /// `Replica` in `Sources/Cluster/Replica/Replica.swift`, and `FuzzTests` in `Tests/FuzzTests/FuzzTarget.swift`.
+        var target: String {
+            let parts = path.split(separator: "/")
+            let isUngrouped =
+                parts[0] == "Tests" && (parts[1].hasSuffix("Tests") || parts[1] == "Compatibility")
+            return String(parts[isUngrouped ? 1 : 2])
+        }
     }
 
     let root: URL

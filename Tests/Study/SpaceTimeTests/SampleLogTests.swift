@@ -8,7 +8,7 @@ private enum SampleLogs {
     /// neither is there.
     static var folder: URL? {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
+            .deletingLastPathComponent().deletingLastPathComponent()
         let named = ProcessInfo.processInfo.environment["SYNOD_SHARED_DATA"].map { URL(filePath: $0) }
         let folder = (named ?? root.deletingLastPathComponent().appending(path: "shared/data")).appending(
             path: "shiviz")

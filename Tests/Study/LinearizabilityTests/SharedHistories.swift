@@ -7,7 +7,7 @@ struct SharedHistories {
     /// `SYNOD_SHARED_DATA`, or the folder `shared/data` beside the package; `nil` where neither is there.
     static var folder: URL? {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
+            .deletingLastPathComponent().deletingLastPathComponent()
         let named = ProcessInfo.processInfo.environment["SYNOD_SHARED_DATA"].map { URL(filePath: $0) }
         let folder = (named ?? root.deletingLastPathComponent().appending(path: "shared/data"))
             .appending(path: "linearizability")

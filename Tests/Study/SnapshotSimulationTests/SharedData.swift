@@ -7,7 +7,7 @@ struct SharedData {
     /// `SYNOD_SHARED_DATA`, or the folder `shared/data` beside the package; `nil` where neither is there.
     static var shared: URL? {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
+            .deletingLastPathComponent().deletingLastPathComponent()
         var places = [root.deletingLastPathComponent().appending(path: "shared/data/chandy-lamport")]
         if let named = ProcessInfo.processInfo.environment["SYNOD_SHARED_DATA"] {
             places = [URL(filePath: named).appending(path: "chandy-lamport"), URL(filePath: named)]
