@@ -2,7 +2,7 @@
 import PackageDescription
 
 // The load of `make bench` that h2load cannot give, since that sends the same bytes with every request: puts and
-// ranges of many keys. See docs/benchmarks.md.
+// ranges of many keys. See docs/reference/benchmarks.md.
 
 /// `SYNOD_STRICT=1` makes every warning an error.
 let settings: [SwiftSetting] =

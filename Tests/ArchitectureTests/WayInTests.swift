@@ -5,7 +5,7 @@ import Testing
 @Suite("The way in") struct WayInTests {
     private let tree = SourceTree.package
     private let floors = Floors.package
-    private let page = "docs/where-to-add.md"
+    private let page = "docs/internals/where-to-add.md"
 
     @Test("every path on the page of recipes is there")
     func paths() {

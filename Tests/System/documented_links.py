@@ -63,8 +63,8 @@ def named_pages():
 
 
 def one_page():
-    lines = len((ROOT / "docs/architecture.md").read_text(encoding="utf-8").splitlines())
-    expect(lines <= ARCHITECTURE_LINES_LIMIT, f"it has {lines} lines; depth belongs in docs/inside")
+    lines = len((ROOT / "docs/internals/architecture.md").read_text(encoding="utf-8").splitlines())
+    expect(lines <= ARCHITECTURE_LINES_LIMIT, f"it has {lines} lines; depth belongs in docs/internals")
 
 
 def main():

@@ -16,7 +16,7 @@ from harness import places
 from harness.browser import SCREENS, Browser
 from harness.report import Report, Skip, expect
 
-# What is shown, and the event at which it is photographed for docs/lab.md.
+# What is shown, and the event at which it is photographed for docs/guides/lab.md.
 RUNS = {
     "snapshot": (["snapshot-tokens", "--processes", "4", "--steps", "36", "--initiators", "1,3", "--seed", "5"], 24),
     "paxos": (["paxos-duel", "--seed", "3"], 30),

@@ -12,7 +12,7 @@ struct GroupCommand: ParsableCommand {
         abstract: "Make programs in any language members of groups.",
         discussion: """
             It runs beside the programs, which say over gRPC what they want to join. Whoever reaches the address can. The interface
-            is group.proto and program.proto: see docs/groups.md. synod group go-on NAME has a group that waits go on with those
+            is group.proto and program.proto: see docs/guides/groups.md. synod group go-on NAME has a group that waits go on with those
             who are left.
             """)
 

@@ -6,7 +6,7 @@ import TextForms
 
 /// What one process does and hears, written down while it runs. `synod lab view` makes a diagram of the journals of all.
 ///
-/// Each event is an object of JSON on a line of its own; docs/lab.md names its members. Lines leave for the disk ten times a second,
+/// Each event is an object of JSON on a line of its own; docs/guides/lab.md names its members. Lines leave for the disk ten times a second,
 /// on another thread: who is killed loses the last of them.
 ///
 /// Lives on the host's event loop.

@@ -1,6 +1,6 @@
 import TextForms
 
-/// One line of a journal: an object of JSON. docs/lab.md names its members.
+/// One line of a journal: an object of JSON. docs/guides/lab.md names its members.
 struct JournalEntry {
     private static let members = [
         "run", "name", "process", "at", "event", "kind", "sent", "to", "label", "received", "cut",

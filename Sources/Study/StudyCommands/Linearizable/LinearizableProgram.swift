@@ -14,7 +14,7 @@ struct LinearizableProgram {
         read, write, cas; get, put, append; enqueue, dequeue; acquire, release; txn
           --initial V     what registers and keys begin with, such as 0; a map such as '{:x 1 :y 2}' gives each its own
           --model-program COMMAND
-                          a model of your own, in any language: a program that answers lines of JSON (docs/histories.md)
+                          a model of your own, in any language: a program that answers lines of JSON (docs/guides/histories.md)
           --model-timeout S
                           seconds that such a program may take for an answer (default 30)
           --keyed         each operation is about one of several objects: the value is [KEY VALUE], or KEY stands before it

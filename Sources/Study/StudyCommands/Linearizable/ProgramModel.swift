@@ -2,7 +2,7 @@ import Linearizability
 import Synchronization
 import TextForms
 
-/// A model that a program in any language gives, by lines of JSON. docs/histories.md has their members.
+/// A model that a program in any language gives, by lines of JSON. docs/guides/histories.md has their members.
 ///
 /// ```
 ///   checker                                                      program

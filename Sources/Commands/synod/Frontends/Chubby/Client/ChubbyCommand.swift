@@ -7,7 +7,7 @@ import SynodClient
 struct ChubbyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "synod chubby", abstract: "Read, write, lock and watch the files of a cell.",
-        discussion: "A path is /ls/CELL/…, and /ls/local is the cell at --endpoints. See docs/chubby.md.",
+        discussion: "A path is /ls/CELL/…, and /ls/local is the cell at --endpoints. See docs/guides/chubby.md.",
         subcommands: [
             Ls.self, Cat.self, Put.self, Mkdir.self, Rm.self, StatVerb.self, Acl.self, Lock.self, Check.self,
             WatchNode.self,

@@ -16,7 +16,7 @@ struct ProxyCommand: ParsableCommand {
         abstract: "Serve a cell's clients in its place, and keep their renewals and reads from it.",
         discussion: """
             Whoever reaches the address acts as the proxy's principal. The sessions of its clients end with the proxy. \
-            See docs/chubby.md.
+            See docs/guides/chubby.md.
             """)
 
     @OptionGroup var options: CellOptions
