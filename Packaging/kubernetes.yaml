@@ -1,10 +1,11 @@
-# Three members, each with a disk of its own. Clients reach them at synod-client:2379 (etcd's) and :2181 (ZooKeeper's).
+# A Synod cluster of three members, each with its own volume. Clients connect to synod-client:2379 for the etcd API and to
+# synod-client:2181 for the ZooKeeper API. TLS and authentication are off; see docs/operations/deploying.md.
 apiVersion: v1
 kind: Service
 metadata: {name: synod, labels: {app: synod}}
 spec:
   clusterIP: None
-  # Members look for each other before any of them is ready.
+  # Members must resolve each other's names before any of them is ready.
   publishNotReadyAddresses: true
   selector: {app: synod}
   ports:
@@ -32,7 +33,7 @@ metadata: {name: synod}
 spec:
   serviceName: synod
   replicas: 3
-  # A cluster forms once all its first members are there.
+  # The cluster bootstraps only when all initial members are running, so the pods must start together.
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: synod}}
   template:
@@ -73,7 +74,7 @@ spec:
             periodSeconds: 5
           livenessProbe:
             httpGet: {path: /livez, port: 2379}
-            # A member may read a long log before it listens.
+            # A member may have to replay a long WAL before it accepts connections.
             initialDelaySeconds: 60
             periodSeconds: 10
             failureThreshold: 6
