@@ -1,8 +1,9 @@
-# Rules for Prometheus. They read what etcd's have too, by the same names, so that both can be watched by one set.
+# Prometheus alert rules for Synod. They use etcd's metric names, so they also work for etcd clusters.
+# Give each cluster its own scrape job. docs/operations/monitoring.md explains each alert.
 groups:
   - name: synod
     rules:
-      # Targets that have answered as members, whatever their job is called, for as long as they are scraped.
+      # `up` of every target that has reported as a member, whatever its job is called, for as long as it is scraped.
       - record: synod:up
         expr: up and on (job, instance) (etcd_server_has_leader or on (job, instance) last_over_time(synod:up[1h]))
       - alert: SynodHasNoLeader
@@ -10,46 +11,72 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader: it answers no writes, and reads only with consistency s"
+          summary: "{{ $labels.instance }} has no leader"
+          description: >-
+            This member cannot serve writes or linearizable reads. Its log lists the members that it reaches. Start the
+            members that are down, or repair the network between the peer ports.
       - alert: SynodLosesQuorum
         expr: sum by (job) (synod:up) < count by (job) (synod:up) and sum by (job) (synod:up) <= floor(count by (job) (synod:up) / 2) + 1
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: one failure more, or none, and nothing can be written"
+          summary: "Quorum of {{ $labels.job }} is lost or at risk"
+          description: >-
+            So many members are down that writes have stopped, or that one more failure stops them. Start or replace the
+            members that are down, and do not restart any other member.
       - alert: SynodChangesLeaders
         expr: increase(etcd_server_leader_changes_seen_total[15m]) >= 4
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has seen {{ $value }} changes of the leader within 15 minutes"
+          summary: "{{ $labels.instance }} has seen frequent leader changes"
+          description: >-
+            The leader changed {{ $value | humanize }} times in 15 minutes, and writes pause during each election. Look
+            for restarts, slow disks, CPU starvation and network latency. On a slow network, raise --election-timeout.
       - alert: SynodLogDiskIsSlow
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: one sync of the log in a hundred takes {{ $value }} s or more"
+          summary: "WAL fsync is slow on {{ $labels.instance }}"
+          description: >-
+            The 99th percentile of WAL fsync latency is {{ $value | humanizeDuration }}. Every write waits for an fsync
+            on a quorum. Move other I/O off this disk, or put the WAL on a faster one.
       - alert: SynodStoreFillsUp
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota; at the quota puts are refused"
+          summary: "The store of {{ $labels.instance }} is close to its quota"
+          description: >-
+            The store uses {{ $value | humanizePercentage }} of its quota. At the quota, the NOSPACE alarm stops the
+            writes of all APIs. Delete data and compact the history, or raise --quota-backend-bytes.
       - alert: SynodProposalsFail
         expr: rate(etcd_server_proposals_failed_total[15m]) > 0.1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} answers {{ $value }} writes a second with an error of the cluster"
+          summary: "Writes are failing on {{ $labels.instance }}"
+          description: >-
+            {{ $value | humanize }} proposals per second end with an error. Check for a missing leader, leader changes
+            and overload, and run etcdctl alarm list.
       - alert: SynodPeersAreFar
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.15
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} needs {{ $value }} s to {{ $labels.To }} and back"
+          summary: "Peer latency is high from {{ $labels.instance }} to member {{ $labels.To }}"
+          description: >-
+            The 99th percentile of the round-trip time is {{ $value | humanizeDuration }}, which slows writes and
+            linearizable reads. Check the network and the load of both members. If the latency is expected, raise
+            --heartbeat-interval and --election-timeout.
       - alert: SynodRunsOutOfDescriptors
         expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) synod:up
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its descriptors open"
+          summary: "{{ $labels.instance }} is running out of file descriptors"
+          description: >-
+            The process has {{ $value | humanizePercentage }} of its file descriptors open. At its connection limit it
+            refuses new clients. Look for a client that leaks connections, or raise the limit of open files
+            (LimitNOFILE) and restart.
