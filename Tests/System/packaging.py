@@ -149,10 +149,22 @@ def quorum_alert():
     return f"{len(tests)} cases"
 
 
+def explanations():
+    """Every alert and panel has a description, and the manual says how to respond to every alert."""
+    with open(os.path.join(places.ROOT, "docs/operations/monitoring.md"), encoding="utf-8") as file:
+        documented = set(re.findall(r"^\| `(Synod\w+)`", file.read(), re.MULTILINE))
+    alerts = {rule.split()[0]: rule for rule in read("alerts.yaml").split("- alert: ")[1:]}
+    expect(documented == set(alerts), f"only in the rules or only in the manual: {documented ^ set(alerts)}")
+    bare = [name for name, rule in alerts.items() if "summary:" not in rule or "description:" not in rule]
+    bare += [panel["title"] for panel in json.loads(read("dashboard.json"))["panels"] if not panel.get("description")]
+    expect(not bare, f"without a description: {bare}")
+
+
 def main():
     report = Report("packaging")
     for name, test in (("unit file", unit), ("libraries of the image", libraries), ("manifest", manifest),
-                       ("metrics of rules and board", metrics), ("the alert for the quorum", quorum_alert)):
+                       ("metrics of rules and board", metrics), ("the alert for the quorum", quorum_alert),
+                       ("alerts and panels are explained", explanations)):
         report.check(name, test)
     return report.close()
 
