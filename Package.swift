@@ -257,17 +257,43 @@ let floors: [Floor] = [
             "Models",
         ],
         part: .lab),
+    // The programs that `synod` contains beside the server, and the code that they share with it.
+    Floor(
+        level: 7, name: "CommandSupport", in: .commands,
+        uses: [
+            "Automata", "CLinux", "ConsulDialect", "Coordination", "HTTP", "Hosting", "Listening", "Runtime",
+            "TLS", "TextForms", "WriteAheadLog",
+        ], external: [nio, nioPosix, nioHTTP1, arguments]),
+    Floor(
+        level: 8, name: "ConsulCLI", in: .commands,
+        uses: ["CommandSupport", "ConsulDialect", "TLS", "TextForms", "WriteAheadLog"],
+        external: [nioPosix, nioHTTP1]),
+    Floor(
+        level: 9, name: "ConsulAgent", in: .commands,
+        uses: [
+            "CommandSupport", "ConsulCLI", "ConsulDialect", "HTTP", "Listening", "Runtime", "TLS",
+            "TextForms",
+        ], external: [nio, nioPosix, nioHTTP1]),
+    Floor(
+        level: 8, name: "ChubbyCLI", in: .commands,
+        uses: ["ChubbyProtocol", "CommandSupport", "SynodClient", "SynodClientTLS"],
+        external: [nio, nioPosix, arguments]),
+    Floor(
+        level: 9, name: "ChubbyProxy", in: .commands,
+        uses: [
+            "Automata", "ChubbyCLI", "ChubbyDialect", "ChubbyProtocol", "CommandSupport", "Coordination",
+            "GRPC", "Hosting", "Listening", "Runtime", "SynodClient",
+        ], external: [nio, nioPosix, arguments]),
 ]
 
-/// L9: the commands. `synod` composes everything; `synod-lab` needs no network stack.
+/// L10: the commands. `synod` composes everything; `synod-lab` needs no network stack.
 let command = Floor(
-    level: 9, name: "synod", in: .commands,
+    level: 10, name: "synod", in: .commands,
     uses: [
         "Automata", "Paxos", "Replica", "Coordination", "WriteAheadLog", "LMDBStore", "Runtime", "Listening",
         "GRPC", "HTTP", "TLS", "Endpoints", "EtcdDialect", "ZooKeeperDialect", "ConsulDialect", "Hosting",
-        "ChubbyProtocol", "ChubbyDialect", "SynodClient", "SynodClientTLS",
-        "GroupService",
-        "StudyCommands",
+        "ChubbyProtocol", "ChubbyDialect", "GroupService", "StudyCommands", "CommandSupport", "ConsulCLI",
+        "ConsulAgent", "ChubbyCLI", "ChubbyProxy",
         "TextForms", "CLinux", "CJemalloc", "CResolver", "CYaml",
     ],
     external: [nio, nioPosix, nioHTTP1, arguments])
@@ -401,7 +427,7 @@ let tests: [Floor] = [
         level: 10, name: "SynodTests",
         uses: [
             "synod", "Runtime", "Coordination", "Listening", "TLS", "EtcdDialect", "ZooKeeperDialect",
-            "WriteAheadLog", "TextForms",
+            "WriteAheadLog", "TextForms", "CommandSupport", "ConsulCLI", "ConsulAgent",
         ]),
     Floor(
         level: 10, name: "SynodClientTests",
@@ -417,7 +443,8 @@ let tests: [Floor] = [
         external: [nio, nioPosix, nioEmbedded]),
     Floor(
         level: 10, name: "CounterTests",
-        uses: ["synod", "Coordination", "Endpoints", "Listening", "Runtime"], external: [nio, nioPosix]),
+        uses: ["synod", "CommandSupport", "Coordination", "Endpoints", "Listening", "Runtime"],
+        external: [nio, nioPosix]),
     Floor(
         level: 10, name: "FuzzTests",
         uses: [
@@ -460,7 +487,7 @@ let settings: [SwiftSetting] =
 
 /// The server's release does not optimise these targets. They read flags, connect the parts and print, and the build
 /// ends with them: optimised, they keep one core busy for a minute while the others wait. Loops over data belong below.
-let unoptimised = part == .server ? ["synod", "StudyCommands", "Lab"] : []
+let unoptimised = part == .server ? ["synod", "ConsulCLI", "ChubbyCLI", "StudyCommands", "Lab"] : []
 
 /// `make fuzz` sets `SYNOD_FUZZ_RUNTIME` to the path of libFuzzer's library. Our modules then report
 /// coverage, and `FuzzTests` is built as the executable `synod-fuzz` instead of as tests.

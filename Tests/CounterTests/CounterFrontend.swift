@@ -3,6 +3,7 @@ import Listening
 import NIOCore
 import Runtime
 
+@testable import CommandSupport
 @testable import synod
 
 /// The counters' place at the front door.

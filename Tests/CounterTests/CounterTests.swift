@@ -5,6 +5,7 @@ import NIOPosix
 import Runtime
 import Testing
 
+@testable import CommandSupport
 @testable import synod
 
 /// A family of clients that only tests have: what the page "Where do I add…" says of one is true.

@@ -1,5 +1,9 @@
 import ArgumentParser
 import CJemalloc
+import ChubbyCLI
+import ChubbyProxy
+import CommandSupport
+import ConsulAgent
 import ConsulDialect
 import Glibc
 import Runtime

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import CommandSupport
 @testable import synod
 
 /// Clusters whose first members a domain lists.

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import TextForms
 
+@testable import CommandSupport
 @testable import synod
 
 private func values(
@@ -354,7 +355,7 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
         for bytes: [UInt8] in [
             [0xC3, 0xA4], [0xEF, 0xBB, 0xBF, 0xC3, 0xA4], [0xFF, 0xFE, 0xE4, 0], [0xFE, 0xFF, 0, 0xE4],
         ] {
-            #expect(ServeCommand.text(of: bytes) == "ä")
+            #expect(ProcessInput.text(of: bytes) == "ä")
         }
     }
 

@@ -1,6 +1,7 @@
 import Runtime
 import Testing
 
+@testable import CommandSupport
 @testable import synod
 
 private func settings(_ arguments: String...) throws(UsageError) -> ServeSettings { try settings(arguments) }

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import CommandSupport
 @testable import synod
 
 @Suite("Security settings that would have no effect") struct UnenforcedSettingTests {

@@ -1,3 +1,4 @@
+import CommandSupport
 import Coordination
 import EtcdDialect
 import Glibc
@@ -52,7 +53,7 @@ struct FileCommand: Sendable {
         }
         let values = try FlagValues(
             arguments: arguments.dropLast(rest.count),
-            environment: environmentPrefix == nil ? [:] : ServeCommand.environment,
+            environment: environmentPrefix == nil ? [:] : ProcessInput.environment,
             prefix: environmentPrefix ?? "", flags: flags
         ) { path throws(UsageError) in throw UsageError(message: "\(path) is not read") }
         return (file, values)
@@ -120,7 +121,7 @@ extension FileCommand {
         var (values, log) = (values, values.given["data-log-dir"])
         if let path = values.given["zoo-cfg"] {
             let configuration = try ZooConfiguration(
-                text: try ServeCommand.contents(path), path: path, .system)
+                text: try ProcessInput.contents(path), path: path, .system)
             values.supply(configuration.flags.filter { name, _ in restoreFlags.contains { $0.name == name } })
             let own = configuration.apacheDirectories
             if log == nil, own.data.split(separator: "/") == file.split(separator: "/") { log = own.log }

@@ -1,3 +1,4 @@
+import CommandSupport
 import Glibc
 
 /// Passes on what several processes print, line by line, each line behind the name of its process: to standard

@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// Where a backup is taken from.
 let backupFlags: [ServerFlag] = [
     ServerFlag(

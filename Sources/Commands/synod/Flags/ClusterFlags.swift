@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// How a cluster is formed and kept. Most of it counts only while a member has no data.
 let clusterFlags: [ServerFlag] = [
     ServerFlag(

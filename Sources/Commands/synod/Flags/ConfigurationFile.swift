@@ -1,3 +1,4 @@
+import CommandSupport
 import TextForms
 
 /// A file in YAML or JSON whose keys are the server's flags, as etcd reads it.

@@ -1,3 +1,4 @@
+import CommandSupport
 import TLS
 
 /// The flags that say how one kind of listener is encrypted.

@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// What etcd has for few, or tries out; and what is unsafe.
 let featureFlags: [ServerFlag] = [
     ServerFlag(

@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// The help and the documentation of the server's flags, written from their table.
 enum FlagHelp {
     /// In the order in which the table has them first.

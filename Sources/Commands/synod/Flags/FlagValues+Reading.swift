@@ -1,3 +1,4 @@
+import CommandSupport
 import TextForms
 
 // Values in the forms that several settings have.

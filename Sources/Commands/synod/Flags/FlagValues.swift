@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// What the operator asked for, gathered from the command line, the environment and a configuration file.
 ///
 /// The order is etcd's: a configuration file overrides everything else; a flag given both on the command

@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// What a member is and how much it takes.
 let memberFlags: [ServerFlag] = [
     ServerFlag(

@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// What an operator sees.
 let observationFlags: [ServerFlag] = [
     ServerFlag(

@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// Certificates, users, and who may ask. What asks for protection that there is not is refused.
 let securityFlags: [ServerFlag] = [
     ServerFlag(

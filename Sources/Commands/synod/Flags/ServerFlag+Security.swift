@@ -1,3 +1,5 @@
+import CommandSupport
+
 extension ServerFlag {
     /// A flag whose name contains one of these words controls who can connect or what a client may do.
     /// Matching words covers a new flag without a further list to maintain.

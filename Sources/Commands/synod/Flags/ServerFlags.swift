@@ -1,3 +1,5 @@
+import CommandSupport
+
 let noSecondAPI = "the second API is not offered"
 let noDiscovery = "no discovery service is asked"
 let laterDiscovery = "discovery is not supported yet: name the members in --initial-cluster"

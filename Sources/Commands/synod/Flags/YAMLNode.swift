@@ -1,4 +1,5 @@
 import CYaml
+import CommandSupport
 
 /// A document in YAML or JSON, as libyaml reads it. A key may stand twice.
 ///

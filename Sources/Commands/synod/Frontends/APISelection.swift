@@ -1,3 +1,4 @@
+import CommandSupport
 import TextForms
 
 /// The name of an API in `--apis`, and the flags that open its listeners.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import GRPC
 import GroupService
 import Hosting

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Glibc
 import GroupService
 import Hosting
@@ -63,8 +64,4 @@ struct GroupCommand: ParsableCommand {
         signals.release()
         try loop.makeFutureWithTask { await server.stop() }.wait()
     }
-}
-
-extension HostAddress: ExpressibleByArgument {
-    public init?(argument: String) { self.init(argument) }
 }

@@ -1,3 +1,4 @@
+import CommandSupport
 import GroupService
 import HTTP
 import Hosting

@@ -1,3 +1,4 @@
+import CommandSupport
 import Glibc
 import Runtime
 
@@ -63,18 +64,5 @@ struct Log: Sendable {
         for frontend in frontends { frontend.onLogged(record) }
         let line = form.line(record, at: Self.now) + "\n"
         for descriptor in descriptors { writeAll(line, to: descriptor) }
-    }
-}
-
-/// Writes the whole text, or as much as the descriptor takes before it fails.
-func writeAll(_ text: String, to descriptor: Int32) { writeAll(Array(text.utf8), to: descriptor) }
-
-func writeAll(_ bytes: [UInt8], to descriptor: Int32) {
-    var bytes = bytes[...]
-    while !bytes.isEmpty {
-        let count = bytes.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-        if count < 0, errno == EINTR { continue }
-        guard count > 0 else { return }
-        bytes = bytes.dropFirst(count)
     }
 }

@@ -1,3 +1,4 @@
+import CommandSupport
 import Glibc
 import Runtime
 import WriteAheadLog
@@ -42,8 +43,9 @@ struct ServeCommand: Sendable {
         complete: (inout ServeSettings) -> Void = { _ in }
     ) throws(UsageError) -> Never {
         let values = try FlagValues(
-            arguments: arguments, environment: Self.environment, prefix: personality.environmentPrefix,
-            beneath: beneath, read: Self.contents)
+            arguments: arguments, environment: ProcessInput.environment,
+            prefix: personality.environmentPrefix,
+            beneath: beneath, read: ProcessInput.contents)
         var settings = try ServeSettings(values, personality: personality, hasData: DataDirectory.isClaimed)
         complete(&settings)
         var output = try Log(settings.logOutputs, form: settings.logForm)
@@ -58,46 +60,4 @@ struct ServeCommand: Sendable {
         exit(error.exitCode)
     }
 
-    static var environment: [String: String] {
-        var variables: [String: String] = [:]
-        var entry = environ
-        while let pointer = entry.pointee {
-            let text = String(cString: pointer)
-            if let equals = text.firstIndex(of: "=") {
-                variables[String(text[..<equals])] = String(text[text.index(after: equals)...])
-            }
-            entry += 1
-        }
-        return variables
-    }
-
-    static func contents(_ path: String) throws(UsageError) -> String {
-        guard let file = fopen(path, "r") else {
-            throw UsageError(message: "cannot read \(path): \(String(cString: strerror(errno)))")
-        }
-        defer { fclose(file) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 65_536)
-        while case let count = fread(&chunk, 1, chunk.count, file), count > 0 {
-            bytes += chunk[..<count]
-        }
-        // A directory opens like a file, and must not count as an empty configuration.
-        guard ferror(file) == 0 else {
-            throw UsageError(message: "cannot read \(path): \(String(cString: strerror(errno)))")
-        }
-        return text(of: bytes)
-    }
-
-    /// Editors on Windows put a mark in front, which may say that the rest is UTF-16.
-    static func text(of bytes: [UInt8]) -> String {
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return String(decoding: bytes[3...], as: UTF8.self) }
-        let isLittle = bytes.starts(with: [0xFF, 0xFE])
-        guard isLittle || bytes.starts(with: [0xFE, 0xFF]) else {
-            return String(decoding: bytes, as: UTF8.self)
-        }
-        let units = stride(from: 2, to: bytes.count - 1, by: 2).map {
-            UInt16(bytes[$0]) << 8 | UInt16(bytes[$0 + 1])
-        }
-        return String(decoding: isLittle ? units.map(\.byteSwapped) : units, as: UTF16.self)
-    }
 }

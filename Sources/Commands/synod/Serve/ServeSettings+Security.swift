@@ -1,3 +1,4 @@
+import CommandSupport
 import TLS
 
 extension ServeSettings {

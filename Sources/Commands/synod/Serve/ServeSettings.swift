@@ -1,4 +1,5 @@
 import Automata
+import CommandSupport
 import Listening
 import Runtime
 import TLS
@@ -28,7 +29,7 @@ struct ServeSettings: Sendable {
     ///   - families: the families of clients, whose flags `values` has.
     init(
         _ values: FlagValues, personality: Personality = .synod, hasData: (String) -> Bool = { _ in false },
-        read: @escaping (String) throws(UsageError) -> String = ServeCommand.contents,
+        read: @escaping (String) throws(UsageError) -> String = ProcessInput.contents,
         records: ServiceRecords = .init(), families: [any Frontend.Type] = allFrontends
     ) throws(UsageError) {
         var values = values

@@ -1,4 +1,5 @@
 import CResolver
+import CommandSupport
 import Glibc
 
 /// What the domain name system says of a service: RFC 2782, asked of the resolver of the machine.

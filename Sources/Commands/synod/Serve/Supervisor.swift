@@ -1,3 +1,4 @@
+import CommandSupport
 import Glibc
 
 /// The service manager that has started this process, such as systemd, which reads on the socket that

@@ -1,5 +1,7 @@
 import Testing
 
+@testable import CommandSupport
+@testable import ConsulAgent
 @testable import synod
 
 @Suite("Security settings of a Consul agent") struct AgentSecurityTests {

@@ -1,5 +1,7 @@
 import Testing
 
+@testable import CommandSupport
+@testable import ConsulAgent
 @testable import synod
 
 @Suite("What a Consul's agent is started with") struct AgentSettingsTests {

@@ -1,6 +1,7 @@
 import Testing
 import ZooKeeperDialect
 
+@testable import CommandSupport
 @testable import synod
 
 /// The file, and around it `/data/myid` and other files by their paths.

@@ -2,6 +2,7 @@ import TLS
 import Testing
 import ZooKeeperDialect
 
+@testable import CommandSupport
 @testable import synod
 
 @Suite("Encryption and proofs in a zoo.cfg") struct ZooSecurityTests {

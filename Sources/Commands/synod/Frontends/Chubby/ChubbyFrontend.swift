@@ -1,6 +1,7 @@
 import Automata
 import ChubbyDialect
 import ChubbyProtocol
+import CommandSupport
 import Coordination
 import Endpoints
 import GRPC
@@ -143,12 +144,5 @@ private struct ChubbyDoor: FrontDoor {
 
     private func stopMaster() async {
         if let host = host.serverIfOpen { try? await desk.loop.submit { host.stop() }.get() }
-    }
-}
-
-extension SocketAddress {
-    var hostAndPort: String {
-        guard let host = ipAddress, let port else { return "unix://" + (pathname ?? "") }
-        return host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
     }
 }

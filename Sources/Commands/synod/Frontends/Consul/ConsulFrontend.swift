@@ -1,3 +1,5 @@
+import CommandSupport
+import ConsulAgent
 import ConsulDialect
 import Coordination
 import Endpoints
@@ -13,8 +15,6 @@ struct ConsulFrontend: Frontend {
     static var api: APIFlags? {
         APIFlags(name: "consul", listenFlags: ["listen-consul", "listen-consul-https", "listen-consul-dns"])
     }
-
-    static let bodyBytesRange: ClosedRange<Int> = 4096...(8 << 20)
 
     var addresses: [ServerURL] = []
     /// Whether an address that is taken stops the start: the standard one does not.
@@ -34,7 +34,7 @@ struct ConsulFrontend: Frontend {
     init(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError) {
         needsAddresses = values.isGiven("listen-consul")
         if needsAddresses || context.personality == .synod {
-            addresses = try Self.httpAddresses(values.list("listen-consul"), "--listen-consul")
+            addresses = try ServerURL.httpAddresses(values.list("listen-consul"), "--listen-consul")
         }
         needsNames = values.isGiven("listen-consul-dns")
         if needsNames || context.personality == .synod {
@@ -63,24 +63,13 @@ struct ConsulFrontend: Frontend {
             server.nameServers.append(try Self.nameServer(text))
         }
         server.maxBodyBytes = try values.number("consul-max-body-bytes")
-        guard Self.bodyBytesRange.contains(server.maxBodyBytes) else {
+        guard AgentSecurity.bodyBytesRange.contains(server.maxBodyBytes) else {
             throw UsageError(
-                message: "--consul-max-body-bytes must be from \(Self.bodyBytesRange.lowerBound) to "
-                    + "\(Self.bodyBytesRange.upperBound)")
+                message: "--consul-max-body-bytes must be from \(AgentSecurity.bodyBytesRange.lowerBound) to "
+                    + "\(AgentSecurity.bodyBytesRange.upperBound)")
         }
         server.stop = { kill(getpid(), SIGTERM) }
         server.requestLimits = try RequestLimits(values)
-    }
-
-    /// Parses addresses of the form `HOST:PORT` or `unix://PATH`. Error messages name `setting`.
-    static func httpAddresses(_ texts: [String], _ setting: String) throws(UsageError) -> [ServerURL] {
-        try texts.map { text throws(UsageError) in
-            let url = try ServerURL(text.hasPrefix("unix://") ? text : "http://" + text)
-            guard url.canBeBound else {
-                throw UsageError(message: "\(setting): expected an IP address (\(text))")
-            }
-            return url
-        }
     }
 
     /// An address of IPv4 or IPv6, which has brackets where a port follows.
@@ -155,7 +144,7 @@ struct ConsulFrontend: Frontend {
 
     /// A file that an operator has put there, for one request.
     private static func takeReset(from path: String) -> UInt64? {
-        guard let text = try? ServeCommand.contents(path) else { return nil }
+        guard let text = try? ProcessInput.contents(path) else { return nil }
         unlink(path)
         return UInt64(text.filter { !$0.isWhitespace })
     }

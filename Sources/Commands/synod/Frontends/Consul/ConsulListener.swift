@@ -1,3 +1,4 @@
+import CommandSupport
 import ConsulDialect
 import Coordination
 import Listening

@@ -1,4 +1,5 @@
 import Automata
+import CommandSupport
 import Coordination
 import Endpoints
 import EtcdDialect

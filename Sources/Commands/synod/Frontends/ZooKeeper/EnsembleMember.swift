@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// A line `server.N=HOST:PORT:ELECTIONPORT[:ROLE][;[ADDRESS:]CLIENTPORT]` of a zoo.cfg.
 struct EnsembleMember: Equatable {
     let number: Int
@@ -39,7 +41,7 @@ struct EnsembleMember: Equatable {
         guard halves.count > 1 else { return }
         let client = trimmed(halves[1])
         let colon = client.lastIndex(of: ":")
-        clientHost = colon.map { Self.unbracketed(String(client[..<$0])) }
+        clientHost = colon.map { ServerURL.unbracketed(String(client[..<$0])) }
         clientPort = UInt16(colon.map { client[client.index(after: $0)...] } ?? client[...])
         if clientPort == nil { throw fail("expected a client port behind the semicolon") }
     }
@@ -62,7 +64,4 @@ struct EnsembleMember: Equatable {
         return (String(text[..<colon]), text[colon...].dropFirst())
     }
 
-    static func unbracketed(_ host: String) -> String {
-        host.hasPrefix("[") && host.hasSuffix("]") ? String(host.dropFirst().dropLast()) : host
-    }
 }

@@ -1,3 +1,5 @@
+import CommandSupport
+
 extension JavaProperties {
     /// Returns the text of a properties file without the values of its passwords and digests.
     ///

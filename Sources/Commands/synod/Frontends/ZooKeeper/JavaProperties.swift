@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// Names and values as Java's `Properties.load` reads them: a line each, a name and its value parted by `=`, `:` or a
 /// blank, comments behind `#` or `!`, and a backslash that escapes a character or joins the next line.
 struct JavaProperties {

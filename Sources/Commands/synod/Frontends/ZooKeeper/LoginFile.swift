@@ -1,3 +1,4 @@
+import CommandSupport
 import TextForms
 
 /// The users of a server, as the file names them that a JVM is given for its logins (JAAS):

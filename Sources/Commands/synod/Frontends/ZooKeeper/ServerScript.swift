@@ -1,3 +1,4 @@
+import CommandSupport
 import Glibc
 
 /// What Apache's `zkServer.sh` does for those who run it: a link of that name on this program starts a server in the
@@ -9,7 +10,7 @@ enum ServerScript {
     /// Returns the exit code, unless a server runs in this process.
     static func run(_ arguments: [String]) -> Int32 {
         var arguments = arguments[...]
-        var directory = ServeCommand.environment["ZOOCFGDIR"] ?? "conf"
+        var directory = ProcessInput.environment["ZOOCFGDIR"] ?? "conf"
         if arguments.first == "--config", arguments.count > 1 {
             directory = arguments[arguments.startIndex + 1]
             arguments = arguments.dropFirst(2)
@@ -18,7 +19,7 @@ enum ServerScript {
             writeAll(usage, to: 2)
             return 1
         }
-        let name = arguments.popFirst() ?? ServeCommand.environment["ZOOCFG"] ?? "zoo.cfg"
+        let name = arguments.popFirst() ?? ProcessInput.environment["ZOOCFG"] ?? "zoo.cfg"
         let path = name.contains("/") ? name : "\(directory)/\(name)"
         switch task {
         case "start-foreground":
@@ -45,8 +46,8 @@ enum ServerScript {
         let address: ServerURL
         do throws(UsageError) {
             let file = try ZooConfiguration(
-                text: try ServeCommand.contents(path), path: path,
-                flags: JVMFlags.properties(in: ServeCommand.environment), .system)
+                text: try ProcessInput.contents(path), path: path,
+                flags: JVMFlags.properties(in: ProcessInput.environment), .system)
             let text = file.flags["listen-zookeeper"] ?? ""
             if text.isEmpty {
                 throw UsageError(

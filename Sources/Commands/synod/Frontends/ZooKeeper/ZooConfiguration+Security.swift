@@ -1,9 +1,11 @@
+import CommandSupport
+
 // Encryption and proofs, for which Apache's servers have keys that are the JVM's properties at the same time.
 extension ZooConfiguration {
     mutating func takeSecurity() throws(UsageError) {
         if let port = try number("secureClientPort") {
             let host = try bindable(
-                EnsembleMember.unbracketed(properties["secureClientPortAddress"] ?? "0.0.0.0"))
+                ServerURL.unbracketed(properties["secureClientPortAddress"] ?? "0.0.0.0"))
             flags["listen-zookeeper-secure"] = "\(host):\(port)"
         }
         if isTrue("client.portUnification") { flags["zookeeper-port-unification"] = "true" }

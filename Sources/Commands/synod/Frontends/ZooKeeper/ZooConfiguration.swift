@@ -1,3 +1,4 @@
+import CommandSupport
 import TextForms
 
 /// What a zoo.cfg asks for, as flags of `synod serve`.
@@ -180,7 +181,7 @@ struct ZooConfiguration {
         var listening: [String] = []
         for url in own.peerURLs {
             let host = isTrue("quorumListenOnAllIPs") ? "0.0.0.0" : try bindable(url.host)
-            let text = ServerURL(host: EnsembleMember.unbracketed(host), port: url.port).text
+            let text = ServerURL(host: ServerURL.unbracketed(host), port: url.port).text
             if !listening.contains(text) { listening.append(text) }
         }
         flags["listen-peer-urls"] = listening.joined(separator: ",")
@@ -212,7 +213,7 @@ struct ZooConfiguration {
     private mutating func takeClients() throws(UsageError) {
         if let port = try number("clientPort") {
             let address = try bindable(
-                EnsembleMember.unbracketed(properties["clientPortAddress"] ?? "0.0.0.0"))
+                ServerURL.unbracketed(properties["clientPortAddress"] ?? "0.0.0.0"))
             let text = "\(address):\(port)"
             if let other = flags["listen-zookeeper"],
                 other.split(separator: ":").last != text.split(separator: ":").last

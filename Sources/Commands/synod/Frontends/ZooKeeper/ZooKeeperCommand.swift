@@ -1,3 +1,4 @@
+import CommandSupport
 import Glibc
 import NIOCore
 
@@ -27,9 +28,9 @@ enum ZooKeeperCommand {
             guard let path = arguments.first, !path.hasPrefix("-") else {
                 throw UsageError(message: "expected the path of a zoo.cfg, and flags behind it", exitCode: 2)
             }
-            let text = try ServeCommand.contents(path)
+            let text = try ProcessInput.contents(path)
             let file = try ZooConfiguration(
-                text: text, path: path, flags: JVMFlags.properties(in: ServeCommand.environment), .system)
+                text: text, path: path, flags: JVMFlags.properties(in: ProcessInput.environment), .system)
             let inheritance = try file.inheritance()
             let flags = Array(arguments.dropFirst())
             try serve.start(flags, beneath: file.flags) { settings in
@@ -56,7 +57,7 @@ enum ZooKeeperCommand {
 extension ZooConfiguration.Surroundings {
     static var system: Self {
         Self(
-            read: { path throws(UsageError) in try ServeCommand.contents(path) },
+            read: { path throws(UsageError) in try ProcessInput.contents(path) },
             names: { directory in
                 guard let stream = opendir(directory) else { return [] }
                 defer { closedir(stream) }

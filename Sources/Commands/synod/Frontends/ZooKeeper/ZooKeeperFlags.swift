@@ -1,3 +1,5 @@
+import CommandSupport
+
 extension ServerFlag.Section {
     static let zooKeeper = Self(title: "ZooKeeper")
 }

@@ -1,3 +1,4 @@
+import CommandSupport
 import Endpoints
 import TLS
 import TextForms

@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// Encryption for ZooKeeper's clients, and how they prove who they are.
 let zooKeeperSecurityFlags: [ServerFlag] = [
     ServerFlag(

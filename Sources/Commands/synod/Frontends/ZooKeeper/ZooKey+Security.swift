@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// Members and operators do not speak it yet, as ZooKeeper's clients do.
 let noInnerTLS = "TLS is for clients only"
 

@@ -1,0 +1,135 @@
+import CommandSupport
+import ConsulCLI
+import ConsulDialect
+import Glibc
+import Listening
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import Runtime
+
+/// `synod agent`: what Consul's clients find on a machine that keeps no data.
+package enum AgentCommand {
+    package static let abstract =
+        "Serve Consul's clients on a machine without data, by handing on what they ask."
+
+    /// Marks the requests that the agent sends to its own listener, which `http_config` does not restrict.
+    private static let ownRequestHeader: (name: String, value: String) = (
+        "X-Synod-Own-Request", String(UInt64.random(in: 0 ... .max), radix: 36)
+    )
+
+    private static let flags: [ServerFlag] = AgentPlan.flags + RelayLimits.agentFlags
+
+    private static var help: String {
+        """
+        usage: synod agent --join=HOST[:PORT],… [flags]
+
+        \(abstract)
+        The machine is a node of the cluster, with services and checks of its own.
+
+        \(flags.map { "  --\($0.name)\n    \($0.help)\n" }.joined())
+        """
+    }
+
+    package static func run(_ arguments: [String]) -> Int32 {
+        if let word = arguments.first, ["help", "-h", "-help", "--help"].contains(word) {
+            print(help, terminator: "")
+            return 0
+        }
+        do {
+            let (given, words) = try GoSyntax.parseAll(arguments, flags: flags)
+            let hostName = AgentSettings.Surroundings.system.hostName
+            try run(try AgentPlan(VerbLine(given: given, words: words), hostName: hostName))
+            return 0
+        } catch {
+            let failure = error as? UsageError
+            writeAll("synod agent: \(failure?.message ?? "\(error)")\n", to: 2)
+            return failure?.exitCode ?? 1
+        }
+    }
+
+    /// Returns when it is asked to end.
+    package static func run(_ plan: AgentPlan) throws {
+        // Before the first thread, which would not have the mask.
+        let signals = Signals([SIGTERM, SIGINT, SIGHUP])
+        signal(SIGPIPE, SIG_IGN)
+        var plan = plan
+        if plan.address.isEmpty { plan.address = ownAddress(towards: plan.servers[0].url) ?? "127.0.0.1" }
+        let notice: @Sendable (String) -> Void = { writeAll("synod agent: \($0)\n", to: 2) }
+        let loops = MultiThreadedEventLoopGroup.singleton
+        let (choice, marks) = (ServerChoice(plan.servers), marks(of: plan))
+        let listening = plan
+        let doors = try loops.any().makeFutureWithTask {
+            // Each client has a connection to a server too.
+            try await RelayLimits.install(listening.limits, descriptorsPerConnection: 2, log: notice)
+            return try await listen(listening, choice, marks, on: loops)
+        }.wait()
+        guard let own = doors.clients.localAddresses.first else {
+            throw UsageError(message: "--listen names no address")
+        }
+        let host = own.ipAddress.map { ["0.0.0.0", "::"].contains($0) ? "127.0.0.1" : $0 } ?? "127.0.0.1"
+        let address =
+            own.pathname.map { "unix://\($0)" }
+            ?? "\(host.contains(":") ? "[\(host)]" : host):\(own.port ?? 0)"
+        var caller = try ConsulCaller(
+            VerbLine(given: [("http-addr", address), ("token", plan.token)], words: []), environment: [:])
+        caller.headers.append(ownRequestHeader)
+        let node = AgentNode(plan, by: caller, as: marks, notice: notice)
+        node.begin()
+        print(
+            "Serving Consul's clients on \(address), by \(plan.servers.map(\.url.text).joined(separator: ", "))"
+        )
+        fflush(nil)
+        while signals.wait() == SIGHUP {
+            notice("received SIGHUP and reloaded nothing; restart the agent to apply a changed configuration")
+        }
+        signal(SIGHUP, SIG_IGN)
+        signals.release()
+        node.leave()
+        try loops.any().makeFutureWithTask {
+            await doors.names?.close()
+            await doors.clients.stop(grace: .seconds(1))
+        }.wait()
+    }
+
+    private static func marks(of plan: AgentPlan) -> RequestRelay.Marks {
+        var headers = [(RemoteAgent.nodeHeader, plan.node)]
+        if !plan.token.isEmpty { headers.append((RemoteAgent.tokenHeader, plan.token)) }
+        return .init(headers: headers, token: plan.clientToken, scripts: plan.scripts)
+    }
+
+    private static func listen(
+        _ plan: AgentPlan, _ choice: ServerChoice, _ marks: RequestRelay.Marks, on loops: any EventLoopGroup
+    ) async throws -> (clients: ClientListener, names: NameListener?) {
+        do {
+            let clients = try await ClientListener.bind(
+                to: try plan.clients.map { try $0.address }, group: loops
+            ) {
+                try $0.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
+                let relay = RequestRelay(choice, marks)
+                try $0.pipeline.syncOperations.addHandler(relay)
+                try plan.restrictions.apply(to: $0, before: relay, exemption: ownRequestHeader)
+            }
+            guard !plan.names.isEmpty else { return (clients, nil) }
+            let servers = plan.servers.compactMap { server in
+                try? SocketAddress.makeAddressResolvingHost(server.url.host, port: Int(plan.namesPort))
+            }
+            let relay = NameRelay(servers: servers)
+            let names = try await NameListener.listen(on: try plan.names.map { try $0.address }, loops) {
+                relay.ask($0, isWhole: $2, on: $1)
+            }
+            try await names.open()
+            return (clients, names)
+        } catch let error as ClientListener.ListenError {
+            throw UsageError(message: "cannot listen on \(error.address): \(reason(of: error.cause))")
+        }
+    }
+
+    /// From where a server is reached; no packet is sent for it.
+    private static func ownAddress(towards url: ServerURL) -> String? {
+        let channel = try? DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .connect(host: url.host, port: Int(url.port)).wait()
+        defer { channel?.close(promise: nil) }
+        return channel?.localAddress?.ipAddress
+    }
+}

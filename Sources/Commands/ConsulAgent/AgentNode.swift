@@ -1,0 +1,129 @@
+import CommandSupport
+import ConsulCLI
+import ConsulDialect
+import NIOCore
+import NIOPosix
+import Synchronization
+
+/// Keeps the machine of an agent without data among the nodes, and runs its checks. It speaks as any client does, by way of
+/// the agent itself.
+final class AgentNode: Sendable {
+    /// For how long a node whose agent is not heard counts as there.
+    static let timeToLive = "10s"
+    private static let secondsBetweenSigns: Int64 = 3
+
+    let plan: AgentPlan
+    private let caller: ConsulCaller
+    /// By which the agent knows what it asks itself.
+    private let mark: String
+    private let runner: CheckRunner
+    private let threads = NIOThreadPool(numberOfThreads: 4)
+    private let notice: @Sendable (String) -> Void
+
+    init(
+        _ plan: AgentPlan, by caller: ConsulCaller, as marks: RequestRelay.Marks,
+        notice: @escaping @Sendable (String) -> Void
+    ) {
+        (self.plan, self.caller, self.mark, self.notice) = (plan, caller, marks.own, notice)
+        let threads = threads
+        runner = CheckRunner(on: MultiThreadedEventLoopGroup.singleton.next(), programs: marks.programs) {
+            finding in
+            // What is not told now is found again.
+            threads.submit { _ in try? Self.tell(finding, by: caller) }
+        }
+    }
+
+    func begin() {
+        threads.start()
+        threads.submit { _ in self.stay() }
+        threads.submit { _ in self.followChecks() }
+        runner.begin()
+    }
+
+    /// Says that the agent ends, so that nobody has to wait for it to be missed.
+    func leave() {
+        _ = try? caller.ask("agent/check/fail/\(RemoteAgent.check)", .PUT, [("note", "Agent has left")])
+    }
+
+    // MARK: The node
+
+    private func stay() {
+        var (isThere, complaint) = (false, "")
+        while true {
+            do {
+                if isThere {
+                    _ = try caller.ask(
+                        "agent/check/pass/\(RemoteAgent.check)", .PUT, [("note", "Agent alive and reachable")]
+                    )
+                } else {
+                    try register()
+                    isThere = true
+                    notice("this machine is node \(plan.node) of the cluster")
+                }
+                complaint = ""
+            } catch {
+                // It may have been removed, or be another cluster's now.
+                isThere = false
+                let reason = (error as? UsageError)?.message ?? "\(error)"
+                if reason != complaint { notice("cannot keep its place in the cluster: \(reason)") }
+                complaint = reason
+            }
+            ConsulCaller.pause(seconds: Self.secondsBetweenSigns)
+        }
+    }
+
+    private func register() throws {
+        let node = JSONValue.object([
+            "Node": .text(plan.node), "Address": .text(plan.address),
+            "TaggedAddresses": .object(["lan": .text(plan.address), "wan": .text(plan.address)]),
+        ])
+        _ = try caller.ask("catalog/register", .PUT, body: node.encoded())
+        let check = JSONValue.object([
+            "CheckID": .text(RemoteAgent.check), "Name": .text("Serf Health Status"),
+            "TTL": .text(Self.timeToLive),
+            "Status": .text("passing"),
+        ])
+        _ = try caller.ask("agent/check/register", .PUT, body: check.encoded())
+        for (path, body) in plan.registrations {
+            let registration = try? JSONReader.value(in: Array(body.utf8))
+            let own = registration?.string("Token") ?? ""
+            let token = own.isEmpty ? plan.registrationToken : own
+            let query = [(mark, "")] + (token.isEmpty ? [] : [("token", token)])
+            do { _ = try caller.ask("agent/\(path)", .PUT, query, body: Array(body.utf8)) } catch let error
+                as UsageError
+            {
+                notice("not registered: \(registration?.string("Name") ?? ""): \(error.message)")
+            }
+        }
+    }
+
+    // MARK: Its checks
+
+    private func followChecks() {
+        var index = "0"
+        let node = ConsulCaller.escaped(plan.node, keeping: "")
+        while true {
+            do {
+                let wait = index == "0" ? [] : [("index", index), ("wait", "300s")]
+                index = try caller.ask("health/node/\(node)", .GET, wait).index
+                try runner.update(try caller.ask("agent/checks", .GET, [("probes", "")]).body)
+            } catch {
+                index = "0"
+                ConsulCaller.pause(seconds: 1)
+            }
+        }
+    }
+
+    private static func tell(_ finding: CheckRunner.Finding, by caller: ConsulCaller) throws {
+        switch finding {
+        case .status(let check, let status, let output):
+            let update = JSONValue.object(["Status": .text(status), "Output": .text(output)])
+            _ = try caller.ask(
+                "agent/check/update/\(ConsulCaller.escaped(check, keeping: ""))", .PUT, body: update.encoded()
+            )
+        case .ended(let service):
+            _ = try caller.ask(
+                "agent/service/deregister/\(ConsulCaller.escaped(service, keeping: ""))", .PUT)
+        }
+    }
+}

@@ -1,0 +1,138 @@
+import CommandSupport
+import ConsulCLI
+import ConsulDialect
+import TLS
+
+/// What an agent without data is to do.
+package struct AgentPlan: Sendable {
+    package static let flags: [ServerFlag] = [
+        .option(
+            "join", .text,
+            "Members to hand requests to: HOST, HOST:PORT or https://HOST:PORT, separated by commas."),
+        .option("node", .text, "What this machine is called among the nodes; its host name unless given."),
+        .option(
+            "advertise", .text,
+            "Its address, as others reach it; the one from which members are reached unless given."),
+        .option("listen", .text, "Addresses for clients; 127.0.0.1:8500 unless given."),
+        .option(
+            "listen-dns", .text,
+            "Addresses for questions about names; 127.0.0.1:8600 unless given, empty for none."),
+        .option("dns-port", .unsigned, "Where members answer such questions; 8600 unless given."),
+        .option("token", .text, "By which it speaks for its node."),
+        .option("client-token", .text, "That of clients that show none."),
+        .option("ca-file", .text, "Who may vouch for members over TLS, a file of PEM."),
+        .option("script-checks", .bool, "Whether checks may run programs."),
+    ]
+
+    var servers: [ServerChoice.Server] = []
+    var node = ""
+    /// Empty until it is known from where members are reached.
+    package var address = ""
+    var clients: [ServerURL] = []
+    package var names: [ServerURL] = []
+    var namesPort: UInt16 = 8600
+    var token = ""
+    /// Of clients that show none.
+    var clientToken = ""
+    package var scripts = ConsulSettings.Scripts.none
+    /// JSON, with the path behind `/v1/agent/` that takes it.
+    package var registrations: [(path: String, body: String)] = []
+    /// The token for registrations from files that have none of their own; empty for the agent's token.
+    var registrationToken: String = ""
+    package var restrictions: HTTPRestrictions = HTTPRestrictions()
+    /// The values of the resource limit flags, by flag name.
+    package var limits: [String: String] = [:]
+
+    package init(_ line: VerbLine, hostName: String) throws(UsageError) {
+        if !line.words.isEmpty {
+            throw UsageError(
+                message: "unexpected argument: expected only flags, as --NAME=VALUE", exitCode: 2)
+        }
+        func text(_ flag: String, _ standard: String) -> String { line.text(flag) ?? standard }
+        try take(
+            servers: text("join", "").split(separator: ",").map(trimmed), authorities: line.text("ca-file"))
+        node = text("node", hostName)
+        address = text("advertise", "")
+        clients = try Self.addresses(text("listen", "127.0.0.1:8500"), "listen")
+        names = try Self.addresses(text("listen-dns", "127.0.0.1:8600"), "listen-dns")
+        guard let port = UInt16(text("dns-port", "8600")) else {
+            throw UsageError(message: "--dns-port is too large")
+        }
+        namesPort = port
+        token = text("token", "")
+        clientToken = text("client-token", "")
+        scripts = line.has("script-checks") ? .all : .none
+        for flag in RelayLimits.agentFlags { limits[flag.name] = line.text(flag.name) }
+    }
+
+    /// As the files and flags say that start a Consul's agent.
+    package init(_ configuration: AgentConfiguration, hostName: String) throws(UsageError) {
+        let security = try AgentSecurity(configuration, isServer: false)
+        let servers = (configuration.texts("retry_join") + configuration.texts("start_join")).map { text in
+            // Behind it stands the port of gossip.
+            text.split(separator: ":").count == 2 ? String(text.prefix { $0 != ":" }) : text
+        }
+        try take(servers: servers, security)
+        node = configuration.text("node_name") ?? hostName
+        let bound = configuration.text("bind_addr") ?? ""
+        address = configuration.text("advertise_addr") ?? (bound == "0.0.0.0" ? "" : bound)
+        clients = try ServerURL.httpAddresses(
+            try security.listenAddresses("http", defaultPort: 8500), "client_addr")
+        names = try Self.addresses(
+            try security.listenAddresses("dns", defaultPort: 8600).joined(separator: ","), "client_addr")
+        try refuseUnenforced(security)
+        restrictions = security.restrictions
+        limits["max-connections-per-address"] = try security.connectionsPerAddress()
+        token =
+            configuration.nonEmptyText(
+                "acl.tokens.agent", "acl_agent_token", "acl.tokens.default", "acl_token") ?? ""
+        clientToken = configuration.nonEmptyText("acl.tokens.default", "acl_token") ?? ""
+        registrationToken = configuration.text("acl.tokens.config_file_service_registration") ?? ""
+        scripts =
+            configuration.isTrue("enable_script_checks")
+            ? .all : configuration.isTrue("enable_local_script_checks") ? .fromFiles : .none
+        registrations = AgentSettings.registrations(in: configuration)
+    }
+
+    private mutating func take(servers texts: [String], authorities: String?) throws(UsageError) {
+        try take(servers: texts, scheme: "http", port: 8500) { () throws(TLSFailure) in
+            try TLSCaller(authorities: authorities, certificate: nil, key: nil)
+        }
+    }
+
+    /// - Parameters:
+    ///   - scheme: applies to a server that is given without one, and `port` likewise.
+    ///   - makeCaller: is called for each server that is reached over HTTPS.
+    mutating func take(
+        servers texts: [String], scheme: String, port: Int, makeCaller: () throws(TLSFailure) -> TLSCaller
+    ) throws(UsageError) {
+        guard !texts.isEmpty else {
+            throw UsageError(message: "expected members to hand requests to, as in --join=10.0.0.1,10.0.0.2")
+        }
+        for text in texts {
+            var address = text.contains("://") ? text : "\(scheme)://\(text)"
+            let host = address.drop { $0 != "/" }.dropFirst(2)
+            if !host.contains(":") || host.hasSuffix("]") { address += ":\(port)" }
+            let url = try ServerURL(address)
+            var encryption: TLSCaller?
+            if url.isEncrypted {
+                do { encryption = try makeCaller() } catch {
+                    throw UsageError(message: "\(error)")
+                }
+            }
+            servers.append(.init(url: url, encryption: encryption))
+        }
+    }
+
+    private static func addresses(_ text: String, _ flag: String) throws(UsageError) -> [ServerURL] {
+        var urls: [ServerURL] = []
+        for piece in text.split(separator: ",") {
+            let url = try ServerURL("http://" + trimmed(piece))
+            guard url.canBeBound else {
+                throw UsageError(message: "\(flag): expected an IP address (\(piece))")
+            }
+            urls.append(url)
+        }
+        return urls
+    }
+}

@@ -1,0 +1,215 @@
+import CommandSupport
+import ConsulCLI
+import ConsulDialect
+import TLS
+
+/// The security settings of a Consul agent, validated and resolved in the same way for servers and client
+/// agents.
+package struct AgentSecurity {
+    /// The TLS settings of one protocol, after `tls.PROTOCOL`, `tls.defaults` and the legacy keys are merged.
+    struct TLSOptions {
+        let caFile: String?
+        let certFile: String?
+        let keyFile: String?
+        let verifiesIncoming: Bool
+        let verifiesOutgoing: Bool
+    }
+
+    static let defaultBodyBytes: Int = ConsulSettings().maxBodyBytes
+    package static let bodyBytesRange: ClosedRange<Int> = 4096...(8 << 20)
+
+    /// For the HTTPS listener.
+    let https: TLSOptions
+    /// For connections between agents.
+    let internalRPC: TLSOptions
+    /// The name that every server's certificate must have; nil without `verify_server_hostname`.
+    package let serverName: String?
+    let hasGossipKey: Bool
+    package let restrictions: HTTPRestrictions
+
+    private let configuration: AgentConfiguration
+
+    package init(_ configuration: AgentConfiguration, isServer: Bool) throws(UsageError) {
+        try configuration.validateSecuritySettings(isServer: isServer)
+        // The value would otherwise be quoted as a bad address, together with its cloud credentials.
+        if (configuration.texts("retry_join") + configuration.texts("start_join")).contains(where: {
+            $0.contains("=")
+        }) {
+            throw UsageError(
+                message:
+                    "retry_join: cloud auto-join (provider=…) is not supported; list the servers' addresses")
+        }
+        self.configuration = configuration
+        let verifiesName = Self.isOn("verify_server_hostname", for: "internal_rpc", in: configuration)
+        let datacenter = configuration.nonEmptyText("datacenter")?.lowercased() ?? "dc1"
+        serverName = verifiesName ? "server.\(datacenter).consul" : nil
+        https = try Self.options(for: "https", alias: "verify_incoming_https", in: configuration)
+        internalRPC = try Self.options(for: "internal_rpc", alias: "verify_incoming_rpc", in: configuration)
+        hasGossipKey = configuration.nonEmptyText("encrypt") != nil
+        restrictions = try Self.restrictions(in: configuration)
+    }
+
+    // MARK: TLS
+
+    /// The first setting that requires TLS between agents, for use in messages; nil if there is none.
+    var outgoingTLSSetting: String? {
+        serverName != nil ? "verify_server_hostname" : internalRPC.verifiesOutgoing ? "verify_outgoing" : nil
+    }
+
+    /// The setting that asks for client certificates on HTTPS in particular; nil if there is none. A general
+    /// `verify_incoming` counts only if it does not also apply between servers.
+    var httpsVerificationSetting: String? {
+        guard https.verifiesIncoming else { return nil }
+        return ["tls.https.verify_incoming", "verify_incoming_https"].first { configuration.isTrue($0) }
+            ?? (internalRPC.verifiesIncoming ? nil : "verify_incoming")
+    }
+
+    /// Whether any protocol asks for TLS 1.3. Synod has one minimum version for all of them.
+    var requiresTLS13: Bool {
+        AgentSecurityKey.tlsPaths("tls_min_version").contains {
+            ["TLSv1_3", "tls13"].contains(configuration.text($0))
+        }
+    }
+
+    /// The cipher suites that Synod offers and that every configured list allows; nil if there is no list.
+    func cipherSuites() throws(UsageError) -> [String]? {
+        let lists = AgentSecurityKey.tlsPaths("tls_cipher_suites").compactMap {
+            configuration.nonEmptyText($0)
+        }
+        .map { $0.split(separator: ",").map(trimmed) }
+        guard !lists.isEmpty else { return nil }
+        let common = lists[0].filter { name in
+            CipherSuites.has(name) && lists.allSatisfy { $0.contains(name) }
+        }
+        guard !common.isEmpty else {
+            throw UsageError(
+                message: "tls_cipher_suites: every list must include the same one of "
+                    + CipherSuites.selectable.joined(separator: ", "))
+        }
+        return common
+    }
+
+    private static func isOn(
+        _ name: String, for block: String, alias: String? = nil, in configuration: AgentConfiguration
+    ) -> Bool {
+        if let own = configuration.text("tls.\(block).\(name)") { return own == "true" }
+        return configuration.isTrue("tls.defaults.\(name)", name, alias ?? name)
+    }
+
+    private static func options(
+        for block: String, alias: String, in configuration: AgentConfiguration
+    ) throws(UsageError) -> TLSOptions {
+        func file(_ name: String) -> String? {
+            configuration.nonEmptyText("tls.\(block).\(name)", "tls.defaults.\(name)", name)
+        }
+        let options = TLSOptions(
+            caFile: file("ca_file"), certFile: file("cert_file"), keyFile: file("key_file"),
+            verifiesIncoming: isOn("verify_incoming", for: block, alias: alias, in: configuration),
+            verifiesOutgoing: isOn("verify_outgoing", for: block, in: configuration))
+        if options.caFile == nil, file("ca_path") != nil {
+            throw UsageError(
+                message: (options.verifiesIncoming ? "verify_incoming: " : "")
+                    + "ca_file is required, because ca_path is not read; put the CA certificates into one file"
+            )
+        }
+        guard (options.certFile == nil) == (options.keyFile == nil) else {
+            throw UsageError(message: "cert_file and key_file must be set together; add the missing one")
+        }
+        return options
+    }
+
+    // MARK: Listeners
+
+    /// The addresses of the `http`, `https` or `dns` listener as `HOST:PORT` or `unix://PATH`, with Unix
+    /// sockets last. The list is empty if the port is turned off.
+    func listenAddresses(_ listener: String, defaultPort: Int) throws(UsageError) -> [String] {
+        let port = configuration.text("ports.\(listener)").flatMap { Int($0) } ?? defaultPort
+        guard port > 0 else { return [] }
+        guard port <= 65_535 else { throw UsageError(message: "ports.\(listener) must be at most 65535") }
+        let own = "addresses.\(listener)"
+        let key = configuration.nonEmptyText(own) == nil ? "client_addr" : own
+        var (addresses, sockets): ([String], [String]) = ([], [])
+        for word in (configuration.text(key) ?? "127.0.0.1").split(whereSeparator: \.isWhitespace) {
+            let host = ServerURL.unbracketed(String(word))
+            if host.contains("{") {
+                throw UsageError(message: "\(key): address templates are not supported; use an IP address")
+            } else if host.hasPrefix("unix://"), listener == "http", !host.contains(",") {
+                sockets.append(host)
+            } else if !host.contains("/"), ServerURL(host: host, port: 0).canBeBound {
+                addresses.append("\(host.contains(":") ? "[\(host)]" : host):\(port)")
+            } else {
+                throw UsageError(
+                    message: "\(key): expected an IP address for the \(listener) listener, found \(host)")
+            }
+        }
+        return addresses + sockets
+    }
+
+    private static func restrictions(in configuration: AgentConfiguration) throws(UsageError)
+        -> HTTPRestrictions
+    {
+        var restrictions = HTTPRestrictions()
+        restrictions.blockedPrefixes = configuration.texts("http_config.block_endpoints")
+        if let prefix = restrictions.blockedPrefixes.first(where: { !$0.hasPrefix("/") }) {
+            throw UsageError(
+                message: "http_config.block_endpoints: expected a path such as /v1/acl, found \"\(prefix)\"")
+        }
+        for text in configuration.texts("http_config.allow_write_http_from") {
+            guard let network = HTTPRestrictions.Network(text) else {
+                throw UsageError(
+                    message: "http_config.allow_write_http_from: expected a network such as 10.0.0.0/8, "
+                        + "found \"\(text)\"")
+            }
+            restrictions.writeNetworks.append(network)
+        }
+        let headers = configuration.values("http_config.response_headers")
+            .flatMap { AgentConfiguration.blockMembers($0) ?? [] }
+        for header in headers {
+            let (name, value) = (header.name, header.value.word)
+            guard !name.isEmpty,
+                name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_".contains($0)) }),
+                !["connection", "content-length", "transfer-encoding"].contains(name.lowercased()),
+                value.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F })
+            else {
+                throw UsageError(
+                    message:
+                        "http_config.response_headers: \(name.debugDescription) is reserved, or its name "
+                        + "or value is not valid in HTTP; correct or remove it")
+            }
+            restrictions.responseHeaders.append((name, value))
+        }
+        return restrictions
+    }
+
+    // MARK: Limits
+
+    /// The value for `--max-connections-per-address`; nil for Synod's default.
+    func connectionsPerAddress() throws(UsageError) -> String? {
+        try limit("http_max_conns_per_client", in: 1...1_000_000).map { "\($0)" }
+    }
+
+    /// The largest request body. Synod has one limit for values and transactions.
+    func bodyBytes() throws(UsageError) -> Int {
+        let value = try limit("kv_max_value_size", in: Self.bodyBytesRange) ?? Self.defaultBodyBytes
+        // Consul also lets a transaction be as large as a value, whatever txn_max_req_len says.
+        if let transaction = try limit("txn_max_req_len", in: 1...Self.bodyBytesRange.upperBound),
+            transaction > max(value, Self.defaultBodyBytes)
+        {
+            throw UsageError(
+                message: "limits.txn_max_req_len: values and transactions share one limit; "
+                    + "set limits.kv_max_value_size to the same number")
+        }
+        return value
+    }
+
+    private func limit(_ name: String, in range: ClosedRange<Int>) throws(UsageError) -> Int? {
+        guard let number = configuration.text("limits.\(name)").flatMap({ Int($0) }), number != 0 else {
+            return nil
+        }
+        guard range.contains(number) else {
+            throw UsageError(
+                message: "limits.\(name) must be from \(range.lowerBound) to \(range.upperBound)")
+        }
+        return number
+    }
+}

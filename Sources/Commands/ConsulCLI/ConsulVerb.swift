@@ -1,0 +1,83 @@
+import CommandSupport
+import Glibc
+
+/// One thing that `consul` does as a client.
+package struct ConsulVerb: Sendable {
+    /// `kv put`
+    package let name: String
+    /// What stands behind the flags.
+    var form = ""
+    package let abstract: String
+    package var flags: [ServerFlag] = []
+    package let body: @Sendable (_ line: VerbLine, _ caller: ConsulCaller) throws -> Void
+
+    package init(
+        name: String, form: String = "", abstract: String, flags: [ServerFlag] = [],
+        body: @escaping @Sendable (_ line: VerbLine, _ caller: ConsulCaller) throws -> Void
+    ) {
+        self.name = name
+        self.form = form
+        self.abstract = abstract
+        self.flags = flags
+        self.body = body
+    }
+
+    package static let all: [ConsulVerb] =
+        KeyVerbs.all + CatalogVerbs.all + RegistrationVerbs.all + [WatchVerb.verb, LockVerb.verb]
+        + AccessVerbs.all
+        + ServerVerbs.all + SnapshotVerbs.all + [CopyVerb.verb]
+
+    /// Returns the exit code, and nil where no verb has such a name.
+    package static func run(_ arguments: [String]) -> Int32? {
+        let name = arguments.prefix { !$0.hasPrefix("-") }
+        let found = all.filter { verb in
+            let words = verb.name.split(separator: " ").map(String.init)
+            return name.starts(with: words)
+        }.max { $0.name.count < $1.name.count }
+        if let found {
+            return found.run(Array(arguments.dropFirst(found.name.split(separator: " ").count)))
+        }
+        // The beginning of some: what they are is said.
+        let start = name.joined(separator: " ")
+        let others = all.filter { !name.isEmpty && $0.name.hasPrefix(start + " ") }
+        guard !others.isEmpty else { return nil }
+        writeAll("Usage: consul \(start) <subcommand> [options] [args]\n\n\(list(others))", to: 2)
+        return 1
+    }
+
+    package static func list(_ verbs: [ConsulVerb]) -> String {
+        columns(verbs.map { ["  " + $0.name, $0.abstract] }, gap: 4)
+    }
+
+    private func run(_ arguments: [String]) -> Int32 {
+        signal(SIGPIPE, SIG_IGN)
+        if let first = arguments.first, ["-h", "-help", "--help"].contains(first) {
+            print(usage)
+            return 0
+        }
+        do {
+            let line: VerbLine
+            do {
+                let parsed = try GoSyntax.parseAll(arguments, flags: flags + ConsulCaller.flags)
+                line = VerbLine(given: parsed.given, words: parsed.rest)
+            } catch { throw UsageError(message: "\(error.message)\n\n\(usage)") }
+            try body(line, try ConsulCaller(line, environment: ProcessInput.environment))
+            return 0
+        } catch let error as UsageError {
+            if !error.message.isEmpty { writeAll("\(error.message)\n", to: 2) }
+            return error.exitCode
+        } catch {
+            writeAll("\(error)\n", to: 2)
+            return 1
+        }
+    }
+
+    private var usage: String {
+        func lines(_ flags: [ServerFlag]) -> String {
+            flags.map { "  -\($0.name)\($0.kind == .bool ? "" : "=<value>")\n     \($0.help)\n" }.joined()
+        }
+        let line = ["Usage: consul \(name) [options]", form].filter { !$0.isEmpty }.joined(separator: " ")
+        return "\(line)\n\n  \(abstract)\n\n\(flags.isEmpty ? "" : "Command Options\n\n\(lines(flags))\n")"
+            + "HTTP API Options\n\n\(lines(ConsulCaller.flags))"
+    }
+}

@@ -1,0 +1,198 @@
+import CommandSupport
+import ConsulDialect
+import TextForms
+
+/// `consul kv`.
+enum KeyVerbs {
+    private static let conditions: [ServerFlag] = [
+        .option("cas", .bool, "Only if the key has not been changed since -modify-index."),
+        .option("modify-index", .unsigned, "Index of the key's last change, for -cas."),
+    ]
+
+    static let all: [ConsulVerb] = [
+        ConsulVerb(
+            name: "kv get", form: "KEY_OR_PREFIX",
+            abstract: "Print the value of a key, or the keys below a prefix.",
+            flags: [
+                .option("base64", .bool, "Print values in base64."),
+                .option("detailed", .bool, "Print flags, indexes and session as well."),
+                .option("keys", .bool, "Print only the names of the keys below the prefix."),
+                .option("recurse", .bool, "Print all keys below the prefix."),
+                .option("separator", .text, "With -keys: names end at this; / unless given."),
+            ], body: get),
+        ConsulVerb(
+            name: "kv put", form: "KEY [DATA]",
+            abstract: "Write DATA, the file @DATA, or for - the standard input, to a key.",
+            flags: conditions + [
+                .option("acquire", .bool, "Take the lock of the key for -session."),
+                .option("release", .bool, "Give it back."), .option("session", .text, "Whose lock it is."),
+                .option("flags", .unsigned, "A number that is kept with the value."),
+                .option("base64", .bool, "DATA is in base64."),
+            ], body: put),
+        ConsulVerb(
+            name: "kv delete", form: "KEY_OR_PREFIX", abstract: "Remove a key, or all below a prefix.",
+            flags: conditions + [.option("recurse", .bool, "Remove all keys that begin so.")], body: delete),
+        ConsulVerb(
+            name: "kv export", form: "[PREFIX]", abstract: "Print the keys below a prefix as JSON.",
+            body: export),
+        ConsulVerb(
+            name: "kv import", form: "[DATA]", abstract: "Write what export has printed: DATA, @FILE or -.",
+            body: take),
+    ]
+
+    private static func key(_ line: VerbLine, most: Int, _ expected: String) throws(UsageError) -> String {
+        try line.refuse(beyond: most, expected, "Error! ")
+        guard let key = line.words.first else { throw UsageError(message: "Error! Missing KEY argument") }
+        return key
+    }
+
+    private static func path(_ key: String) -> String { "kv/" + ConsulCaller.escaped(key) }
+
+    // MARK: Reading
+
+    private static func get(_ line: VerbLine, _ caller: ConsulCaller) throws {
+        let isForMany = line.has("recurse") || line.has("keys")
+        if isForMany, line.words.isEmpty { return try get(line, "", caller) }
+        let key = try key(line, most: 1, "1")
+        // A shell that knows no key says nothing.
+        guard isForMany || !key.isEmpty else { throw UsageError(message: "Error! Missing KEY argument") }
+        try get(line, key.hasPrefix("/") ? String(key.dropFirst()) : key, caller)
+    }
+
+    private static func get(_ line: VerbLine, _ key: String, _ caller: ConsulCaller) throws {
+        if line.has("keys") {
+            let found = try caller.find(
+                path(key), [("keys", ""), ("separator", line.text("separator") ?? "/")])
+            for name in try ConsulCaller.json(found.body).elements {
+                writeAll(name.word + "\n", to: 1)
+            }
+            return
+        }
+        let found = try caller.find(path(key), line.has("recurse") ? [("recurse", "")] : [])
+        let pairs = try ConsulCaller.json(found.body).elements
+        if !line.has("recurse"), pairs.isEmpty {
+            throw UsageError(message: "Error! No key exists at: \(key)")
+        }
+        for (place, pair) in pairs.enumerated() {
+            let value = line.has("base64") ? Array(pair.string("Value").utf8) : try pair.decodedValue()
+            if line.has("detailed") {
+                writeAll(
+                    (place > 0 ? "\n" : "") + details(pair) + (value.isEmpty ? "Value" : "Value            "),
+                    to: 1)
+            } else if line.has("recurse") {
+                writeAll(pair.string("Key") + ":", to: 1)
+            }
+            writeAll(value + [UInt8(ascii: "\n")], to: 1)
+        }
+    }
+
+    private static func details(_ pair: JSONValue) -> String {
+        let session = pair.string("Session")
+        return columns(
+            ["CreateIndex", "Flags", "Key", "LockIndex", "ModifyIndex"].map { [$0, pair.string($0)] }
+                + [["Session", session.isEmpty ? "-" : session]], gap: 6)
+    }
+
+    // MARK: Writing
+
+    /// Nil where nothing is asked of the key.
+    private static func condition(_ line: VerbLine) throws(UsageError) -> String? {
+        guard line.has("cas") else { return nil }
+        let index = line.text("modify-index") ?? "0"
+        // Zero would mean a key that is not there yet; who leaves it out has forgotten it.
+        guard index != "0" else { throw UsageError(message: "Must specify -modify-index with -cas!") }
+        return index
+    }
+
+    private static func put(_ line: VerbLine, _ caller: ConsulCaller) throws {
+        let key = try key(line, most: 2, "1 or 2")
+        var data: [UInt8]
+        do { data = try VerbLine.content(of: line.words.count > 1 ? line.words[1] : "") } catch {
+            throw UsageError(message: "Error! Failed to read file: \(error.message)")
+        }
+        if line.has("base64") {
+            do { data = try Base64.decode(String(decoding: data, as: UTF8.self)) } catch {
+                throw UsageError(
+                    message:
+                        "Error! Cannot base 64 decode data: illegal base64 data at input byte \(error.place)")
+            }
+        }
+        var query = line.text("flags").map { [("flags", $0)] } ?? []
+        var (done, missed) = ("Data written to", "Did not write to \(key): CAS failed")
+        if let index = try condition(line) {
+            query.append(("cas", index))
+        } else if let name = ["acquire", "release"].first(where: line.has) {
+            guard let session = line.text("session"), !session.isEmpty else {
+                throw UsageError(message: "Error! Missing -session (required with -acquire and -release)")
+            }
+            query.append((name, session))
+            (done, missed) = ("Lock \(name)d on", "Did not \(name) lock")
+        }
+        let failure = "Error! Failed writing data"
+        guard !key.hasPrefix("/") else {
+            throw UsageError(message: "\(failure): Invalid key. Key must not begin with a '/': \(key)")
+        }
+        guard try caller.ask(path(key), .PUT, query, body: data, doing: failure).text.hasPrefix("true") else {
+            throw UsageError(message: "Error! \(missed)")
+        }
+        writeAll("Success! \(done): \(key)\n", to: 1)
+    }
+
+    private static func delete(_ line: VerbLine, _ caller: ConsulCaller) throws {
+        var key = try key(line, most: 1, "1")
+        if key.hasPrefix("/") { key.removeFirst() }
+        let index = try condition(line)
+        guard !line.has("recurse") || index == nil else {
+            throw UsageError(message: "Cannot specify both -cas and -recurse!")
+        }
+        guard line.has("recurse") || !key.isEmpty else {
+            throw UsageError(message: "Error! Missing KEY argument")
+        }
+        let query = index.map { [("cas", $0)] } ?? (line.has("recurse") ? [("recurse", "")] : [])
+        let reply = try caller.ask(path(key), .DELETE, query, doing: "Error! Did not delete key \(key)")
+        guard reply.text.hasPrefix("true") else {
+            throw UsageError(message: "Error! Did not delete key \(key): CAS failed")
+        }
+        writeAll("Success! Deleted key\(line.has("recurse") ? "s with prefix" : ""): \(key)\n", to: 1)
+    }
+
+    // MARK: As a file
+
+    private static func export(_ line: VerbLine, _ caller: ConsulCaller) throws {
+        try line.refuse(beyond: 1, "1")
+        var prefix = line.words.first ?? ""
+        if prefix.hasPrefix("/") { prefix.removeFirst() }
+        let pairs = try ConsulCaller.json(try caller.find(path(prefix), [("recurse", "")]).body)
+        let rows = pairs.elements.map { pair -> JSONValue in
+            .object([
+                "key": .text(pair.string("Key")), "flags": .number(pair.string("Flags")),
+                "value": .text(pair.string("Value")),
+            ])
+        }
+        writeAll(JSONValue.list(rows).encoded(indent: "\t") + [UInt8(ascii: "\n")], to: 1)
+    }
+
+    private static func take(_ line: VerbLine, _ caller: ConsulCaller) throws {
+        try line.refuse(beyond: 1, "1", "Error! ")
+        guard let word = line.words.first else { throw UsageError(message: "Error! Missing DATA argument") }
+        let rows: JSONValue
+        do { rows = try JSONReader.value(in: try VerbLine.content(of: word)) } catch let error as UsageError {
+            throw UsageError(message: "Error! Failed to read file: \(error.message)")
+        } catch { throw UsageError(message: "Cannot unmarshal data: \(error)") }
+        guard case .list(let pairs) = rows else {
+            throw UsageError(message: "Cannot unmarshal data: expected a list of keys, and not \(rows.kind)")
+        }
+        for pair in pairs {
+            let key = pair.string("key")
+            guard !key.isEmpty, let value = try? Base64.decode(pair.string("value")) else {
+                throw UsageError(
+                    message: "Error! \(key.isEmpty ? "A row has no key" : "No base64 at key \(key)")")
+            }
+            let flags = pair.string("flags")
+            _ = try caller.ask(
+                path(key), .PUT, flags.isEmpty ? [] : [("flags", flags)], body: value,
+                doing: "Error! Failed writing data for key \(key)")
+            writeAll("Imported: \(key)\n", to: 1)
+        }
+    }
+}

@@ -1,0 +1,187 @@
+import CommandSupport
+import ConsulDialect
+import Glibc
+import NIOPosix
+import Synchronization
+import TextForms
+
+/// `consul lock`: runs a program while a lock is held.
+enum LockVerb {
+    static let verb = ConsulVerb(
+        name: "lock", form: "PREFIX CHILD…",
+        abstract:
+            "Run CHILD as soon as, and as long as, the lock below PREFIX is held. It finds CONSUL_LOCK_HELD=true.",
+        flags: [
+            .option("child-exit-code", .bool, "Exit with 2 where the child failed."),
+            .option("grace", .duration, "Time between SIGTERM and SIGKILL when the child has to stop; 5s."),
+            .option(
+                "monitor-retry", .unsigned,
+                "How often the server may fail to answer before the lock counts as lost; 3."),
+            .option("n", .unsigned, "How many may hold it at once; 1."),
+            .option("name", .text, "What the session is called."),
+            .option("pass-stdin", .bool, "The child reads the standard input."),
+            .option("shell", .bool, "Whether a shell reads CHILD; it does unless this is false."),
+            .option("timeout", .duration, "For how long to wait for the lock."),
+            .option("try", .duration, "As -timeout."), .option("verbose", .bool, "Say what is done."),
+        ], body: run)
+
+    fileprivate static let timeToLive = 15
+
+    private static func run(_ line: VerbLine, _ caller: ConsulCaller) throws {
+        guard line.words.count > 1 else {
+            throw UsageError(message: "Key prefix and child command must be specified")
+        }
+        let signals = LockedJob.blockSignals()
+        let (prefix, words) = (String(line.words[0].trimmingSlashes()), Array(line.words.dropFirst()))
+        let limit = max(1, Int(line.text("n") ?? "") ?? 1)
+        func say(_ text: String) { if line.has("verbose") { writeAll(text + "\n", to: 1) } }
+        let name =
+            line.text("name") ?? "Consul lock for '\(words.joined(separator: " "))' at '\(line.words[0])'"
+        // A failed node check would end the session early. A lock-delay covers that for a sole holder, but a
+        // semaphore has none, so its sessions depend on their TTL alone.
+        let checks: [JSONValue.Member] =
+            limit == 1
+            ? [] : [.init(name: "Checks", value: .list([])), .init(name: "NodeChecks", value: .list([]))]
+        let request = JSONValue.members(
+            JSONValue.object([
+                "Name": .text(name), "TTL": .text("\(timeToLive)s"), "LockDelay": .text("\(timeToLive)s"),
+                "Behavior": .text(limit == 1 ? SoleHolder.behavior : SeveralHolders.behavior),
+            ]).fields + checks)
+        say("Setting up lock at path: \(prefix)/.lock")
+        let failure = "Lock acquisition failed"
+        let created = try caller.ask(
+            "session/create", .PUT, body: request.encoded(), doing: "\(failure): failed to create session")
+        let session = try ConsulCaller.json(created.body).string("ID")
+        let holders: any LockHolders =
+            limit == 1
+            ? SoleHolder(key: "\(prefix)/.lock", session: session, caller: caller)
+            : SeveralHolders(prefix: prefix, limit: limit, session: session, caller: caller)
+        let watch = LockWatch(holders, session, caller, retries: Int(line.text("monitor-retry") ?? "") ?? 3)
+        // Without a reachable server, each further request would only wait for its timeout.
+        var isCutOff = false
+        defer {
+            watch.end()
+            if !isCutOff { _ = try? caller.ask("session/destroy/\(session)", .PUT) }
+        }
+        say("Attempting lock acquisition")
+        do { try acquire(line, holders, watch, signals) } catch let error as UsageError {
+            throw error.exitCode == 1 && error.message != abandoned
+                ? UsageError(message: "\(failure): \(error.message)") : error
+        }
+        watch.begin()
+        say("Starting handler")
+        let result: Result<LockedJob.Outcome, UsageError>
+        do throws(UsageError) { result = .success(try runChild(words, line, watch, signals)) } catch {
+            result = .failure(error)
+        }
+        say("Child terminated, releasing lock")
+        watch.end()
+        isCutOff = (try? result.get())?.interruption == .lockExpiring
+        do {
+            if !isCutOff { say(try holders.release() ? "Cleanup aborted, lock in use" : "Cleanup succeeded") }
+        } catch { writeAll("Lock release failed: \((error as? UsageError)?.message ?? "\(error)")\n", to: 2) }
+        let text =
+            switch result {
+            case .success(let outcome):
+                outcome.status == 0 ? "" : "Error running handler: \(ChildProcess.describe(outcome.status))"
+            case .failure(let error): error.message
+            }
+        guard !text.isEmpty else { return }
+        guard line.has("child-exit-code") else { return writeAll(text + "\n", to: 2) }
+        throw UsageError(message: text, exitCode: 2)
+    }
+
+    private static let abandoned = "Shutdown triggered or timeout during lock acquisition"
+
+    private static func acquire(
+        _ line: VerbLine, _ holders: any LockHolders, _ watch: LockWatch, _ signals: Signals
+    ) throws {
+        let limit = (line.text("timeout") ?? line.text("try")).flatMap(GoDuration.nanoseconds) ?? 0
+        let start = ContinuousClock.now
+        while true {
+            let rest: Duration =
+                limit > 0 ? .nanoseconds(limit) - (ContinuousClock.now - start) : .seconds(timeToLive)
+            let left = min(rest, .seconds(timeToLive / 3))
+            guard left > .zero else { throw UsageError(message: abandoned) }
+            let isHeld = try holders.acquire(waiting: max(1, Int(left / .milliseconds(1))))
+            // The job starts with a full TTL, however long the last attempt took.
+            try watch.renew()
+            if isHeld { return }
+            if LockedJob.terminationSignal(from: signals, milliseconds: 0) != nil {
+                throw UsageError(message: abandoned)
+            }
+        }
+    }
+
+    private static func runChild(
+        _ words: [String], _ line: VerbLine, _ watch: LockWatch, _ signals: Signals
+    ) throws(UsageError) -> LockedJob.Outcome {
+        let nothing = open("/dev/null", O_RDONLY | O_CLOEXEC)
+        defer { close(nothing) }
+        let grace = line.text("grace").flatMap(GoDuration.nanoseconds).map {
+            Duration.nanoseconds(max(0, $0))
+        }
+        let job = LockedJob(
+            words: words, usesShell: line.usesShell, variables: [("CONSUL_LOCK_HELD", "true")],
+            input: line.has("pass-stdin") ? 0 : nothing,
+            grace: grace ?? .seconds(LockedJob.defaultGraceSeconds))
+        return try job.run(under: watch.status, signals: signals) { interruption in
+            if interruption == .lockLost {
+                writeAll("Lock lost, killing child\n", to: 2)
+            } else if interruption == .lockExpiring {
+                writeAll("Lock lost, killing child: the session cannot be renewed\n", to: 2)
+            }
+        }
+    }
+}
+
+/// Keeps the session alive and finds out when the lock is lost, on a thread of its own.
+private final class LockWatch: Sendable {
+    private let holders: any LockHolders
+    private let session: String
+    private let caller: ConsulCaller
+    private let retries: Int
+    private let isOver: Mutex<Bool> = Mutex(false)
+    let status: LockStatus = LockStatus()
+
+    init(_ holders: any LockHolders, _ session: String, _ caller: ConsulCaller, retries: Int) {
+        (self.holders, self.session, self.caller, self.retries) = (holders, session, caller, retries)
+    }
+
+    func end() { isOver.withLock { $0 = true } }
+
+    func renew() throws {
+        let now = ContinuousClock.now
+        _ = try caller.ask("session/renew/\(session)", .PUT)
+        // The session now lasts for its TTL. If it is invalidated earlier, its equally long lock-delay runs.
+        // The margin covers clock drift and lets SIGKILL take effect. Renewals are at most 5.4 s apart.
+        status.extend(to: now + .seconds(LockVerb.timeToLive) - .milliseconds(400), warning: .seconds(5))
+    }
+
+    func begin() { NIOThreadPool.singleton.submit { _ in self.watch() } }
+
+    private func watch() {
+        var failures = 0
+        while !isOver.withLock({ $0 }) {
+            do {
+                guard try holders.isHeld(waiting: 5000) else { break }
+                try renew()
+                failures = 0
+            } catch {
+                failures += 1
+                guard failures <= retries else { break }
+                ConsulCaller.pause(seconds: 1)
+            }
+        }
+        status.markLost()
+    }
+}
+
+extension String {
+    fileprivate func trimmingSlashes() -> Substring {
+        var text = self[...]
+        while text.hasSuffix("/") { text = text.dropLast() }
+        while text.hasPrefix("/") { text = text.dropFirst() }
+        return text
+    }
+}

@@ -1,0 +1,74 @@
+import CommandSupport
+import ConsulDialect
+import Glibc
+import WriteAheadLog
+
+/// `consul snapshot`.
+enum SnapshotVerbs {
+    static let all: [ConsulVerb] = [
+        ConsulVerb(
+            name: "snapshot save", form: "FILE",
+            abstract: "Write everything that Consul's clients see to a file.",
+            body: save),
+        ConsulVerb(
+            name: "snapshot restore", form: "FILE", abstract: "Put what a file holds in place of all that."
+        ) {
+            line, caller in
+            let bytes = try content(line)
+            _ = try caller.ask("snapshot", .PUT, body: bytes, doing: "Error restoring snapshot")
+            writeAll("Restored snapshot\n", to: 1)
+        },
+        ConsulVerb(
+            name: "snapshot inspect", form: "FILE",
+            abstract: "Say what a file holds, after a look at its sums."
+        ) {
+            line, _ in
+            let summary = try verified(try content(line))
+            let rows = ["ID", "Size", "Index", "Term", "Version"].map { [$0, summary.string($0)] }
+            writeAll(columns(rows, gap: 6) + "\n", to: 1)
+        },
+    ]
+
+    private static func path(_ line: VerbLine) throws(UsageError) -> String {
+        try line.refuse(beyond: 1, "1")
+        guard let path = line.words.first else { throw UsageError(message: "Missing FILE argument") }
+        return path
+    }
+
+    private static func content(_ line: VerbLine) throws(UsageError) -> [UInt8] {
+        do { return try ProcessInput.bytes(of: try path(line)) } catch {
+            throw line.words.count == 1
+                ? UsageError(message: "Error opening snapshot file: \(error.message)") : error
+        }
+    }
+
+    private static func verified(_ archive: [UInt8]) throws(UsageError) -> JSONValue {
+        do { return try SnapshotArchive.summary(of: archive) } catch {
+            throw UsageError(message: "Error verifying snapshot: \(error.text)")
+        }
+    }
+
+    /// Under its name there is a whole snapshot, or what was there before.
+    private static func save(_ line: VerbLine, _ caller: ConsulCaller) throws {
+        let path = try path(line)
+        let reply = try caller.ask("snapshot", doing: "Error saving snapshot")
+        let index = try verified(reply.body).string("Index")
+        let draft = "\(path).\(getpid()).tmp"
+        let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw UsageError(message: BackupFile.failure("create", draft)) }
+        var rest = reply.body[...]
+        while !rest.isEmpty {
+            let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+            if count < 0, errno == EINTR { continue }
+            guard count > 0 else { break }
+            rest = rest.dropFirst(count)
+        }
+        guard rest.isEmpty, fsync(descriptor) == 0, close(descriptor) == 0 else {
+            let failure = BackupFile.failure("write", draft)
+            unlink(draft)
+            throw UsageError(message: failure)
+        }
+        try SystemFiles.shared.rename(draft, to: path)
+        writeAll("Saved and verified snapshot to index \(index)\n", to: 1)
+    }
+}

@@ -1,0 +1,44 @@
+import CommandSupport
+import ConsulDialect
+import Glibc
+
+/// What somebody has typed behind the name of a verb.
+package struct VerbLine {
+    package let given: [(flag: String, value: String)]
+    package let words: [String]
+
+    package init(given: [(flag: String, value: String)], words: [String]) {
+        (self.given, self.words) = (given, words)
+    }
+
+    /// The last value of a flag.
+    package func text(_ flag: String) -> String? { given.last { $0.flag == flag }?.value }
+    package func texts(_ flag: String) -> [String] { given.filter { $0.flag == flag }.map(\.value) }
+    package func has(_ flag: String) -> Bool { text(flag).flatMap(GoSyntax.bool) == true }
+
+    /// Whether a shell reads the command of a child.
+    var usesShell: Bool { text("shell").flatMap(GoSyntax.bool) != false }
+
+    /// `name=value`, as often as it is given.
+    func pairs(_ flag: String) -> JSONValue {
+        .members(
+            texts(flag).map { text in
+                let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+                return .init(
+                    name: String(parts[0]), value: .text(parts.count > 1 ? String(parts[1]) : ""))
+            })
+    }
+
+    /// - Parameter expected: what the error says, with what stands before it.
+    func refuse(beyond count: Int, _ expected: String, _ start: String = "") throws(UsageError) {
+        guard words.count > count else { return }
+        throw UsageError(message: "\(start)Too many arguments (expected \(expected), got \(words.count))")
+    }
+
+    /// What a word stands for: the standard input for `-`, a file for `@NAME`, and itself.
+    static func content(of word: String) throws(UsageError) -> [UInt8] {
+        guard word == "-" || word.hasPrefix("@") else { return Array(word.utf8) }
+        return try ProcessInput.bytes(of: word == "-" ? "/dev/stdin" : String(word.dropFirst()))
+    }
+
+}

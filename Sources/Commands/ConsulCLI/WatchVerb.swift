@@ -1,0 +1,130 @@
+import CommandSupport
+import ConsulDialect
+import Glibc
+
+/// `consul watch`: prints what there is, or runs a program with it now and after each change.
+enum WatchVerb {
+    static let verb = ConsulVerb(
+        name: "watch", form: "[CHILD…]",
+        abstract:
+            "Print what there is to see, or run CHILD with it on its standard input, now and after each change.",
+        flags: [
+            .option("type", .text, "key, keyprefix, services, nodes, service, checks or event."),
+            .option("key", .text, "Which key."), .option("prefix", .text, "Below which prefix."),
+            .option("service", .text, "Which service."),
+            .option("tag", .text, "With this tag; may be given again."),
+            .option("passingonly", .bool, "Only instances whose checks all pass."),
+            .option("state", .text, "Checks in this state."), .option("name", .text, "Events of this name."),
+            .option("shell", .bool, "Whether a shell reads CHILD; it does unless this is false."),
+        ]
+    ) { line, caller in
+        let (path, query) = try question(line)
+        let first = try look(line, path, query, caller)
+        guard !line.words.isEmpty else {
+            return writeAll(first.value.encoded(isPretty: true) + [UInt8(ascii: "\n")], to: 1)
+        }
+        for end in [SIGINT, SIGTERM] { signal(end) { _ in _exit(0) } }
+        var known = first
+        while true {
+            try run(line, known)
+            repeat {
+                let next: (value: JSONValue, index: String)
+                do {
+                    next = try look(line, path, query + [("index", known.index), ("wait", "300s")], caller)
+                } catch let error as UsageError {
+                    // A server that is away comes back, or another is there under the same address.
+                    writeAll("\(error.message)\n", to: 2)
+                    ConsulCaller.pause(seconds: secondsBetweenTries)
+                    continue
+                }
+                let isNew = next.value != known.value
+                known = next
+                if isNew { break }
+            } while true
+        }
+    }
+
+    private static let secondsBetweenTries: Int64 = 5
+
+    private static func question(_ line: VerbLine) throws(UsageError) -> (
+        path: String, query: [(String, String)]
+    ) {
+        func part(_ flag: String, _ failure: String) throws(UsageError) -> String {
+            guard let text = line.text(flag), !text.isEmpty else { throw UsageError(message: failure) }
+            let isKey = flag != "service"
+            return ConsulCaller.escaped(
+                isKey && text.hasPrefix("/") ? String(text.dropFirst()) : text, keeping: isKey ? "/" : "")
+        }
+        switch line.text("type") ?? "" {
+        case "": throw UsageError(message: "Watch type must be specified")
+        case "key": return ("kv/\(try part("key", "Must specify a single key to watch"))", [])
+        case "keyprefix":
+            return ("kv/\(try part("prefix", "Must specify a single prefix to watch"))", [("recurse", "")])
+        case "services": return ("catalog/services", [])
+        case "nodes": return ("catalog/nodes", [])
+        case "service":
+            let service = try part("service", "Must specify a single service to watch")
+            return (
+                "health/service/\(service)",
+                line.texts("tag").map { ("tag", $0) } + (line.has("passingonly") ? [("passing", "1")] : [])
+            )
+        case "checks":
+            if let service = line.text("service"), !service.isEmpty {
+                guard line.text("state") == nil else {
+                    throw UsageError(message: "Cannot specify service and state")
+                }
+                return ("health/checks/\(try part("service", ""))", [])
+            }
+            return ("health/state/\(line.text("state") ?? "any")", [])
+        case "event": return ("event/list", line.text("name").map { [("name", $0)] } ?? [])
+        case let other: throw UsageError(message: "Unsupported watch type: \(other)")
+        }
+    }
+
+    private static func look(
+        _ line: VerbLine, _ path: String, _ query: [(String, String)], _ caller: ConsulCaller
+    ) throws -> (value: JSONValue, index: String) {
+        guard path.hasPrefix("kv/") else {
+            let reply = try caller.ask(path, .GET, query)
+            return (try ConsulCaller.json(reply.body), reply.index)
+        }
+        let reply = try caller.find(path, query)
+        let pairs = try ConsulCaller.json(reply.body).elements.map(Self.pair)
+        return (
+            line.text("type") == "key" || pairs.isEmpty ? pairs.first ?? .null : .list(pairs), reply.index
+        )
+    }
+
+    /// With all fields, in the order in which programs have seen them.
+    private static func pair(_ pair: JSONValue) -> JSONValue {
+        .object([
+            "Key": .text(pair.string("Key")), "CreateIndex": .number(pair.string("CreateIndex")),
+            "ModifyIndex": .number(pair.string("ModifyIndex")),
+            "LockIndex": .number(pair.string("LockIndex")),
+            "Flags": .number(pair.string("Flags")), "Value": pair["Value"] ?? .null,
+            "Session": .text(pair.string("Session")),
+        ])
+    }
+
+    private static func run(_ line: VerbLine, _ seen: (value: JSONValue, index: String)) throws(UsageError) {
+        var ends: [Int32] = [0, 0]
+        guard pipe(&ends) == 0 else {
+            throw UsageError(message: BackupFile.failure("make", "a pipe"))
+        }
+        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+        let child: ChildProcess
+        do {
+            child = try ChildProcess(
+                line.words, usesShell: line.usesShell, adding: [("CONSUL_INDEX", seen.index)], input: ends[0])
+        } catch {
+            for end in ends { close(end) }
+            throw error
+        }
+        close(ends[0])
+        writeAll(seen.value.encoded() + [UInt8(ascii: "\n")], to: ends[1])
+        close(ends[1])
+        if let end = child.end(isAwaited: true), !end.isEmpty {
+            writeAll("Error executing handler: \(end)\n", to: 2)
+        }
+    }
+}
