@@ -35,7 +35,7 @@ final class ServerChoice: Sendable {
     ) -> EventLoopFuture<any Channel> {
         let server = servers[place]
         return ClientBootstrap(group: loop).connectTimeout(Self.patience)
-            .channelOption(.socketOption(.tcp_nodelay), value: 1)
+            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try initialize(channel)
