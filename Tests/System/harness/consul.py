@@ -72,7 +72,7 @@ def program() -> str:
 class Server:
     """A process of HashiCorp's."""
 
-    reading, cpu_seconds = Member.reading, Member.cpu_seconds
+    running, reading, cpu_seconds = Member.running, Member.reading, Member.cpu_seconds
 
     def __init__(self, name: str) -> None:
         self.name, self.client = name, Client(free_port())
