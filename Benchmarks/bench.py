@@ -3,10 +3,13 @@
 
     bench.py [--clients etcd,zookeeper,consul,chubby] [--servers synod,etcd-3.4,etcd-3.5,apache,consul] [--sizes 1,3]
              [--operations put,range,…] [--in-flight 1,32,256,1000] [--scale 1.0] [--rounds 2] [--no-spread] [--no-reads]
-             [--no-random] [--tls] [--earlier PROGRAM [--turns 2]] [--json FILE]
+             [--no-random] [--tls] [--earlier PROGRAM [--turns 2]] [--json FILE] [--smoke]
 
 With --earlier, another build of Synod takes the place of etcd and of Apache's ZooKeeper. Everything is then measured
 --turns times, and a last table has each ratio with its interval (`comparison.py`).
+
+--smoke only shows that a benchmark works. It implies --scale 0.001 and --rounds 1, and also shrinks the sizes and durations
+that --scale leaves alone. Its figures mean nothing.
 
 etcd's clients:
 
@@ -125,7 +128,10 @@ def parsed():
     parser.add_argument("--earlier", metavar="PROGRAM", help="compare with this build of Synod instead")
     parser.add_argument("--turns", type=number, help="with --earlier: how often everything is measured, 2 unless told")
     parser.add_argument("--json", help="also write the figures to this file")
+    parser.add_argument("--smoke", action="store_true", help="run at the smallest size, to check that the benchmarks work")
     options = parser.parse_args()
+    if options.smoke:
+        options.scale, options.rounds = 0.001, 1
     allowed = {"clients": CLIENTS, "servers": SERVERS, "operations": OPERATIONS, "in_flight": one_key.SHAPES}
     for name, values in allowed.items():
         for value in getattr(options, name):

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from typing import Any
 
+import built
 from figures import cpu_seconds, processes
 from harness import places
 from harness.cells import Cell
@@ -17,7 +18,7 @@ from many_sessions import measure_sessions
 SERVERS = ["synod"]
 OPERATIONS = ["cell", "cachers", "sessions", "swift-client"]
 FOLDER = os.path.join(places.ROOT, "Benchmarks", "Clients")
-SWIFT = os.path.join(FOLDER, ".build", "release", "ClientLoad")
+SWIFT = built.program("Clients", "ClientLoad")
 # Name, load, workers, bytes of a file, operations at --scale 1. The writes are those of "Paxos Made Live", table 1.
 ROWS = [
     *((f"SetContents, {size:,} bytes", "SetContents", workers, size, 1_500 * min(workers, 4))
@@ -96,11 +97,12 @@ def measure(_: list[str], size: int, options: argparse.Namespace) -> dict[str, A
         if "cell" in options.operations:
             figures["cells"] = operations(cell, options.scale)
         if "cachers" in options.operations:
-            figures["cachers ms"] = run(SWIFT, "cachers", cell.cell_endpoints, 1000, 11, 100)[2] * 1e3
-            print(f"a write with 1,000 cachers, each on a connection of its own: {figures['cachers ms']:.1f} ms", flush=True)
+            cachers = 5 if options.smoke else 1_000
+            figures["cachers ms"] = run(SWIFT, "cachers", cell.cell_endpoints, cachers, 11, 100)[2] * 1e3
+            print(f"a write with {cachers:,} cachers, each on a connection of its own: {figures['cachers ms']:.1f} ms", flush=True)
         if "swift-client" in options.operations:
             figures["client CPU µs"] = clients(cell, options)
     if "sessions" in options.operations:
         with Cell(size) as cell:
-            figures["sessions"] = measure_sessions(cell, max(100, int(90_000 * options.scale)))
+            figures["sessions"] = measure_sessions(cell, max(100, int(90_000 * options.scale)), options.smoke)
     return figures

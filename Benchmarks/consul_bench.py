@@ -61,7 +61,7 @@ class Keys:
 
 def measure(kinds: list[str], size: int, options: argparse.Namespace) -> dict[str, Any]:
     """Everything of one cluster size, as --json writes it."""
-    keys = max(1_000, int(KEYS * options.scale))
+    keys = max(100 if options.smoke else 1_000, int(KEYS * options.scale))
     cells: dict[str, Any] = {}
     own: dict[int, list[float]] = {}
     with contextlib.ExitStack() as stack:

@@ -41,20 +41,20 @@ CROWDS = {"watchers": watchers, "connections": connections}
 
 
 def measure_one(kind: str, size: int, crowd: str, options: argparse.Namespace) -> dict[str, Figures | float]:
-    count, puts = scaled(CROWD, options), scaled(PUTS, options)
+    count, puts, keys = (20, 20, 256) if options.smoke else (scaled(CROWD, options), scaled(PUTS, options), KEYS)
     with Cluster(kind, size) as cluster, contextlib.ExitStack() as stack:
         leader = cluster.leader()
-        fill(cluster, KEYS)
+        fill(cluster, keys)
         # Memory first: what the puts leave in the store would pass for the crowd's.
         before = leader.reading("RssAnon")
         for connection in CROWDS[crowd](leader.client_port, count):
             stack.callback(connection.close)
         each = (leader.reading("RssAnon") - before) / count
-        beside = put(cluster, puts, KEYS, 1)
+        beside = put(cluster, puts, keys, 1)
         stack.close()
         # The first puts wait while the server takes leave of the crowd.
-        put(cluster, KEYS, KEYS, 1)
-        alone = put(cluster, puts, KEYS, 1)
+        put(cluster, min(puts, keys), keys, 1)
+        alone = put(cluster, puts, keys, 1)
     waits = ", ".join(f"{name} {beside[name]:.2f} ms (alone {alone[name]:.2f})" for name in ("p50", "p99"))
     print(f"{count:,} {crowd}, {kind}: {each:.2f} KiB each; a put beside them: {waits}", flush=True)
     return {"KiB each": each, "beside": beside, "alone": alone}

@@ -35,7 +35,8 @@ def unmet(options):
     """What is not on this machine and is needed, or None."""
     if options.random and is_asked(GENERATED, options) and not os.access(GENERATOR, os.X_OK):
         return "the load generator is not built: `make load`, or leave it out with --no-random"
-    if (options.reads or is_asked(one_key.H2LOAD, options)) and not shutil.which("h2load"):
+    needs_h2load = [*one_key.H2LOAD, *(random_keys.LARGE if options.random else [])]
+    if (options.reads or is_asked(needs_h2load, options)) and not shutil.which("h2load"):
         return "h2load is not on this machine; Debian's nghttp2-client has it"
     return None
 
@@ -51,7 +52,7 @@ def measure(kinds, size, options):
         print_memory(figures["peak MiB"])
     if options.reads:
         with one_key.running(kinds, size) as clusters:
-            figures["puts beside"] = reads.measure(clusters, options.rounds)
+            figures["puts beside"] = reads.measure(clusters, options)
         print()
     if options.random and is_asked(random_keys.OPERATIONS, options):
         with one_key.running(kinds, size) as clusters:

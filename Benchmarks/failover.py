@@ -45,12 +45,12 @@ def outage(cluster):
     return first - begun
 
 
-def measure(kinds):
+def measure(kinds, kills):
     """{server: seconds of every kill, in order}."""
     figures = {}
     for kind in kinds:
         with ensemble.start(kind, 3) as cluster:
-            figures[kind] = sorted(outage(cluster) for _ in range(KILLS))
+            figures[kind] = sorted(outage(cluster) for _ in range(kills))
     medians = {kind: seconds[len(seconds) // 2] for kind, seconds in figures.items()}
-    print_alone(f"first write after kill -9 of the leader of three, median of {KILLS}", medians, "s", 2)
+    print_alone(f"first write after kill -9 of the leader of three, median of {kills}", medians, "s", 2)
     return figures

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Groups of three members on this machine that multicast as much as they can, and then a tenth of that.
 
-    groups.py [--orders fifo,causal,sequencer,agreed] [--size 1000] [--seconds 8] [--rounds 3] [--beside COMMAND]
+    groups.py [--orders fifo,causal,sequencer,agreed] [--size 1000] [--seconds 8] [--warm-up 2] [--rounds 3]
+              [--window 1024] [--beside COMMAND]
 
 --beside: another system's command, which is given {order}, {seconds} and {rate} (multicasts of each member a second, or nothing) and
 prints a line of JSON for each member with `delivered_per_second` and `cpu_seconds`, and with a rate `own_p50_us`, `own_p99_us`,
@@ -15,19 +16,21 @@ import argparse
 import json
 import os
 import shlex
-import socket
 import statistics
 import subprocess
+import sys
 
-MEMBER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "Groups", ".build", "release", "group-member")
+sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "Tests", "System"))
+
+import built  # noqa: E402
+from harness.servers import free_port  # noqa: E402
+
+MEMBER = built.program("Groups", "group-member")
+ORDERS = ["fifo", "causal", "sequencer", "agreed"]
 
 
 def free_ports(count):
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    return ports
+    return [free_port() for _ in range(count)]
 
 
 def synod(options, order, rate):
@@ -35,7 +38,8 @@ def synod(options, order, rate):
     members = [
         subprocess.Popen(
             [MEMBER, "--listen", address, "--seeds", ",".join(addresses), "--members", "3", "--order", order,
-             "--size", str(options.size), "--warm-up", "2", "--seconds", str(options.seconds), "--rate", str(rate)],
+             "--size", str(options.size), "--warm-up", str(options.warm_up), "--seconds", str(options.seconds),
+             "--window", str(options.window), "--rate", str(rate)],
             stdout=subprocess.PIPE, text=True)
         for address in addresses]
     return [json.loads(member.communicate(timeout=options.seconds + 120)[0]) for member in members]
@@ -56,10 +60,12 @@ def summary(members, seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--orders", default="fifo,causal,sequencer,agreed")
+    parser.add_argument("--orders", default=",".join(ORDERS))
     parser.add_argument("--size", type=int, default=1000, help="bytes of each multicast")
     parser.add_argument("--seconds", type=int, default=8)
+    parser.add_argument("--warm-up", type=float, default=2, help="seconds before each measurement of Synod")
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--window", type=int, default=1024, help="multicasts that one member of Synod may have in flight")
     parser.add_argument("--beside")
     options = parser.parse_args()
     systems = {"synod": synod, **({"beside": other} if options.beside else {})}
@@ -70,8 +76,8 @@ def main():
             for name, run in systems.items():
                 runs[name].append(summary(run(options, order, 0), options.seconds))
         medians = {name: [statistics.median(values) for values in zip(*found)] for name, found in runs.items()}
-        # The same load for both: a tenth of what the slower one delivers, from three senders.
-        rate = int(min(delivered for delivered, _ in medians.values()) / 30)
+        # The same load for both: a tenth of what the slower one delivers, from three senders. A rate of 0 would mean no limit.
+        rate = max(10, int(min(delivered for delivered, _ in medians.values()) / 30))
         for name, run in systems.items():
             members = run(options, order, rate)
             times = [

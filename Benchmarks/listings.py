@@ -5,6 +5,7 @@ end keep every core busy on a small machine, so that the writer itself waits for
 are as busy and ask for nothing.
 """
 
+import math
 import os
 import subprocess
 import sys
@@ -17,7 +18,7 @@ from harness.session import Session
 from load import generate
 from waits import compare
 
-SECONDS, RATE = 4, 200
+SECONDS, SMOKE_SECONDS, RATE = 4, 0.1, 200
 PROBE, VALUE = "/bench/probe", b"v" * znodes.VALUE_BYTES
 
 
@@ -28,31 +29,30 @@ def lists(member, nodes, count):
     return count / said["seconds"]
 
 
-# What the other client does for SECONDS; each gives the listings answered a second.
+# What the other client does for so many seconds; each gives the listings answered a second.
 
 
-def nothing(member, nodes):
-    time.sleep(SECONDS)
+def nothing(member, nodes, seconds):
+    time.sleep(seconds)
 
 
-def list_each_second(member, nodes):
-    start = time.monotonic()
-    for _ in range(SECONDS):
+def list_each_second(member, nodes, seconds):
+    start, count = time.monotonic(), math.ceil(seconds)
+    for _ in range(count):
         lists(member, nodes, 1)
-        time.sleep(1)
-    return SECONDS / (time.monotonic() - start)
+        time.sleep(seconds / count)
+    return count / (time.monotonic() - start)
 
 
-def list_without_end(member, nodes):
+def list_without_end(member, nodes, seconds):
     # As many as fill the time by themselves.
-    return lists(member, nodes, max(2, int(lists(member, nodes, 20) * SECONDS)))
+    return lists(member, nodes, max(2, int(lists(member, nodes, 20) * seconds)))
 
 
-def compute(member, nodes):
-    until = f"import time; end = time.monotonic() + {SECONDS}\nwhile time.monotonic() < end: pass"
+def compute(member, nodes, seconds):
+    until = f"import time; end = time.monotonic() + {seconds}\nwhile time.monotonic() < end: pass"
     for process in [subprocess.Popen([sys.executable, "-c", until]) for _ in range(os.cpu_count())]:
         process.wait()
-    return 0
 
 
 def sets(member, is_over):
@@ -60,7 +60,7 @@ def sets(member, is_over):
     times = []
     with Session(member.address) as client:
         due = time.monotonic()
-        while not is_over():
+        while not times or not is_over():
             time.sleep(max(0, due - time.monotonic()))
             client.ask("setData", PROBE, VALUE, -1)
             times.append((time.monotonic() - due) * 1000)
@@ -78,7 +78,7 @@ def measure(clusters, options):
     def waits(cluster, other):
         leader = cluster.leader()
         with ThreadPoolExecutor(1) as pool:
-            reading = pool.submit(other, leader, nodes)
+            reading = pool.submit(other, leader, nodes, SMOKE_SECONDS if options.smoke else SECONDS)
             return sets(leader, reading.done), reading.result()
 
     loads = {"alone": nothing, "a list a second": list_each_second, "endless lists": list_without_end,

@@ -37,7 +37,8 @@ Figures = dict[str, float]
 
 
 def scaled(count: int, options: argparse.Namespace) -> int:
-    return max(1_000, int(count * options.scale))
+    # In a smoke run only the largest store has more keys than there are requests in flight.
+    return max(256, count // 20_000) if options.smoke else max(1_000, int(count * options.scale))
 
 
 def length_of_run(keys: int, in_flight: int, options: argparse.Namespace) -> int:
@@ -65,13 +66,14 @@ def cpu_in_turns(kind: str, large: Cluster, most: int, fewest: int, options: arg
     with Cluster(kind, 1, FLAGS) as small:
         fill(small, fewest)
         runs = {"most keys": (large, most), "fewest keys": (small, fewest)}
-        counts = {name: max(256, length_of_run(keys, 256, options) // TURNS) for name, (_, keys) in runs.items()}
+        turns = 1 if options.smoke else TURNS
+        counts = {name: max(256, length_of_run(keys, 256, options) // turns) for name, (_, keys) in runs.items()}
         before = {name: cpu_seconds(cluster) for name, (cluster, _) in runs.items()}
-        for turn in range(TURNS):
+        for turn in range(turns):
             for name, (cluster, keys) in runs.items():
                 put(cluster, counts[name], keys, 256, seed=1_000 + turn)
         return {
-            name: (cpu_seconds(cluster) - before[name]) * 1e6 / (counts[name] * TURNS)
+            name: (cpu_seconds(cluster) - before[name]) * 1e6 / (counts[name] * turns)
             for name, (cluster, _) in runs.items()}
 
 

@@ -95,7 +95,7 @@ class Sessions:
         self.unread[index] = data[place:]
 
 
-def measure_sessions(cell: Cell, count: int) -> dict[str, float]:
+def measure_sessions(cell: Cell, count: int, is_smoke: bool) -> dict[str, float]:
     cell.run("ls")
     master = cell.master()
     address = cell.addresses[master.name]
@@ -103,12 +103,17 @@ def measure_sessions(cell: Cell, count: int) -> dict[str, float]:
     for first in range(0, count, STREAMS):
         sessions.begin(min(STREAMS, count - first))
         sessions.run(0.1)
-    sessions.run(WARM_SECONDS)
-    cpu, answers = master.cpu_seconds(), sessions.answers
-    sessions.run(MEASURED_SECONDS)
+    sessions.run(0 if is_smoke else WARM_SECONDS)
+    cpu, answers, begun = master.cpu_seconds(), sessions.answers, time.monotonic()
+    sessions.run(0 if is_smoke else MEASURED_SECONDS)
+    # A smoke run lasts until every session has begun and at least one has been renewed.
+    while sessions.answers == answers or len(sessions.due) < count:
+        expect(time.monotonic() - begun < MEASURED_SECONDS, "no session was renewed")
+        sessions.run(0.1)
+    seconds = time.monotonic() - begun
     figures = {
-        "cores": (master.cpu_seconds() - cpu) / MEASURED_SECONDS, "KiB each": (master.reading("RssAnon") - before) / count,
-        "renewals/s": (sessions.answers - answers) / MEASURED_SECONDS, "lease s": sessions.lease_millis / 1000}
+        "cores": (master.cpu_seconds() - cpu) / seconds, "KiB each": (master.reading("RssAnon") - before) / count,
+        "renewals/s": (sessions.answers - answers) / seconds, "lease s": sessions.lease_millis / 1000}
     expect(len(PlainSession(address).call("ListSessions")["sessions"]) == count + 1, "sessions have ended")
     print(f"{count:,} sessions: " + ", ".join(f"{value:,.3g} {name}" if value < 1000 else f"{value:,.0f} {name}" for name, value in figures.items()), flush=True)
     return figures

@@ -94,7 +94,7 @@ def measure_large(clusters, keys, options, cells):
             for _ in range(options.rounds):
                 for kind, cluster in clusters.items():
                     port, cpu = cluster.leader().client_port, cpu_seconds(cluster)
-                    count = max(1, requests // options.rounds)
+                    count = 4 if options.smoke else max(1, requests // options.rounds)
                     seconds, _, times = Load(folder, operation, "/etcdserverpb.KV/Range", port, 1, 1, count).finish()
                     row[kind].add(seconds, cpu_seconds(cluster) - cpu, times)
             cells[operation, "1"] = {kind: cell.figures() for kind, cell in row.items()}

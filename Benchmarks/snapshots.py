@@ -2,20 +2,20 @@
 """What a global snapshot costs a program that is busy: processes on this machine pass money to each other as fast as they can, and
 one asks for a snapshot of all again and again.
 
-    snapshots.py [--processes 16] [--megabytes 200] [--seconds 30]
+    snapshots.py [--processes 16] [--megabytes 200] [--seconds 30] [--pause 3]
 
 Prints what all processes received a second while no snapshot was taken, and while one was. Every snapshot must hold all the money.
 """
 
 import argparse
 import bisect
-import os
 import statistics
 import subprocess
 
+import built
 from groups import free_ports
 
-MEMBER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "Groups", ".build", "release", "program-member")
+MEMBER = built.program("Groups", "program-member")
 
 
 def run(options):
@@ -24,9 +24,15 @@ def run(options):
     members = [
         subprocess.Popen(
             ["stdbuf", "-oL", MEMBER, f"m{number}", address, ",".join(addresses), str(options.processes), str(share),
-             str(options.seconds), *(["snapshots"] if number == 0 else [])], stdout=subprocess.PIPE, text=True)
+             str(options.seconds), *([str(options.pause)] if number == 0 else [])], stdout=subprocess.PIPE, text=True)
         for number, address in enumerate(addresses)]
-    return [member.communicate(timeout=options.seconds + 120)[0].splitlines() for member in members]
+    try:
+        first = members[0].communicate(timeout=options.seconds + 120)[0]
+    finally:
+        # The others run until they see the first one leave, and a lone survivor never does.
+        for member in members:
+            member.kill()
+    return [first.splitlines(), *(member.communicate()[0].splitlines() for member in members[1:])]
 
 
 def main():
@@ -34,6 +40,7 @@ def main():
     parser.add_argument("--processes", type=int, default=16)
     parser.add_argument("--megabytes", type=int, default=200, help="state of all processes together")
     parser.add_argument("--seconds", type=int, default=30)
+    parser.add_argument("--pause", type=float, default=3, help="seconds between two snapshots")
     options = parser.parse_args()
     outputs = run(options)
     counts = [[tuple(map(float, line.split()[1:])) for line in lines if line.startswith("received")] for lines in outputs]
@@ -48,8 +55,10 @@ def main():
         """By all, until that time."""
         total = 0
         for samples in counts:
-            place = bisect.bisect(samples, (at,))
-            total += samples[max(0, min(place, len(samples) - 1))][1]
+            # Interpolated, because a small snapshot can begin and end between two samples.
+            place = max(1, min(bisect.bisect(samples, (at,)), len(samples) - 1))
+            (start, first), (end, last) = samples[place - 1], samples[place]
+            total += first + (last - first) * (at - start) / (end - start)
         return total
 
     def rate(start, end):
@@ -57,7 +66,7 @@ def main():
 
     taking = [rate(start, end) for start, end, _ in snapshots]
     # Between two snapshots, when the last one has been put away.
-    calm = [rate(before[1] + 0.5, after[0]) for before, after in zip(snapshots, snapshots[1:])]
+    calm = [rate(before[1] + options.pause / 6, after[0]) for before, after in zip(snapshots, snapshots[1:])]
     print(f"{len(snapshots)} snapshots of {options.megabytes} MB in {options.processes} processes, "
           f"{len(wrong)} of them with another sum than {money}")
     print(f"each took {statistics.median(end - start for start, end, _ in snapshots):.2f} s")

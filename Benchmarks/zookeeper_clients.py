@@ -37,5 +37,5 @@ def measure(kinds, size, options):
     if size == 1 and "memory" in options.operations:
         figures["peak MiB of many znodes"] = znodes.measure_memory(kinds, options.scale)
     if size == 3 and "failover" in options.operations:
-        figures["seconds without a leader"] = failover.measure(kinds)
+        figures["seconds without a leader"] = failover.measure(kinds, 1 if options.smoke else failover.KILLS)
     return figures

@@ -5,7 +5,7 @@ import PackageDescription
 let package = Package(
     name: "transport-benchmark",
     dependencies: [
-        .package(name: "synod", path: "../.."),
+        .package(name: "synod", path: "../..", traits: []),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     ],
     targets: [

@@ -29,7 +29,8 @@ final class Measurement: Sendable {
         try await send(for: options.warmUp)
         latencies.withLock { $0 = Latencies() }
         let (before, cpu, start) = (delivered.load(ordering: .relaxed), Self.cpuSeconds, ContinuousClock.now)
-        try await send(for: options.duration)
+        // On a busy machine, a short run can pass without a delivery.
+        repeat { try await send(for: options.duration) } while delivered.load(ordering: .relaxed) == before
         let seconds = (ContinuousClock.now - start) / .seconds(1)
         report(delivered.load(ordering: .relaxed) - before, seconds, cpu: Self.cpuSeconds - cpu)
         // Others may still send.

@@ -3,10 +3,10 @@ import Hosting
 
 /// A process of a program that passes money to others as fast as its channels take it, with a large state beside its balance.
 ///
-///     program-member NAME LISTEN SEED,… COUNT BYTES SECONDS [snapshots]
+///     program-member NAME LISTEN SEED,… COUNT BYTES SECONDS [PAUSE]
 ///
 /// Prints how much has come every tenth of a second, with the time; the one that takes snapshots also when each began and ended, and
-/// how much money it holds.
+/// how much money it holds. The process that is given PAUSE takes the snapshots, and waits that many seconds before each.
 @main
 enum Main {
     static let firstBalance = 1_000_000
@@ -16,7 +16,7 @@ enum Main {
         guard words.count >= 7, let address = HostAddress(words[2]), let count = Int(words[4]),
             let bytes = Int(words[5]), let seconds = Double(words[6])
         else {
-            print("usage: program-member NAME LISTEN SEED,… COUNT BYTES SECONDS [snapshots]")
+            print("usage: program-member NAME LISTEN SEED,… COUNT BYTES SECONDS [PAUSE]")
             exit(2)
         }
         let seeds = words[3].split(separator: ",").compactMap { HostAddress(String($0)) }
@@ -33,10 +33,12 @@ enum Main {
         ]
         try await branch.waitForOthers()
         let end = ContinuousClock.now + .seconds(seconds)
-        if words.count > 7 {
-            while ContinuousClock.now < end {
-                // As long without as with one, at least.
-                try await Task.sleep(for: .seconds(3))
+        if words.count > 7, let pause = Double(words[7]) {
+            // The rate without a snapshot is measured between two of them.
+            var attempts = 0
+            while ContinuousClock.now < end || attempts < 2 {
+                attempts += 1
+                try await Task.sleep(for: .seconds(pause))
                 let began = Date().timeIntervalSince1970
                 guard let snapshot = try? await program.snapshot() else {
                     print("none: somebody came or went")
@@ -44,11 +46,13 @@ enum Main {
                 }
                 print("snapshot \(began) \(Date().timeIntervalSince1970) \(Branch.money(in: snapshot))")
             }
+            // One more count is printed after the last snapshot.
+            try await Task.sleep(for: .milliseconds(200))
+        } else {
+            // The process that takes the snapshots leaves first, so that its last one is complete.
+            try await branch.waitForDeparture()
         }
-        try await Task.sleep(until: end)
         for task in tasks { task.cancel() }
-        // The others are still at it.
-        try await Task.sleep(for: .seconds(1))
         await program.close()
     }
 }
@@ -70,6 +74,10 @@ actor Branch {
 
     func waitForOthers() async throws {
         while others.count < count { try await Task.sleep(for: .milliseconds(20)) }
+    }
+
+    func waitForDeparture() async throws {
+        while others.count == count { try await Task.sleep(for: .milliseconds(100)) }
     }
 
     func listen() async {
