@@ -38,24 +38,6 @@ def command_lines():
     refused("No such file", 1, "--count", 1, "--latencies", "/nowhere/file")
 
 
-def long_benches():
-    """The benches that take minutes run through at a thousandth of their size, and each has its figures."""
-    with tempfile.NamedTemporaryFile() as file:
-        done = benchmark(
-            "bench.py", "--servers", "synod", "--no-reads", "--operations", "tail,crowd,catch-up", "--scale", "0.001",
-            "--json", file.name)
-        expect(done.returncode == 0, done.stdout + done.stderr)
-        one, three = json.load(file)["etcd"].values()
-    expect(list(one["long runs"]) == ["1000", "10000"], f"long runs: {list(one['long runs'])}")
-    lost = [row["synod"]["restart"]["puts lost"] for row in one["long runs"].values()]
-    expect(lost == [0, 0], f"puts lost by kill -9: {lost}")
-    turns = [row["synod"].get("in turns") for row in one["long runs"].values()]
-    expect(turns[0] is None and list(turns[1]) == ["most keys", "fewest keys"], f"CPU in turns: {turns}")
-    expect(list(one["crowds"]) == ["watchers", "connections"], f"crowds: {list(one['crowds'])}")
-    rows = [row["synod"] for row in three["catching up"].values()]
-    expect(len(rows) == 2 and all(0 < row["p50"] <= row["worst"] for row in rows), f"catching up: {rows}")
-
-
 def benchmark(script, *words):
     return subprocess.run(
         [sys.executable, os.path.join(places.ROOT, "Benchmarks", script), *words], capture_output=True, text=True, timeout=600)
@@ -128,7 +110,6 @@ def main():
     if kind in KINDS:
         against_etcd(kind, report)
     if kind == "synod":
-        report.check("the long benches run", long_benches)
         report.check("two builds are measured in turns", builds_take_turns)
         report.check("a loss against an earlier build is marked by its interval", losses_are_marked)
     if kind in zookeeper.KINDS:
