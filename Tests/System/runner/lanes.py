@@ -1,0 +1,72 @@
+"""Runs stages in parallel lanes. Each lane has its own range of ports."""
+
+import os
+import time
+from collections.abc import Callable, Generator
+from pathlib import Path
+
+from .stages import LOGS, POLL_SECONDS, Run, Stage
+
+BASE_PORT = 14000
+PORTS_PER_LANE = 3000
+# From this port upward, Linux assigns source ports to outgoing connections.
+FIRST_EPHEMERAL_PORT = 32768
+# An extra lane starts a stage only if at least this share of the machine's CPU time was idle during the last sample.
+IDLE_SHARE = 0.4
+SAMPLE_SECONDS = 2.0
+# After Ctrl-C, the stages have received SIGINT from the terminal. They get this long to clean up before another one.
+CLEANUP_SECONDS = 5
+
+
+def base_ports() -> list[int]:
+    """The first port of each lane that fits below the ephemeral ports. There is always one lane."""
+    first = int(os.environ.get("SYNOD_TEST_BASE_PORT", BASE_PORT))
+    return list(range(first, FIRST_EPHEMERAL_PORT - PORTS_PER_LANE + 1, PORTS_PER_LANE)) or [first]
+
+
+class IdleSampler:
+    """Returns True at most once per sample, and only if the machine had CPU time to spare during that sample."""
+
+    def __init__(self) -> None:
+        self.time, self.ticks = time.monotonic(), self._ticks()
+
+    def __call__(self) -> bool:
+        if time.monotonic() - self.time < SAMPLE_SECONDS:
+            return False
+        idle, total = self.ticks
+        self.time, self.ticks = time.monotonic(), self._ticks()
+        return self.ticks[0] - idle > IDLE_SHARE * (self.ticks[1] - total)
+
+    @staticmethod
+    def _ticks() -> tuple[int, int]:
+        """Idle and total CPU time. Waiting for the disk does not count as idle."""
+        ticks = [int(field) for field in Path("/proc/stat").read_text(encoding="ascii").split()[1:9]]
+        return ticks[3], sum(ticks)
+
+
+def run(stages: list[Stage], lanes: int, extra_lanes: int = 0, is_idle: Callable[[], bool] | None = None,
+        logs: Path = LOGS) -> Generator[Run, None, None]:
+    """Starts the stages in the given order, and yields each one when it has finished."""
+    is_idle = is_idle or IdleSampler()
+    waiting, free_ports = list(stages), base_ports()[:lanes + extra_lanes]
+    running: dict[Run, int] = {}
+    try:
+        while waiting or running:
+            taken = {one.stage.resource for one in running} - {None}
+            stage = next((stage for stage in waiting if stage.resource not in taken), None)
+            # Sampling on every pass keeps the sample recent.
+            may_start = is_idle() or len(running) < lanes
+            if stage and free_ports and may_start:
+                waiting.remove(stage)
+                port = free_ports.pop(0)
+                running[Run(stage, port, logs)] = port
+                continue
+            time.sleep(POLL_SECONDS)
+            for finished in [one for one in running if one.poll()]:
+                free_ports.append(running.pop(finished))
+                yield finished
+    finally:
+        for one in running:
+            one.deadline = min(one.deadline, time.monotonic() + CLEANUP_SECONDS)
+        for one in running:
+            one.wait()

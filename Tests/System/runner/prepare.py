@@ -1,0 +1,60 @@
+"""Does ahead of time what the scripts would otherwise do on their first run, while scripts/test compiles Synod.
+
+    prepare.py downloads | builds
+
+Nothing depends on it: each script still installs and builds what it needs, and reports any failure itself.
+"""
+
+import contextlib
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+sys.path[:1] = [str(ROOT / "Tests/System"), str(ROOT / "Tests/Conformance")]
+
+# Scratch folder, packages and options, as the scripts use them. The examples in one folder share their dependencies.
+BUILDS = [
+    (".build-examples", ["Tests/Compatibility", "Benchmarks/Groups", "Benchmarks/Clients", "Benchmarks/Transport"], []),
+    (".build-examples-study", ["Examples/FlawedLock"], ["--product", "FlawedLock"]),
+    ("Benchmarks/Load/.build", ["Benchmarks/Load"], ["-c", "release"]),
+]
+
+
+def downloads() -> None:
+    import client_suites
+    import differential
+    import kubernetes
+    import zookeeper_security
+    import zookeeper_suites
+    from harness import group_casts, peers, programs
+    from harness.report import Skip
+
+    subprocess.run([ROOT / "scripts/pytest", "--version"])
+    peers.ensure()
+    peers.ensure(["grpcio==1.86.1", "grpcio-tools==1.86.0"], group_casts.PYTHON)
+    peers.ensure(["grpcio", "grpcio-tools"], differential.VENV)
+    for packages in zookeeper_suites.PACKAGES, zookeeper_security.PACKAGES:
+        peers.ensure(packages, str(Path(client_suites.python("zookeeper")).parents[1]))
+    for suite in "etcd3", "etcd3gw":
+        client_suites.prepare(suite)
+    with contextlib.suppress(Skip):
+        programs.ensure({"consul": "consul", **kubernetes.PACKAGES})
+
+
+def builds() -> None:
+    # At the lowest priority, these builds get the CPU time that Synod's own builds leave unused.
+    os.nice(19)
+    for scratch, packages, options in BUILDS:
+        if (ROOT / scratch).exists():
+            continue
+        for package in packages:
+            # With the cache, SwiftPM could take the build plan of one package for that of the next.
+            subprocess.run(
+                ["swift", "build", "--package-path", package, "--scratch-path", scratch, "--disable-build-manifest-caching",
+                 *options], cwd=ROOT)
+
+
+if __name__ == "__main__":
+    {"downloads": downloads, "builds": builds}[sys.argv[1]]()

@@ -1,0 +1,50 @@
+"""What a stage counted, how that is read from its log, and the summary of a run."""
+
+import re
+from dataclasses import dataclass
+
+SLOWEST_SHOWN = 15
+
+
+@dataclass
+class Result:
+    name: str
+    passed: int = 0
+    failed: int = 0
+    skipped: int = 0
+    wall_seconds: float = 0
+    # Includes every descendant process that its parent waited for.
+    cpu_seconds: float = 0
+
+
+def counts(log: str) -> tuple[int, int, int]:
+    """Passed, failed and skipped tests, from the marks of Swift Testing or else from the last closing line."""
+
+    def lines(pattern: str) -> int:
+        return len(re.findall(pattern, log, re.MULTILINE))
+
+    if lines(r"^[✔✘] Test run with"):
+        return (lines(r"^✔ Test (?!run with).* passed after"), lines(r"^✘ Test (?!run with).* failed after"),
+                lines(r"^[➜↷-] Test .* skipped"))
+    closing = re.findall(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", log, re.MULTILINE)
+    passed, failed, skipped = closing[-1] if closing else (0, 0, 0)
+    return int(passed), int(failed), int(skipped or 0)
+
+
+def unfinished(log: str) -> list[str]:
+    """The Swift tests that started and did not finish."""
+    started = re.findall(r'^◇ Test (".*") started\.$', log, re.MULTILINE)
+    finished = re.findall(r'^[✔✘] Test (".*") (?:with .* )?(?:passed|failed) after', log, re.MULTILINE)
+    return sorted(set(started) - set(finished))
+
+
+def summary(results: list[Result]) -> str:
+    """The slowest stages, the failed ones, and the closing line `N passed, N failed[, N skipped]`."""
+    timed = sorted((result for result in results if result.wall_seconds), key=lambda result: -result.wall_seconds)
+    lines = []
+    if len(timed) > 1:
+        lines.append(f"{'slowest stages':<28}{'wall s':>8}{'CPU s':>8}")
+        lines += [f"{one.name:<28}{one.wall_seconds:>8.0f}{one.cpu_seconds:>8.0f}" for one in timed[:SLOWEST_SHOWN]]
+    lines += [f"failed: {result.name}" for result in results if result.failed]
+    passed, failed, skipped = (sum(getattr(one, kind) for one in results) for kind in ("passed", "failed", "skipped"))
+    return "\n".join([*lines, f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else "")])

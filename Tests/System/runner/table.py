@@ -1,0 +1,213 @@
+"""Every script of Tests/System and Tests/Conformance: how `make test` runs it, or which other target does.
+
+A file Tests/System/test_*.py needs no entry. Without one, it is a stage at the start of the group WAITING.
+"""
+
+import functools
+import os
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+from .stages import LIMIT_SECONDS, ROOT, Stage
+
+TESTS = ROOT / "Tests"
+FAULT_SECONDS = os.environ.get("FAULT_SECONDS") or "25"
+NETWORK_NAMESPACE = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
+
+# Each area is a pytest marker.
+AREAS = {
+    "etcd": "the etcd API and its clients",
+    "zookeeper": "the ZooKeeper API and its clients",
+    "consul": "the Consul API and its clients",
+    "chubby": "the Chubby cell",
+    "cluster": "membership, failover and network faults",
+    "storage": "data directories, disks, backups and snapshots",
+    "security": "TLS, authentication and permissions",
+    "limits": "quotas, resource limits and malformed input",
+    "operations": "the command line and the listeners",
+    "packaging": "the packages and the files in Packaging",
+    "groups": "process groups",
+    "libraries": "the Swift libraries, their examples and their compatibility",
+    "lab": "the simulator and the lab",
+    "docs": "the manual and the help",
+    "benchmarks": "the benchmark programs",
+    "tooling": "the project's own tools",
+}
+
+
+@dataclass(frozen=True)
+class Entry:
+    name: str
+    # The path below Tests, followed by the arguments.
+    command: str
+    areas: str = ""
+    # Stages that name the same resource never run at the same time.
+    resource: str | None = None
+    # Every server takes the default ports that are free. A script that depends on them therefore runs in its own network
+    # namespace, or alone if this user cannot create one.
+    needs_default_ports: bool = False
+
+    @property
+    def path(self) -> Path:
+        return TESTS / self.command.split()[0]
+
+    @property
+    def is_native(self) -> bool:
+        return self.path.match("test_*.py")
+
+    @property
+    def group(self) -> "Group":
+        if self.needs_default_ports and not has_namespaces():
+            return ALONE
+        return next((group for group in GROUPS if self in group.entries), WAITING)
+
+    def stage(self) -> Stage:
+        namespace = NETWORK_NAMESPACE if self.needs_default_ports and has_namespaces() else ()
+        program = ("scripts/pytest", "-q", "--durations=5") if self.is_native else ("python3", "-u")
+        command = (*namespace, *program, *f"Tests/{self.command}".split())
+        return Stage(self.name, command, self.group.limit_seconds, resource=self.resource)
+
+
+@dataclass(frozen=True)
+class Group:
+    """Stages that may run at the same time. They start in the order of their entries, so the longest come first."""
+
+    entries: list[Entry]
+    lanes: int
+    # These lanes start a stage only while the machine has idle CPU time.
+    extra_lanes: int = 0
+    limit_seconds: float = LIMIT_SECONDS
+
+
+# These keep the CPU busy or run a compiler, and have no tight deadlines.
+COMPUTING = Group(
+    lanes=2, extra_lanes=1, limit_seconds=1200, entries=[
+        Entry("examples", "System/examples.py", "libraries groups"),
+        Entry("simulation", "System/simulation.py", "lab"),
+        Entry("public-interface", "System/public_interface.py", "libraries"),
+        Entry("documented-commands", "System/documented_commands.py", "docs lab"),
+        Entry("documented-links", "System/documented_links.py", "docs"),
+        Entry("weaving", "System/woven_errors.py", "tooling"),
+        Entry("lab-page", "System/lab_page.py", "lab"),
+        Entry("lab-serve", "System/lab_serve.py", "lab"),
+        Entry("installing", "System/installing.py", "packaging"),
+    ])
+
+# These run a compiler or load the machine, and also expect responses in time.
+ALONE = Group(
+    lanes=1, entries=[
+        Entry("released-programs", "System/released_programs.py", "libraries"),
+        Entry("stopping", "System/stopping.py", "cluster"),
+        Entry("consul-answers", "Conformance/consul_recorded.py", "consul"),
+        Entry("control-plane", "Conformance/kubernetes.py --servers synod --pods 30 --objects 300", "etcd"),
+        Entry("faults", f"System/leader_faults.py --seconds {FAULT_SECONDS}", "cluster"),
+    ])
+
+# These wait for most of their time.
+WAITING = Group(
+    lanes=3, extra_lanes=3, entries=[
+        Entry("manual-tasks", "System/test_manual_tasks.py", "docs"),
+        Entry("benchmarks", "System/test_benchmarks.py", "benchmarks", resource="load generator"),
+        Entry("zookeeper-suites", "Conformance/zookeeper_suites.py --part", "zookeeper"),
+        Entry("silent-network", "System/silent_network.py", "cluster"),
+        Entry("group-faults", "System/group_faults.py --kinds maps --members 3 --seconds 20", "groups"),
+        Entry("client-suites", "Conformance/client_suites.py --suite etcd3 --suite etcd3gw", "etcd"),
+        Entry("cluster-operations", "System/cluster_operations.py", "security"),
+        Entry("chubby", "System/chubby.py", "chubby"),
+        Entry("swift-client", "System/swift_client.py --seconds 10", "libraries chubby"),
+        Entry("zookeeper-takeover", "System/zookeeper_takeover.py", "zookeeper"),
+        Entry("damaged-directory", "System/damaged_directory.py", "storage"),
+        Entry("load-generator", "System/load_generator.py", "benchmarks", resource="load generator"),
+        Entry("etcdctl", "System/etcdctl_commands.py", "etcd"),
+        Entry("watches", "System/watch_guarantees.py", "etcd"),
+        Entry("bad-bytes", "System/bad_bytes.py", "limits"),
+        Entry("released-directories", "System/released_directories.py", "storage"),
+        Entry("log-disks", "System/log_disks.py", "storage"),
+        Entry("full-disk", "System/full_disk.py", "storage"),
+        Entry("lost-disk", "System/lost_disk.py", "storage cluster"),
+        Entry("membership", "System/membership.py", "cluster"),
+        Entry("moved-members", "System/moved_members.py", "cluster"),
+        Entry("etcd-takeover", "System/etcd_takeover.py", "etcd"),
+        Entry("discovery", "System/discovery.py", "cluster"),
+        Entry("group-command", "System/group_command.py", "groups"),
+        Entry("backup", "System/backup.py", "storage"),
+        Entry("snapshots", "System/snapshots.py", "storage etcd"),
+        Entry("packaging", "System/packaging.py", "packaging"),
+        Entry("etcd-security", "System/etcd_security.py --connections 200 --streams 100", "etcd security"),
+        Entry("kubernetes", "System/kubernetes_stream.py --seconds 15 --watches 200", "etcd"),
+        Entry("lost-routes", "System/lost_routes.py", "cluster"),
+        Entry("differential", "Conformance/differential.py", "etcd"),
+        Entry("lock-commands", "System/lock_commands.py", "chubby consul"),
+        Entry("security-settings", "System/security_settings.py", "security"),
+        Entry("resource-limits", "System/resource_limits.py", "limits"),
+        Entry("consul-limits", "System/consul_limits.py", "consul limits"),
+        Entry("apply-limits", "System/apply_limits.py", "limits"),
+        Entry("api-quotas", "System/api_quotas.py", "limits"),
+        Entry("replay-crash", "System/replay_crash.py", "storage"),
+        Entry("empty-backup", "System/empty_backup.py", "storage"),
+        Entry("zookeeper-sync", "System/zookeeper_sync.py", "zookeeper"),
+        Entry("chubby-load", "System/chubby_load.py", "chubby"),
+        Entry("served-apis", "System/served_apis.py", "operations"),
+        Entry("consul", "System/consul_clients.py", "consul"),
+        Entry("consul-agent", "System/consul_agent.py", "consul"),
+        Entry("consul-checks", "System/consul_checks.py", "consul"),
+        Entry("consul-command", "System/consul_command.py", "consul"),
+        Entry("consul-rights", "Conformance/consul_rights.py", "consul security"),
+        Entry("consul-locks", "System/consul_locks.py --clients 60 --locks 8 --seconds 30", "consul"),
+        Entry("consul-waits", "System/consul_waits.py --waits 3000", "consul"),
+        Entry("zookeeper-security", "System/zookeeper_security.py", "zookeeper security"),
+        Entry("zookeeper-ensemble", "System/zookeeper_ensemble.py", "zookeeper"),
+        Entry("zookeeper-differential", "Conformance/zookeeper_differential.py", "zookeeper"),
+        Entry("zookeeper-tools", "Conformance/zookeeper_tools.py", "zookeeper"),
+        Entry("zookeeper-curator", "Conformance/zookeeper_curator.py", "zookeeper"),
+        Entry("zookeeper-sessions", "System/zookeeper_sessions.py --sessions 300 --seconds 20", "zookeeper"),
+        Entry("zookeeper-histories", "System/zookeeper_histories.py", "zookeeper"),
+        Entry("command-line", "System/command_line.py", "operations", needs_default_ports=True),
+        Entry("sockets", "System/sockets.py", "operations", needs_default_ports=True),
+        Entry("zookeeper-files", "System/zookeeper_files.py", "zookeeper", needs_default_ports=True),
+    ])
+
+# The groups run one after the other. Later ones use the programs that `examples` builds.
+GROUPS = [COMPUTING, ALONE, WAITING]
+ENTRIES = [entry for group in GROUPS for entry in group.entries]
+
+# Scripts that take too long for `make test`, with the make target that runs each.
+LONG_RUNNING = {
+    "Conformance/consul_programs.py": "conformance",
+    "Conformance/etcd_end_to_end.py": "conformance",
+    "Conformance/etcd_programs.py": "conformance",
+    "Conformance/patroni.py": "conformance",
+    "Conformance/zookeeper_programs.py": "conformance",
+    "System/overload.py": "overload",
+    "System/upgrade.py": "upgrade",
+}
+
+# Files that another script runs or imports, with that script.
+PARTS = {
+    "Conformance/etcd_access.py": "Conformance/differential.py",
+    "Conformance/etcd_differential.py": "Conformance/differential.py",
+    "Conformance/patroni_pair.py": "Conformance/consul_programs.py",
+}
+
+
+@functools.cache
+def has_namespaces() -> bool:
+    return subprocess.run(["env", *NETWORK_NAMESPACE, "true"], capture_output=True).returncode == 0
+
+
+def entry(path: Path) -> Entry | None:
+    """The entry of a file, or None if `make test` does not run the file."""
+    listed = next((entry for entry in ENTRIES if entry.path == path), None)
+    if not listed and path.is_relative_to(TESTS) and path.match("test_*.py"):
+        return Entry(path.stem.removeprefix("test_").replace("_", "-"), str(path.relative_to(TESTS)))
+    return listed
+
+
+def position(path: Path) -> tuple[int, int]:
+    """The sort key for the tests of a file."""
+    for number, group in enumerate(GROUPS):
+        for place, listed in enumerate(group.entries):
+            if listed.path == path:
+                return number, place
+    return GROUPS.index(WAITING), -1

@@ -1,0 +1,113 @@
+"""The table lists every script, and the runner reports every way in which a stage can fail."""
+
+import re
+import subprocess
+import sys
+
+import pytest
+from runner import lanes, results, stages, table
+from runner.stages import Run, Stage
+
+pytestmark = pytest.mark.tooling
+
+SWIFT_LOG = """◇ Test "a" started.
+◇ Test "b" started.
+◇ Test "c" started.
+✔ Test "a" with 3 test cases passed after 0.1 seconds.
+✘ Test "b" failed after 0.1 seconds with 1 issue.
+➜ Test "d" skipped.
+✘ Test run with 4 tests failed after 0.2 seconds with 1 issue.
+"""
+PASS = "echo '1 passed, 0 failed'"
+
+
+def shell(name, script, **options):
+    return Stage(name, ("sh", "-c", script), **options)
+
+
+def test_every_script_is_listed():
+    found = {path for folder in ("System", "Conformance") for path in (table.TESTS / folder).glob("*.py")}
+    listed = [entry.path for entry in table.ENTRIES if not entry.is_native]
+    listed += [table.TESTS / name for name in [*table.LONG_RUNNING, *table.PARTS]]
+    scripts = [path for path in found if not path.match("test_*.py")]
+    assert sorted(scripts) == sorted(listed), "list each script once in Tests/System/runner/table.py"
+
+
+def test_stage_names_are_distinct():
+    names = [entry.name for path in table.TESTS.glob("*/*.py") if (entry := table.entry(path))]
+    names += re.findall(r"(?m)^runner (?:make|stage)(?: --limit \d+)? (\w+)", (stages.ROOT / "scripts/test").read_text())
+    assert sorted(names) == sorted(set(names))
+
+
+@pytest.mark.parametrize("script, target", table.LONG_RUNNING.items())
+def test_a_make_target_runs_each_long_script(script, target):
+    commands = subprocess.run(["make", "--dry-run", target], cwd=stages.ROOT, capture_output=True, text=True).stdout
+    path = table.TESTS / script
+    assert f"Tests/{path.parent.name}/" in commands and re.search(rf"\b{path.stem}\b", commands)
+
+
+@pytest.mark.parametrize("part, script", table.PARTS.items())
+def test_a_script_uses_each_part(part, script):
+    assert (table.TESTS / part).stem in (table.TESTS / script).read_text()
+
+
+@pytest.mark.parametrize("script, expected", [
+    ("echo '9 passed, 9 failed'; echo '3 passed, 0 failed, 2 skipped'", (3, 0, 2)),
+    ("echo '3 passed, 2 failed'; exit 1", (3, 2, 0)),
+    ("echo '3 passed, 2 failed'", (3, 2, 0)),
+    ("echo '3 passed, 0 failed'; kill -KILL $$", (3, 1, 0)),
+    ("echo '0 passed, 0 failed'", (0, 1, 0)),
+    ("true", (0, 1, 0)),
+])
+def test_counts_and_exit_code_must_agree(script, expected, tmp_path):
+    result = Run(shell("stage", script), logs=tmp_path).wait()
+    assert (result.passed, result.failed, result.skipped) == expected
+
+
+def test_swift_tests_are_counted():
+    assert results.counts(SWIFT_LOG) == (1, 1, 1)
+    assert results.unfinished(SWIFT_LOG) == ['"c"']
+
+
+@pytest.mark.parametrize("handler, code", [("lambda *_: sys.exit(0)", 0), ("signal.SIG_IGN", -9)])
+def test_the_time_limit_interrupts_and_then_kills(handler, code, tmp_path, monkeypatch):
+    monkeypatch.setattr(stages, "GRACE_SECONDS", 0.2 if code else 30)
+    program = f"import signal, sys, time; signal.signal(2, {handler}); print('1 passed, 0 failed'); time.sleep(60)"
+    run = Run(Stage("slow", (sys.executable, "-uc", program)), logs=tmp_path)
+    while not run.log.read_text():
+        assert not run.poll()
+    run.deadline = 0
+    assert (run.wait().failed, run.process.returncode) == (1, code)
+    assert "slow was stopped after" in run.report()
+
+
+@pytest.mark.parametrize("is_idle, resource, expected", [(False, None, 2), (True, None, 3), (True, "one", 1)])
+def test_lanes_have_their_own_ports(is_idle, resource, expected, tmp_path, monkeypatch):
+    monkeypatch.setenv("SYNOD_TEST_BASE_PORT", "14000")
+    started, at_once = [], []
+
+    def start(stage, port, logs):
+        run = Run(stage, port, logs)
+        started.append((run, port))
+        ports = [port for run, port in started if not run.result]
+        assert len(ports) == len(set(ports))
+        at_once.append(len(ports))
+        return run
+
+    monkeypatch.setattr(lanes, "Run", start)
+    many = [shell(f"s{number}", f"echo $SYNOD_TEST_BASE_PORT; {PASS}", resource=resource) for number in range(5)]
+    assert len(list(lanes.run(many, 2, 1, lambda: is_idle, tmp_path))) == 5
+    assert max(at_once) == expected
+    assert [run.stage for run, _ in started] == many
+    assert all(run.log.read_text().startswith(f"{port}\n") for run, port in started)
+
+
+def test_lanes_stay_below_the_ephemeral_ports(monkeypatch):
+    monkeypatch.setenv("SYNOD_TEST_BASE_PORT", "24000")
+    assert lanes.base_ports() == [24000, 27000]
+
+
+def test_the_closing_line_adds_up_all_stages():
+    lines = results.summary([results.Result("a", 2, 0, 1, 5, 1), results.Result("b", 3, 1, 0, 9, 4)]).splitlines()
+    assert [line.split() for line in lines[1:3]] == [["b", "9", "4"], ["a", "5", "1"]]
+    assert lines[3:] == ["failed: b", "5 passed, 1 failed, 1 skipped"]
