@@ -1,8 +1,9 @@
-# run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs; also faults, fuzz, overload and upgrade, and what they build on.
-# `check` and `test` never write to the tree; `format` does.
+# run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs | reference
+# Also faults, fuzz, overload and upgrade, and the targets that these depend on.
+# `check` and `test` never change tracked files; `format` and `reference` do.
 
 .DEFAULT_GOAL := run
-.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults group-faults fuzz overload upgrade format docs bootstrap release
+.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults group-faults fuzz overload upgrade format docs reference bootstrap release
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
@@ -44,9 +45,8 @@ package: release
 bootstrap:
 	@scripts/bootstrap
 
-# Everything: unit tests, simulation, the built program from outside, other people's clients.
+# Builds and runs everything: unit tests, simulations, system tests and third-party clients. It installs what it needs.
 test:
-	@scripts/bootstrap test
 	@scripts/test
 
 # The Swift tests, to be run. By name, as a build of everything makes the tools of other packages too, which takes minutes.
@@ -68,9 +68,10 @@ lab:
 	SYNOD_LAB=1 swift test --scratch-path .build-lab $(DEBUG_FLAGS)
 	python3 Tests/System/public_interface.py --build .build-lab
 
-# The form of all Swift and of new Python files, in under a minute: `make test` and `make check` look at it first.
+# Checks the format of all Swift files, and the style and types of new Python files. `make test` and `make check` start with it.
 lint:
 	scripts/ruff check --quiet .
+	scripts/mypy --no-error-summary
 	swift format lint --strict --parallel --recursive $(FORMATTED)
 
 # Form, warnings and floors, and that what `mutations` is to change is there.
@@ -152,6 +153,10 @@ upgrade: release
 
 format:
 	swift format --in-place --recursive $(FORMATTED)
+
+# Regenerates flags.md, ports.md, metrics.md and limits.md in docs/reference from the release binary.
+reference: release
+	$(SHIPPED) scripts/reference
 
 # Pages that are written from the sources: those of the public libraries, which
 # are not part of the tree and lie in .build-docs/pages and .build-docs-client/pages.
