@@ -39,9 +39,9 @@ class IdleSampler:
 
     @staticmethod
     def _ticks() -> tuple[int, int]:
-        """Idle and total CPU time. Waiting for the disk does not count as idle."""
+        """Spare and total CPU time. Time used at a lowered priority is spare; waiting for the disk is not."""
         ticks = [int(field) for field in Path("/proc/stat").read_text(encoding="ascii").split()[1:9]]
-        return ticks[3], sum(ticks)
+        return ticks[1] + ticks[3], sum(ticks)
 
 
 def run(stages: list[Stage], lanes: int, extra_lanes: int = 0, is_idle: Callable[[], bool] | None = None,
