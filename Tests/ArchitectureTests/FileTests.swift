@@ -71,7 +71,10 @@ import Testing
                 }
             }
         }
-        for path in ["Package.swift", "Makefile", "README.md", "docs/internals/architecture.md", "docs/internals/testing.md"] {
+        for path in [
+            "Package.swift", "Makefile", "README.md", "docs/internals/architecture.md",
+            "docs/internals/testing.md",
+        ] {
             let text = tree.text(path)
             for place in places { #expect(!text.contains(place), "\(path) names \(place)") }
         }
