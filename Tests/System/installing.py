@@ -33,6 +33,8 @@ def tarball(folder, file):
     [program] = folder.glob("synod-*/synod")
     expect(run(program, "version") == run(places.synod(), "version"), "it is another program")
     expect("| `--name` |" in (program.parent / "docs/operations/flags.md").read_text(), "the page of flags is missing")
+    for name in ("synod.1", "completions/synod.bash", "completions/synod.zsh", "completions/synod.fish"):
+        expect("synod" in (program.parent / name).read_text(), f"{name} is empty")
     expect(program.stat().st_size < PROGRAM_BYTES_LIMIT, f"the program has {program.stat().st_size} bytes")
     return f"{program.stat().st_size / 1e6:.1f} MB"
 
@@ -52,6 +54,10 @@ def debian(folder, files):
     expect(run(root / "usr/local/bin/etcd", "--version").startswith("etcd Version"), "the link is no etcd")
     enabled = root / "etc/systemd/system/multi-user.target.wants/synod.service"
     expect(enabled.is_symlink(), "the unit is not enabled")
+    contents = run("dpkg-deb", "--contents", files[1])
+    for name in ("man/man1/synod.1.gz", "bash-completion/completions/synod", "zsh/vendor-completions/_synod",
+                 "fish/vendor_completions.d/synod.fish"):
+        expect(f"./usr/share/{name}\n" in contents, f"the package lacks {name}")
     settings = root / "etc/synod/environment"
     settings.write_text("SYNOD_NAME=mine\n")
     cluster = Cluster("synod")

@@ -4,10 +4,12 @@ import ChubbyCLI
 import ChubbyProxy
 import CommandSupport
 import ConsulAgent
+import ConsulCLI
 import ConsulDialect
 import Glibc
 import Runtime
 import StudyCommands
+import TextForms
 import ZooKeeperDialect
 
 /// The command. `serve` reads its flags as etcd does; a link named `etcd` is `serve` with etcd's names, one named `etcdutl`
@@ -59,10 +61,7 @@ enum Synod {
 
     private static var help: String {
         let width = (Subcommand.all.map(\.name.count).max() ?? 0) + 2
-        let lines = Subcommand.all.map { command in
-            let blanks = String(repeating: " ", count: width - command.name.count)
-            return "  \(command.name)\(blanks)\(command.abstract)"
-        }
+        let lines = Subcommand.all.map { HelpText.entry($0.name, $0.abstract, column: width + 2) }
         return """
             \(Versions.line)
 
@@ -70,7 +69,7 @@ enum Synod {
 
             \(lines.joined(separator: "\n"))
 
-            synod help COMMAND, or synod COMMAND --help, says more about each.
+            Run synod COMMAND --help for the arguments and flags of a command.
             """
     }
 }
@@ -80,20 +79,26 @@ struct Subcommand: Sendable {
     let name: String
     /// A sentence for the list.
     let abstract: String
+    /// The command's own subcommands, such as `kv put`, for shell completion.
+    var subcommands: [String] = []
     /// Takes the arguments after the name; returns the exit code.
     let run: @Sendable ([String]) -> Int32
 
     static let all: [Subcommand] =
         [
             Subcommand(
-                name: "serve", abstract: "Start a server, whose flags are etcd's.",
+                name: "serve", abstract: "Start a server. Takes etcd's flags and Synod's own.",
                 run: { ServeCommand(personality: .synod).run($0) }),
             Subcommand(
                 name: "zookeeper", abstract: ZooKeeperCommand.abstract, run: { ZooKeeperCommand.run($0) }),
             Subcommand(name: "agent", abstract: AgentCommand.abstract, run: { AgentCommand.run($0) }),
-            Subcommand(name: "consul", abstract: ConsulCommand.abstract, run: { ConsulCommand.run($0) }),
+            Subcommand(
+                name: "consul", abstract: ConsulCommand.abstract,
+                subcommands: ["agent", "version"] + ConsulVerb.all.map(\.name), run: { ConsulCommand.run($0) }
+            ),
             Subcommand(
                 name: "chubby", abstract: ChubbyCommand.configuration.abstract,
+                subcommands: ChubbyCommand.configuration.subcommands.map { $0._commandName },
                 run: { ChubbyCommand.run(arguments: $0) }),
             Subcommand(
                 name: "proxy", abstract: ProxyCommand.configuration.abstract,
@@ -102,7 +107,7 @@ struct Subcommand: Sendable {
                 name: "cluster", abstract: Cluster.configuration.abstract, run: { Cluster.run(arguments: $0) }
             ),
             Subcommand(
-                name: "group", abstract: GroupCommand.configuration.abstract,
+                name: "group", abstract: GroupCommand.configuration.abstract, subcommands: ["go-on"],
                 run: {
                     $0.first == "go-on"
                         ? GoOnCommand.run(arguments: Array($0.dropFirst())) : GroupCommand.run(arguments: $0)
@@ -111,28 +116,45 @@ struct Subcommand: Sendable {
         + FileCommand.all.map { command in
             Subcommand(name: command.name, abstract: command.abstract, run: { command.run($0) })
         } + [
-            Subcommand(name: "snapshot", abstract: SnapshotCommand.abstract, run: { SnapshotCommand.run($0) })
+            Subcommand(
+                name: "snapshot", abstract: SnapshotCommand.abstract, subcommands: ["restore", "status"],
+                run: { SnapshotCommand.run($0) })
         ]
         + StudyCommand.all.map { study in
-            Subcommand(name: study.name, abstract: study.abstract) { study.run($0) }
+            Subcommand(name: study.name, abstract: study.abstract, subcommands: study.subcommands) {
+                study.run($0)
+            }
         }
         + [
-            printing("flags", "Print the flags of synod serve as a page in Markdown.") { FlagHelp.markdown },
+            Subcommand(
+                name: "completions", abstract: CompletionsCommand.abstract,
+                subcommands: ["bash", "fish", "zsh"], run: { CompletionsCommand.run($0) }),
+            printing("man", ManPage.abstract) { try ManPage.text() },
+            printing("flags", "Print the flag reference in Markdown.") { FlagHelp.markdown },
             printing("version", "Print the version.") { Versions.line + "\n" },
         ]
+
+    /// The words that select this command and each of its subcommands.
+    var paths: [[String]] {
+        [[name]] + subcommands.map { [name] + $0.split(separator: " ").map(String.init) }
+    }
 
     static func named(_ name: String) -> Subcommand? { all.first { $0.name == name } }
 
     /// A command without parameters.
     private static func printing(
-        _ name: String, _ abstract: String, _ text: @escaping @Sendable () -> String
+        _ name: String, _ abstract: String, _ text: @escaping @Sendable () throws -> String
     ) -> Subcommand {
         Subcommand(name: name, abstract: abstract) { arguments in
             switch arguments.first {
-            case nil: print(text(), terminator: "")
+            case nil:
+                do { print(try text(), terminator: "") } catch {
+                    writeAll("synod \(name): \((error as? UsageError)?.message ?? "\(error)")\n", to: 2)
+                    return 1
+                }
             case "--help", "-h", "help": print("usage: synod \(name)\n\n\(abstract)")
             case let other?:
-                writeAll("synod \(name): \"\(other)\" is no option: there are none\n", to: 2)
+                writeAll("synod \(name): unexpected argument \"\(other)\"; this command takes none\n", to: 2)
                 return 2
             }
             return 0

@@ -1,0 +1,10 @@
+extension StudyCommand {
+    /// The words that can follow the command's name to select a subcommand.
+    public var subcommands: [String] {
+        switch name {
+        case "lab": LabCommand.names
+        case "simulate": ["members", "multicast"] + SimulateSnapshots.allCases.map(\.rawValue)
+        default: []
+        }
+    }
+}
