@@ -131,18 +131,21 @@ private final class MemberAnswerReader: ChannelInboundHandler, @unchecked Sendab
             return context.fireUserInboundEventTriggered(event)
         }
         fail(
-            MemberCall.Failure(reason: "nothing was heard from it for \(patienceSeconds) s"),
+            MemberCall.Failure(reason: "the server sent no data for \(patienceSeconds) s"),
             context)
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         let reason =
-            error is HTTPParserError ? "it does not answer as a member does" : Runtime.reason(of: error)
+            error is HTTPParserError
+            ? "the server did not send a valid HTTP response" : Runtime.reason(of: error)
         fail(MemberCall.Failure(reason: reason), context)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        fail(MemberCall.Failure(reason: "it ends the connection without an answer"), context)
+        fail(
+            MemberCall.Failure(reason: "the server closed the connection without a complete response"),
+            context)
     }
 
     private func fail(_ error: any Error, _ context: ChannelHandlerContext) {

@@ -36,6 +36,9 @@ protocol Frontend: Sendable {
     /// Receives the rule for cluster-wide operations and the audit log, before `listen`.
     mutating func use(_ authorizer: ClusterAuthorizer)
 
+    /// Receives the log for routine events, before `listen`. The `notice` parameters are for warnings.
+    mutating func logEvents(to info: @escaping @Sendable (String) -> Void)
+
     /// Takes over or refuses what the server which these clients had before has left, so that nobody who starts this program in
     /// its place finds an empty store. Called once the addresses are taken, which that server would hold if it still ran.
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws
@@ -54,6 +57,7 @@ extension Frontend {
     static var api: APIFlags? { nil }
     var administrators: (any AdministratorCheck)? { nil }
     mutating func use(_ authorizer: ClusterAuthorizer) {}
+    mutating func logEvents(to info: @escaping @Sendable (String) -> Void) {}
     func onLogged(_ record: LogRecord) {}
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {}
 }
@@ -102,6 +106,18 @@ struct DoorError: Error, CustomStringConvertible {
     let audience: String
     let url: ServerURL
     let reason: String
+    /// True if the listener is configured by URL. For a `HOST:PORT` setting, `http://` would mislead.
+    var showsScheme: Bool = false
 
-    var description: String { "cannot listen for \(audience) on \(url.text): \(reason)" }
+    var description: String {
+        let isURL: Bool = showsScheme || url.socketPath != nil
+        let address: String = isURL ? url.text : String(url.text.dropFirst("\(url.scheme)://".count))
+        return "cannot listen for \(audience) on \(address): \(reason)"
+    }
+
+    /// The warning for a default address that the server can run without. `flag` includes its dashes.
+    func warning(flag: String) -> String {
+        "\(description); continuing without this listener. Set \(flag) to another address, or to an "
+            + "empty value to disable the listener."
+    }
 }

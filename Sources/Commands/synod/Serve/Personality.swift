@@ -38,9 +38,9 @@ enum Personality: Sendable {
     /// How an operator has a further member taken in.
     var wayIn: String {
         self == .zooKeeper
-            ? "start the servers with reconfigEnabled=true, and as the superuser say to zkCli.sh for each new one: "
+            ? "to add a server, set reconfigEnabled=true on all servers and run this in zkCli.sh as the superuser: "
                 + "reconfig -add server.N=HOST:PORT:ELECTIONPORT;CLIENTPORT"
-            : "etcdctl member add NAME --peer-urls=URL does that"
+            : "to add a member, run: etcdctl member add NAME --peer-urls=URL"
     }
 
     /// What the log says when the member is ready. Who starts an etcd waits for these words.

@@ -14,7 +14,7 @@ struct ServeCommand: Sendable {
         if personality == .etcd, let proxy = arguments.first, ["gateway", "grpc-proxy"].contains(proxy) {
             fail(
                 UsageError(
-                    message: "etcd's \(proxy) is not offered: run that of an etcd in front of this server"))
+                    message: "\(proxy) is not supported; run it from an etcd binary in front of this server"))
         }
         // Anything that asks for help or the version is answered without looking at the rest.
         for argument in arguments {

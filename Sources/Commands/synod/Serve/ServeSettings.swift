@@ -94,7 +94,7 @@ struct ServeSettings: Sendable {
         try takePeerSecurity(values, listening)
         if let url = listening.first(where: { $0.socketPath != nil }) {
             throw UsageError(
-                message: "--listen-peer-urls: members reach each other over http:// or https:// (\(url.text))"
+                message: "--listen-peer-urls: expected an http:// or https:// URL, found \(url.text)"
             )
         }
         if listening.isEmpty { throw UsageError(message: "--listen-peer-urls must name at least one URL") }
@@ -119,7 +119,8 @@ struct ServeSettings: Sendable {
             initialCluster, mayBeNameless: server.clusterState == .existing || isRestart)
         for name in values["initial-cluster-learners"].split(separator: ",").map(trimmed) {
             guard let index = members.firstIndex(where: { $0.name == name }) else {
-                throw UsageError(message: "--initial-cluster-learners: --initial-cluster has no \"\(name)\"")
+                throw UsageError(
+                    message: "--initial-cluster-learners: --initial-cluster has no member named \"\(name)\"")
             }
             members[index].isLearner = true
         }

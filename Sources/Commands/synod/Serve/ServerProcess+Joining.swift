@@ -15,7 +15,7 @@ extension ServerProcess {
         log(
             .warning,
             "the configuration lists \(strangers.map(\.name).joined(separator: ", "), as: "strangers"), which the "
-                + "cluster does not have, and a list takes nobody in: \(personality.wayIn)")
+                + "cluster does not have as members. Listing a server does not add it; \(personality.wayIn)")
     }
 
     /// A process with an empty directory that is to join a cluster waits until somebody has taken it in. Where the operator
@@ -43,14 +43,18 @@ extension ServerProcess {
                 // They have yet to form their cluster, this process among them.
                 if options.clusterState == .new { return nil }
                 if told != finding {
-                    log(.warning, "no member of the existing cluster answers; asking again until one does")
+                    log(
+                        .warning,
+                        "cannot join the existing cluster: no member responds; retrying until one does")
                 }
             case .unknownThere:
                 options.clusterState = .existing
                 if told != finding {
                     log(
                         .info,
-                        "the cluster runs and has no member at \(options.advertisePeerURLs.joined(separator: ","), as: "peer-urls"); waiting until it is taken in: \(personality.wayIn)"
+                        "the cluster is running and has no member at "
+                            + "\(options.advertisePeerURLs.joined(separator: ","), as: "peer-urls"), so this server "
+                            + "is waiting to be added; \(personality.wayIn)"
                     )
                 }
             }

@@ -13,6 +13,7 @@ extension ServerProcess {
         return settings.frontends.map { frontend in
             var frontend = frontend
             frontend.use(authorizer)
+            frontend.logEvents(to: { [log] (event: String) in log(.info, LogLine(event)) })
             return frontend
         }
     }

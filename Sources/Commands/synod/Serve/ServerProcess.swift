@@ -94,7 +94,7 @@ struct ServerProcess: Sendable {
                     try await doors.open(waitingForCluster: waitingForCluster, server, on: loops.any())
                 }
             } catch {
-                log(.fatal, "cannot accept clients: \(error, as: "error")")
+                log(.fatal, "cannot accept clients: \(reason(of: error), as: "error")")
                 server.stop()
                 return false
             }
@@ -114,7 +114,10 @@ struct ServerProcess: Sendable {
             Supervisor.tell(.ready)
             signal = signals.wait()
         }
-        log(.info, signal == failure ? "stopping" : "stopping on signal \(signal!, as: "signal")")
+        log(
+            .info,
+            signal == failure ? "stopping after a fatal error" : "stopping on signal \(signal!, as: "signal")"
+        )
         Supervisor.tell(.stopping)
         if signal != failure {
             signals.release()

@@ -106,7 +106,8 @@ struct DiscoveredMembers {
                 guard own.isEncrypted == (scheme == "https") else {
                     throw UsageError(
                         message:
-                            "--discovery-srv: \(query) lists this member at \(url), and its peer URL is \(own.text)"
+                            "--discovery-srv: \(query) lists this member at \(url), but its peer URL "
+                            + "is \(own.text); the schemes must match"
                     )
                 }
                 // Its own word for it: members know each other by these texts.

@@ -23,6 +23,7 @@ struct ChubbyFrontend: Frontend {
     private(set) var rules = CellRules()
     let lease: TimeSpan
     private var audit: AuditLog = AuditLog()
+    private var info: @Sendable (String) -> Void = { _ in }
 
     var isWanted: Bool { needsAddresses && !addresses.isEmpty }
 
@@ -70,6 +71,8 @@ struct ChubbyFrontend: Frontend {
 
     mutating func use(_ authorizer: ClusterAuthorizer) { audit = authorizer.audit }
 
+    mutating func logEvents(to info: @escaping @Sendable (String) -> Void) { self.info = info }
+
     func listen(on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void) async throws
         -> any FrontDoor
     {
@@ -84,11 +87,11 @@ struct ChubbyFrontend: Frontend {
             }
         } catch let error as ClientListener.ListenError {
             let failure = DoorError(
-                audience: "Chubby's clients", url: addresses[0], reason: reason(of: error.cause))
+                audience: "Chubby clients", url: addresses[0], reason: reason(of: error.cause))
             guard !needsAddresses else { throw failure }
-            notice("\(failure); --listen-chubby takes another address, or an empty one for none")
+            notice(failure.warning(flag: "--listen-chubby"))
         }
-        return ChubbyDoor(server: server, desk: desk, settings: self, notice: notice)
+        return ChubbyDoor(server: server, desk: desk, settings: self, notice: info)
     }
 }
 

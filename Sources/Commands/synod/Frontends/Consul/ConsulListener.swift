@@ -24,7 +24,7 @@ struct ConsulListener: FrontDoor {
         options.acceptsAtOnce = false
         let listening = options
         let clients = try await take(
-            settings.addresses, "Consul's clients", "listen-consul", settings.needsAddresses, notice
+            settings.addresses, "Consul HTTP clients", "listen-consul", settings.needsAddresses, notice
         ) { addresses in
             try await ClientListener.bind(to: addresses, group: loops, options: listening) {
                 try slot.server.configure($0)
@@ -35,7 +35,7 @@ struct ConsulListener: FrontDoor {
         do {
             if let encryption = try settings.encryption.map({ try TLSEncryption($0, notice: notice) }) {
                 secureClients = try await take(
-                    settings.secureAddresses, "Consul's clients over TLS", "listen-consul-https", true, notice
+                    settings.secureAddresses, "Consul HTTPS clients", "listen-consul-https", true, notice
                 ) { addresses in
                     try await ClientListener.bind(to: addresses, group: loops, options: listening) {
                         try slot.server.configure($0)
@@ -45,7 +45,7 @@ struct ConsulListener: FrontDoor {
                 }
             }
             let names = try await take(
-                settings.names, "questions about names", "listen-consul-dns", settings.needsNames, notice
+                settings.names, "DNS", "listen-consul-dns", settings.needsNames, notice
             ) { addresses in
                 try await NameListener.listen(on: addresses, loops) { question, loop, isWhole in
                     // Whoever asks before there is a server asks again.
@@ -74,7 +74,7 @@ struct ConsulListener: FrontDoor {
         {
             let failure = DoorError(audience: audience, url: urls[0], reason: reason(of: error.cause))
             guard !isNeeded else { throw failure }
-            notice("\(failure); --\(flag) takes another address, or an empty one for none")
+            notice(failure.warning(flag: "--\(flag)"))
             return nil
         }
     }
@@ -108,11 +108,12 @@ struct ConsulListener: FrontDoor {
         try await names?.open()
         if let address = clients?.localAddresses.first {
             for complaint in await server.register(settings.registrations, at: address, on: loop) {
-                notice("not registered: \(complaint)")
+                notice("cannot register a service or check from the configuration: \(complaint)")
             }
         } else if !settings.registrations.isEmpty {
             notice(
-                "the services and checks of the configuration are registered only where there is a port for HTTP"
+                "cannot register the services and checks from the configuration, because the Consul HTTP port "
+                    + "is disabled"
             )
         }
     }

@@ -13,24 +13,24 @@ enum EtcdDirectory {
         let found = ["member/wal", "member/snap/db"].filter { isThere("\(data)/\($0)") }
         if !found.isEmpty, !DataDirectory.isClaimed(data) {
             let version =
-                version(of: "\(data)/member/snap/db").map { " whose cluster has version \($0)" } ?? ""
+                version(of: "\(data)/member/snap/db").map { " of cluster version \($0)" } ?? ""
             throw DataDirectoryError(
                 .foreign,
-                "\(data) holds the data of an etcd\(version) (\(found.joined(separator: ", "))), which this program does "
-                    + "not start with; \(way(from: data))")
+                "\(data) contains etcd data\(version) (\(found.joined(separator: ", "))), which Synod "
+                    + "cannot use directly. \(way(from: data))")
         }
         if let log, let name = try? SystemFiles.shared.names(in: log).first(where: isLog) {
             throw DataDirectoryError(
                 .foreign,
-                "\(log) is the log of an etcd (\(name)), which this program does not read; \(way(from: data))"
+                "\(log) contains an etcd WAL (\(name)), which Synod cannot read. \(way(from: data))"
             )
         }
     }
 
     private static func way(from data: String) -> String {
-        "once that etcd has been stopped in order, synod restore \(data)/member/snap/db --skip-hash-check "
-            + "--data-dir=NEW, with this member's --name and --initial-… flags, keeps keys, revisions, leases and users; "
-            + "every member takes the same file"
+        "To import its keys, revisions, leases and users, stop etcd cleanly and run "
+            + "synod restore \(data)/member/snap/db --skip-hash-check --data-dir=NEW "
+            + "with this member's --name and --initial-* flags. Restore the same file on every member."
     }
 
     /// Two numbers of 16 digits with a dash between them.

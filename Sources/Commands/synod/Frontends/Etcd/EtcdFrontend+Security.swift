@@ -47,7 +47,11 @@ extension EtcdFrontend {
             let pair = part.split(separator: "=", maxSplits: 1).map(String.init)
             guard pair.count == 2, options[pair[0]] == nil,
                 ["pub-key", "priv-key", "sign-method", "ttl"].contains(pair[0])
-            else { throw UsageError(message: "--auth-token: \(part) is not one of its options") }
+            else {
+                throw UsageError(
+                    message: "--auth-token: invalid or repeated option \(part); expected pub-key, priv-key, "
+                        + "sign-method or ttl, each as NAME=VALUE")
+            }
             options[pair[0]] = pair[1]
         }
         guard let method = options["sign-method"] else {

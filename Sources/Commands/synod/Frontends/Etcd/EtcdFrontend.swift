@@ -91,7 +91,7 @@ struct EtcdFrontend: Frontend {
         let nanoseconds = GoDuration.nanoseconds(text) ?? 0
         if nanoseconds <= 0 { return .seconds(600) }
         if nanoseconds < 100_000_000 {
-            notices.append("--watch-progress-notify-interval=\(text) is raised to the least, 100ms")
+            notices.append("--watch-progress-notify-interval=\(text) is below the minimum; using 100ms")
             return .milliseconds(100)
         }
         return .milliseconds(.init(nanoseconds / 1_000_000))

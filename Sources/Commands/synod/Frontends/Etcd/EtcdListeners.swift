@@ -74,7 +74,7 @@ final class EtcdListeners: FrontDoor {
         var addresses: [SocketAddress] = []
         for url in urls {
             do { addresses.append(try url.address) } catch {
-                throw DoorError(audience: audience, url: url, reason: reason(of: error))
+                throw DoorError(audience: audience, url: url, reason: reason(of: error), showsScheme: true)
             }
         }
         do {
@@ -84,7 +84,8 @@ final class EtcdListeners: FrontDoor {
                 makeService: { etcd.server.makeService(for: $0) })
         } catch let error as ClientListener.ListenError {
             let index = addresses.firstIndex(of: error.address) ?? 0
-            throw DoorError(audience: audience, url: urls[index], reason: reason(of: error.cause))
+            throw DoorError(
+                audience: audience, url: urls[index], reason: reason(of: error.cause), showsScheme: true)
         }
     }
 

@@ -16,7 +16,7 @@ struct EnsembleMember: Equatable {
     init(key: String, value: String) throws(UsageError) {
         func fail(_ reason: String) -> UsageError { UsageError(message: "\(key)=\(value): \(reason)") }
         guard let number = Int(key.dropFirst("server.".count)), number >= 0 else {
-            throw fail("expected a number behind \"server.\"")
+            throw fail("expected a number after \"server.\"")
         }
         self.number = number
         let halves = value.split(separator: ";", maxSplits: 1, omittingEmptySubsequences: false)
@@ -25,7 +25,8 @@ struct EnsembleMember: Equatable {
             var parts = rest.split(separator: ":", omittingEmptySubsequences: false).map { trimmed($0) }
             if parts.count > 1, let role = parts.last, UInt16(role) == nil {
                 guard ["participant", "observer"].contains(role.lowercased()) else {
-                    throw fail("expected HOST:PORT:ELECTIONPORT and, where there is one, a role")
+                    throw fail(
+                        "expected HOST:PORT:ELECTIONPORT, optionally followed by :participant or :observer")
                 }
                 isObserver = role.lowercased() == "observer"
                 parts.removeLast()
@@ -43,7 +44,7 @@ struct EnsembleMember: Equatable {
         let colon = client.lastIndex(of: ":")
         clientHost = colon.map { ServerURL.unbracketed(String(client[..<$0])) }
         clientPort = UInt16(colon.map { client[client.index(after: $0)...] } ?? client[...])
-        if clientPort == nil { throw fail("expected a client port behind the semicolon") }
+        if clientPort == nil { throw fail("expected a client port after the semicolon") }
     }
 
     /// As Apache's servers write it. Clients are shown what it says of ports that this program itself does not need.

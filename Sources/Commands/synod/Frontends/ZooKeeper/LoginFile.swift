@@ -26,17 +26,21 @@ struct LoginFile {
         var names: [String] = []
         while let name = tokens.popFirst() {
             guard case .word(let name) = name, tokens.popFirst() == .mark("{") else {
-                throw fail("expected the name of a section and a brace")
+                throw fail("expected a section name followed by an opening brace")
             }
             names.append(name)
             while tokens.first != .mark("}") { try takeModule(isOfServer: name == "Server") }
             tokens.removeFirst()
-            guard tokens.popFirst() == .mark(";") else { throw fail("expected a semicolon behind \(name)") }
+            guard tokens.popFirst() == .mark(";") else {
+                throw fail("expected a semicolon after the section \(name)")
+            }
         }
         guard names.contains("Server") else {
             throw fail("there is no section Server" + NearestName.hint("Server", in: names))
         }
-        if passwords.isEmpty { throw fail("its section Server names no user, as in user_ann=\"secret\"") }
+        if passwords.isEmpty {
+            throw fail("the Server section defines no user; add one such as user_ann=\"secret\"")
+        }
     }
 
     private func fail(_ reason: String) -> UsageError { UsageError(message: "\(path): \(reason)") }
@@ -44,14 +48,15 @@ struct LoginFile {
     /// `CLASS required NAME=VALUE …;`
     private mutating func takeModule(isOfServer: Bool) throws(UsageError) {
         guard case .word(let module)? = tokens.popFirst(), case .word? = tokens.popFirst() else {
-            throw fail("expected a login module, and whether it is required")
+            throw fail("expected a login module followed by a flag such as required")
         }
         if isOfServer, !module.hasSuffix(".DigestLoginModule") {
-            throw fail("\(module): users are known by DigestLoginModule alone, and not by Kerberos")
+            throw fail(
+                "\(module): only DigestLoginModule is supported; Kerberos and other login modules are not")
         }
         while tokens.first != .mark(";") {
             guard case .word(let name)? = tokens.popFirst(), tokens.popFirst() == .mark("=") else {
-                throw fail("expected NAME=VALUE and a semicolon behind the last")
+                throw fail("expected NAME=VALUE options that end with a semicolon")
             }
             let value: String
             switch tokens.popFirst() {
@@ -59,7 +64,7 @@ struct LoginFile {
             default: throw fail("\(name) has no value")
             }
             guard isOfServer, name.hasPrefix("user_") else { continue }
-            if value.contains("${") { throw fail("\(name): there are no properties to put in") }
+            if value.contains("${") { throw fail("\(name): ${...} property expansion is not supported") }
             passwords[String(name.dropFirst(5))] = value
         }
         tokens.removeFirst()
@@ -75,7 +80,7 @@ struct LoginFile {
             } else if rest.hasPrefix("//") {
                 rest = rest.drop { !$0.isNewline }
             } else if rest.hasPrefix("/*") {
-                guard let end = rest.firstRange(of: "*/") else { throw fail("a comment does not end") }
+                guard let end = rest.firstRange(of: "*/") else { throw fail("a /* comment is not closed") }
                 rest = rest[end.upperBound...]
             } else if character == "\"" {
                 rest.removeFirst()

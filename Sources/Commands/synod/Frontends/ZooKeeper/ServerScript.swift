@@ -33,7 +33,7 @@ enum ServerScript {
             return 0
         case "start", "stop", "restart":
             writeAll(
-                "zkServer.sh \(task): this is Synod, which does not go to the background by itself: let a service manager run "
+                "zkServer.sh \(task): Synod runs only in the foreground; use a service manager to run "
                     + "zkServer.sh start-foreground\n", to: 2)
             return 1
         default:
@@ -52,7 +52,8 @@ enum ServerScript {
             if text.isEmpty {
                 throw UsageError(
                     message:
-                        "clients are heard over TLS alone, which is not spoken here: ask the admin server")
+                        "the server has only a TLS client port, and this command does not support TLS; query "
+                        + "the AdminServer instead")
             }
             address = try ServerURL("http://" + text)
         } catch {

@@ -26,8 +26,9 @@ extension ZooConfiguration {
         // Which of the two others it is, a file says by itself.
         if let type = properties["\(key).type"], !["PEM", "PKCS12"].contains(type.uppercased()) {
             throw fail(
-                "\(key).type=\(type): only Java reads such files: keytool -importkeystore -srckeystore FILE -destkeystore "
-                    + "FILE.p12 -deststoretype PKCS12 makes one that can be read")
+                "\(key).type=\(type): only PEM and PKCS12 stores are supported; convert the file with: "
+                    + "keytool -importkeystore -srckeystore FILE -destkeystore FILE.p12 -deststoretype PKCS12"
+            )
         }
         flags[flag] = properties["\(key).location"]
         flags["\(flag)-password"] = properties["\(key).password"]
@@ -46,7 +47,7 @@ extension ZooConfiguration {
         if isTrue("enforce.auth.enabled") {
             schemes = (properties["enforce.auth.schemes"] ?? "").split(separator: ",").map(trimmed)
             if schemes.isEmpty {
-                throw fail("enforce.auth.enabled=true, and enforce.auth.schemes names none")
+                throw fail("enforce.auth.enabled=true requires at least one scheme in enforce.auth.schemes")
             }
         }
         if !schemes.isEmpty { flags["zookeeper-required-schemes"] = schemes.joined(separator: ",") }

@@ -110,8 +110,9 @@ struct ZooConfiguration {
         else { return nil }
         guard ensemble.count <= 1 else {
             throw fail(
-                "\(found.data) holds the data of an Apache ZooKeeper. To take them over stop all its servers, copy "
-                    + "version-2 of the last leader to each machine, and run there: synod restore COPY --zoo-cfg=\(path)"
+                "\(found.data) contains the data of an Apache ZooKeeper ensemble. To import it, stop all "
+                    + "ZooKeeper servers, copy the last leader's version-2 directory to every machine, and run "
+                    + "this on each: synod restore COPY --zoo-cfg=\(path)"
             )
         }
         return found
@@ -124,13 +125,14 @@ struct ZooConfiguration {
         var entries = properties.entries.filter { $0.name.hasPrefix("server.") }
         if let file = properties["dynamicConfigFile"] {
             guard entries.isEmpty else {
-                throw fail("\(entries[0].name) must stand in \(file), the dynamicConfigFile")
+                throw fail("\(entries[0].name) must be in \(file), because dynamicConfigFile is set")
             }
             let dynamic = JavaProperties(try surroundings.read(file))
             if let stray = dynamic.entries.first(where: {
                 !$0.name.hasPrefix("server.") && $0.name != "version"
             }) {
-                throw UsageError(message: "\(file): \(stray.name): expected nothing but members")
+                throw UsageError(
+                    message: "\(file): \(stray.name): a dynamicConfigFile may contain only server.N lines")
             }
             entries = dynamic.entries.filter { $0.name != "version" }
         }
@@ -151,7 +153,7 @@ struct ZooConfiguration {
         }
         flags["name"] = "server.\(own?.number ?? number ?? 1)"
         if !members.isEmpty, members.allSatisfy(\.isObserver) {
-            throw fail("no server has a vote: all are observers")
+            throw fail("all servers are observers; at least one must be a participant")
         }
         noteRole(own)
         // As at Apache's, a server that is alone is an ensemble where the file says so, and can grow.
@@ -167,15 +169,17 @@ struct ZooConfiguration {
             return
         }
         guard let number else {
-            throw fail("there are several members, and \(data)/myid does not say which this one is")
+            throw fail("\(data)/myid is missing; write this server's number (the N of server.N) to it")
         }
-        guard let own else { throw fail("\(data)/myid says \(number), and there is no server.\(number)") }
+        guard let own else {
+            throw fail("\(data)/myid contains \(number), but there is no server.\(number) line")
+        }
         for member in members {
             if let url = member.peerURLs.first(where: { $0.host == "0.0.0.0" || $0.host == "::" }) {
                 throw fail(
-                    "server.\(member.number): \(url.host) is no address by which others reach a member, and members know "
-                        + "each other by it: write the same name or address in the file of each, and "
-                        + "quorumListenOnAllIPs=true where it cannot be listened on")
+                    "server.\(member.number): \(url.host) is not an address that other servers can connect to. "
+                        + "Use the same host name or address for this server in every zoo.cfg, and set "
+                        + "quorumListenOnAllIPs=true if the server cannot bind that address.")
             }
         }
         var listening: [String] = []
@@ -198,7 +202,7 @@ struct ZooConfiguration {
         guard let type = properties["peerType"],
             (type.lowercased() == "observer") != (own?.isObserver ?? false)
         else { return }
-        notices.append("\(path): peerType=\(type) has no effect: the list of members says who has a vote")
+        notices.append("\(path): peerType=\(type) has no effect: the server.N line sets the role")
     }
 
     /// An address of this machine; IPv6 with its brackets.
@@ -218,7 +222,7 @@ struct ZooConfiguration {
             if let other = flags["listen-zookeeper"],
                 other.split(separator: ":").last != text.split(separator: ":").last
             {
-                throw fail("clientPort=\(port), but the list of members has \(other) for this one")
+                throw fail("clientPort=\(port) conflicts with \(other) in this server's server.N line")
             }
             if flags["listen-zookeeper"] == nil || properties["clientPortAddress"] != nil {
                 flags["listen-zookeeper"] = text
@@ -266,7 +270,7 @@ struct ZooConfiguration {
         case "DefaultMetricsProvider", "NullMetricsProvider": break
         default:
             notices.append(
-                "\(path): metricsProvider.className=\(provider) has no effect: metrics are offered to Prometheus"
+                "\(path): metricsProvider.className=\(provider) has no effect: only PrometheusMetricsProvider is supported"
             )
         }
     }

@@ -4,15 +4,19 @@ import NIOCore
 
 /// `synod zookeeper`: from the file that Apache's servers are started with to a running server.
 enum ZooKeeperCommand {
-    static let abstract = "Start a server from a ZooKeeper's zoo.cfg."
+    static let abstract = "Start a server from a ZooKeeper zoo.cfg file."
 
     private static var help: String {
         """
         usage: synod zookeeper ZOO.CFG [flags of synod serve]
 
         \(abstract)
-        Flags override what the file says: --listen-client-urls and --advertise-client-urls serve etcd's clients too.
-        What a key becomes here: docs/operations/zookeeper.md.
+
+        Flags after the path override the settings in the file. For example, add
+        --listen-client-urls and --advertise-client-urls to serve the etcd API too.
+
+        For the flags, run 'synod serve --help'. For the supported zoo.cfg keys, see
+        docs/operations/zookeeper.md.
 
         """
     }
@@ -26,7 +30,8 @@ enum ZooKeeperCommand {
         }
         do throws(UsageError) {
             guard let path = arguments.first, !path.hasPrefix("-") else {
-                throw UsageError(message: "expected the path of a zoo.cfg, and flags behind it", exitCode: 2)
+                throw UsageError(
+                    message: "expected the path of a zoo.cfg, followed by any flags", exitCode: 2)
             }
             let text = try ProcessInput.contents(path)
             let file = try ZooConfiguration(
@@ -73,7 +78,7 @@ extension ZooConfiguration.Surroundings {
             resolve: { host throws(UsageError) in
                 let address: SocketAddress
                 do { address = try SocketAddress.makeAddressResolvingHost(host, port: 0) } catch {
-                    throw UsageError(message: "\(host) has no address here: \(error)")
+                    throw UsageError(message: "cannot resolve the host name \(host); check the name and DNS")
                 }
                 let text = address.ipAddress ?? host
                 // Some systems give their own name to the loopback, where no other machine could reach it.

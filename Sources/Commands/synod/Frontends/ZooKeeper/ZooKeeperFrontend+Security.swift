@@ -41,7 +41,8 @@ extension ZooKeeperFrontend {
         let known = authentication.schemes.filter { $0 != "ip" }
         if let scheme = authentication.requiredSchemes.first(where: { !known.contains($0) }) {
             throw UsageError(
-                message: "--zookeeper-required-schemes: nobody can be known by \(scheme) here, but by "
+                message:
+                    "--zookeeper-required-schemes: \(scheme) is unknown or not configured; the available schemes are "
                     + known.joined(separator: ", "))
         }
         server.authentication = authentication
@@ -109,14 +110,15 @@ extension ZooKeeperFrontend {
         settings.clientCertificates = clients
         if settings.clientCertificates != .none, settings.authorities == nil {
             throw UsageError(
-                message: "--zookeeper-trust-store must name who signs the clients' certificates, unless "
+                message: "--zookeeper-trust-store must name the CA certificates for clients, unless "
                     + "--zookeeper-client-auth=none")
         }
         var versions: [TLSSettings.Version] = []
         for name in values.list("zookeeper-tls-versions") {
             guard let version = TLSSettings.Version(rawValue: name) else {
                 let known = TLSSettings.Version.allCases.map(\.rawValue).joined(separator: ", ")
-                throw UsageError(message: "--zookeeper-tls-versions: \(name) is none of \(known)")
+                throw UsageError(
+                    message: "--zookeeper-tls-versions: unknown version \(name); expected one of \(known)")
             }
             versions.append(version)
         }
@@ -136,7 +138,8 @@ extension ZooKeeperFrontend {
         let unknown = names.filter { !latest.contains($0) && !earlier.contains($0) }
         if !unknown.isEmpty {
             notices.append(
-                "--zookeeper-cipher-suites: not offered here: \(unknown.joined(separator: ", "))")
+                "--zookeeper-cipher-suites: ignoring unsupported cipher suites: \(unknown.joined(separator: ", "))"
+            )
         }
         // Who names none of a version's suites does not want to speak it.
         let least = earlier.isEmpty ? max(settings.versions.lowerBound, .tls13) : settings.versions.lowerBound
@@ -144,7 +147,8 @@ extension ZooKeeperFrontend {
         guard least <= most, latest.count + earlier.count > 0 else {
             throw UsageError(
                 message:
-                    "--zookeeper-cipher-suites: none of them is for a version in --zookeeper-tls-versions")
+                    "--zookeeper-cipher-suites: none of the listed cipher suites is supported with the TLS "
+                    + "versions in --zookeeper-tls-versions")
         }
         settings.versions = least...most
         settings.cipherSuites = earlier.isEmpty ? nil : earlier

@@ -35,6 +35,7 @@ struct ZooKeeperFrontend: Frontend {
     var installation = Installation()
     /// What the member begins with, where Apache's server was alone in its place.
     var inheritance: ApacheDirectories?
+    private var info: @Sendable (String) -> Void = { _ in }
 
     var isWanted: Bool { needsAddresses && !addresses.isEmpty || !secureAddresses.isEmpty }
 
@@ -82,12 +83,15 @@ struct ZooKeeperFrontend: Frontend {
         options.limits.commandBytes = max(options.limits.commandBytes, 2 * server.maxFrameBytes)
     }
 
+    mutating func logEvents(to info: @escaping @Sendable (String) -> Void) { self.info = info }
+
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {
         guard let inheritance, !DataDirectory.isClaimed(options.dataDirectory) else { return }
         let taken = try inheritance.restore(options, notice: notice).contents
-        notice(
-            "took over \(taken.entries) nodes up to zxid 0x\(String(taken.revision, radix: 16)) from the Apache ZooKeeper in "
-                + "\(inheritance.data), whose files stay as they are and are not read again")
+        info(
+            "imported \(taken.entries) znodes up to zxid 0x\(String(taken.revision, radix: 16)) from the Apache "
+                + "ZooKeeper data in \(inheritance.data); those files are unchanged and will not be read again"
+        )
     }
 
     func listen(

@@ -39,13 +39,13 @@ final class ZooKeeperListeners: FrontDoor {
                 let failure = DoorError(
                     audience: audience, url: addresses[0], reason: reason(of: error.cause))
                 guard !isWanted else { throw failure }
-                notice("\(failure); \(flag) takes another address, or an empty one for none")
+                notice(failure.warning(flag: flag))
                 return nil
             }
         }
         do {
             let clients = try await bind(
-                settings.addresses, "ZooKeeper's clients", "--listen-zookeeper",
+                settings.addresses, "ZooKeeper clients", "--listen-zookeeper",
                 isWanted: settings.needsAddresses
             ) {
                 try $0.configure($1)
@@ -54,7 +54,7 @@ final class ZooKeeperListeners: FrontDoor {
             var secureClients: ClientListener?
             if let encryption {
                 secureClients = try await bind(
-                    settings.secureAddresses, "ZooKeeper's clients over TLS", "--listen-zookeeper-secure",
+                    settings.secureAddresses, "ZooKeeper TLS clients", "--listen-zookeeper-secure",
                     isWanted: true
                 ) {
                     try $0.configure($1)
@@ -62,11 +62,11 @@ final class ZooKeeperListeners: FrontDoor {
                 }
             }
             let admin = try await bind(
-                settings.adminAddresses, "ZooKeeper's operators", "--zookeeper-admin-address",
+                settings.adminAddresses, "the ZooKeeper AdminServer", "--zookeeper-admin-address",
                 isWanted: settings.needsAdminAddresses
             ) { try $0.configureAdmin($1, .all) }
             let metrics = try await bind(
-                settings.metricsAddresses, "ZooKeeper's metrics", "--zookeeper-metrics-address",
+                settings.metricsAddresses, "ZooKeeper metrics", "--zookeeper-metrics-address",
                 isWanted: true
             ) { try $0.configureAdmin($1, .metrics) }
             return ZooKeeperListeners(

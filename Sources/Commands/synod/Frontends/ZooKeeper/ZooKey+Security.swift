@@ -1,7 +1,7 @@
 import CommandSupport
 
 /// Members and operators do not speak it yet, as ZooKeeper's clients do.
-let noInnerTLS = "TLS is for clients only"
+let noInnerTLS = "TLS is supported only on the client ports"
 
 extension ZooKey {
     /// What is about encryption, and about how clients prove who they are.
@@ -21,15 +21,21 @@ extension ZooKey {
             ["ssl.crl", "ssl.ocsp"],
             .refused(
                 unless: ["false"],
-                because: "nobody looks whether a certificate was revoked, and its client would be let in")
+                because:
+                    "revocation is not checked, so revoked certificates would be accepted; remove the key")
         ),
         (
             ["ssl.clientHostnameVerification"],
-            .refused(unless: ["false"], because: "nobody compares a client's address with its certificate")
+            .refused(
+                unless: ["false"],
+                because: "client host names are not verified against certificates; remove the key")
         ),
         (
             ["ssl.context.supplier.class"],
-            .refused(unless: [], because: "it is a class of Java's: name the files instead")
+            .refused(
+                unless: [],
+                because:
+                    "Java classes cannot be loaded; use ssl.keyStore.location and ssl.trustStore.location")
         ),
         (["ssl.authProvider"], .refused(unless: ["x509"], because: "only x509 is supported; remove the key")),
         (
@@ -61,15 +67,18 @@ extension ZooKey {
                 ],
                 because: "only the ip, digest, x509 and sasl providers are supported; remove the key")
         ),
-        (["allowSaslFailedClients"], .noted(unless: ["false"], because: "who fails is not served")),
+        (
+            ["allowSaslFailedClients"],
+            .noted(unless: ["false"], because: "clients that fail SASL authentication are always rejected")
+        ),
         (
             [
                 "ssl.hostnameVerification", "ssl.handshakeDetectionTimeoutMillis", "ssl.quorum.",
                 "ssl.sslProvider", "ssl.allowReverseDnsLookup",
             ],
-            .idle(because: "it is about connections that a server makes, or about other members")
+            .idle(because: "it applies only to outgoing or peer connections")
         ),
-        (["log.", "root.logger", "console."], .idle(because: "it is about the log of a JVM")),
+        (["log.", "root.logger", "console."], .idle(because: "it configures JVM logging")),
         (
             ["ssl."],
             .refused(unless: ["", "false"], because: "this TLS setting is unknown; correct or remove it")

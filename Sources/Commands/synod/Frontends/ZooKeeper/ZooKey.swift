@@ -49,44 +49,53 @@ enum ZooKey {
         (
             ["sslQuorum", "admin.forceHttps", "admin.needClientAuth"],
             .refused(
-                unless: ["false"], because: "\(noInnerTLS), and what was meant to be encrypted would not be")
+                unless: ["false"],
+                because: "\(noInnerTLS), so this traffic would not be encrypted; remove the key")
         ),
         (
             ["quorum.auth.enableSasl"],
             .refused(
                 unless: ["false"],
-                because: "members do not authenticate each other yet: let a network do that")
+                because: "members do not use SASL; remove the key, and restrict the peer port with a firewall"
+            )
         ),
         (
             ["DigestAuthenticationProvider.digestAlg"],
             .refused(
-                unless: ["SHA1"], because: "digests are made with SHA-1, and none of another kind would fit")
+                unless: ["SHA1"],
+                because: "only SHA-1 is supported, so digests made with another algorithm would not match")
         ),
         (
             ["group.", "weight.", "oraclePath"],
             .refused(
                 unless: [],
-                because: "a quorum is a majority of the members here, which is not what this asks for")
+                because: "only majority quorums are supported; remove the key")
         ),
         // What somebody may miss.
-        (["skipACL"], .noted(unless: ["no"], because: "access lists always count")),
-        (["audit.enable"], .noted(unless: ["false"], because: "there is no log of who has done what")),
-        (["maxCnxns"], .noted(unless: ["0"], because: "only connections of one address have a limit")),
-        (["admin.commandURL"], .noted(unless: ["/commands"], because: "commands are under /commands")),
+        (["skipACL"], .noted(unless: ["no"], because: "ACLs are always enforced")),
+        (["audit.enable"], .noted(unless: ["false"], because: "znode operations are not audited")),
+        (
+            ["maxCnxns"],
+            .noted(unless: ["0"], because: "use maxClientCnxns or --max-connections to limit connections")
+        ),
+        (
+            ["admin.commandURL"],
+            .noted(unless: ["/commands"], because: "the AdminServer always serves commands under /commands")
+        ),
         // What is otherwise, or is not needed.
         (
             [
                 "autopurge.", "snapshot.", "preAllocSize", "snapSizeLimitInKb", "commitLogCount",
                 "txnLogSizeLimitInKb",
             ],
-            .idle(because: "the log is trimmed by itself, and there are no files that pile up")
+            .idle(because: "the WAL is trimmed automatically")
         ),
         (
             [
                 "forceSync", "flushDelay", "maxWriteQueuePollTime", "maxBatchSize",
                 "fsync.warningthresholdms", "syncEnabled",
             ],
-            .idle(because: "what is acknowledged is always durable, and one sync is for all that waits")
+            .idle(because: "writes are batched and always fsynced before they are acknowledged")
         ),
         (
             [
@@ -94,7 +103,7 @@ enum ZooKey {
                 "leaderServes",
                 "observerMasterPort", "multiAddress.", "quorum.", "digest.enabled",
                 "learner.", "leader.", "tcpKeepAlive",
-            ], .idle(because: "members agree and elect in another way")
+            ], .idle(because: "replication and leader election use Multi-Paxos, not Zab")
         ),
         (
             [
@@ -102,7 +111,7 @@ enum ZooKey {
                 "emulate353TTLNodes",
                 "znode.container.", "kerberos.", "jaasLoginRenew", "portUnification",
                 "sslQuorumReloadCertFiles",
-            ], .idle(because: "it goes with something that is always there, or never")
+            ], .idle(because: "the feature is either always enabled or not supported")
         ),
         (
             [
@@ -111,7 +120,7 @@ enum ZooKey {
                 "requestThrottleLimit",
                 "watchManagerName", "nio.", "netty.", "serverCnxnFactory", "warningthresholdms", "jvm.",
                 "admin.", "metricsProvider.", "version",
-            ], .idle(because: "it is about the inside of Apache's server")
+            ], .idle(because: "it tunes the internals of Apache ZooKeeper")
         ),
     ]
 }
