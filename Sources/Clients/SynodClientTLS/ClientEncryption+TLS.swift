@@ -23,7 +23,7 @@ extension ClientEncryption {
             configuration.trustRoots = .certificates(try read(authority, NIOSSLCertificate.fromPEMFile))
         }
         guard (certificate == nil) == (key == nil) else {
-            throw ClientError(.invalid, "a client's certificate and its key are given together")
+            throw ClientError(.invalid, "a client certificate and its key must be set together")
         }
         if let certificate, let key {
             configuration.certificateChain = try read(certificate, NIOSSLCertificate.fromPEMFile).map {

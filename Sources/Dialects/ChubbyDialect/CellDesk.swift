@@ -100,7 +100,8 @@ package final class CellDesk: @unchecked Sendable {
         var message = message
         if needsCertificates, message.caller.session == 0 {
             guard let certified else {
-                let reason = "a session needs a certificate with a common name, over gRPC or HTTP/1.1"
+                let reason =
+                    "a session requires a client certificate with a common name, over gRPC or HTTP/1.1"
                 return deliver(.hangUp(link: link, CellRefusal(.denied, reason)))
             }
             message.principal = certified

@@ -22,14 +22,14 @@ final class CellRequests: HTTPRequests {
         (body, call) = ([], nil)
         guard let route = UnaryRoute(path: head.uri) else {
             return refuse(
-                CellRefusal(.notFound, "there is no such method; each is POST /\(CellMethod.service)/METHOD"))
+                CellRefusal(.notFound, "unknown method; use POST /\(CellMethod.service)/METHOD"))
         }
         guard head.method == .POST else {
-            return refuse(CellRefusal(.invalid, "every call is a POST"), as: .methodNotAllowed)
+            return refuse(CellRefusal(.invalid, "only the POST method is allowed"), as: .methodNotAllowed)
         }
         // A page in a browser can send plain text to any address without asking.
         guard !head.headers.contains(name: "Origin") else {
-            return refuse(CellRefusal(.denied, "pages in browsers are not served"))
+            return refuse(CellRefusal(.denied, "requests from browsers (Origin header) are not allowed"))
         }
         call = UnaryCall(route, certified: certified, at: desk, largeResponses: largeResponses)
         connection.askForBody()
@@ -41,7 +41,7 @@ final class CellRequests: HTTPRequests {
         guard body.count > CellListener.mostRequestBytes else { return }
         (body, call) = ([], nil)
         refuse(
-            CellRefusal(.overLimit, "a request has at most \(CellListener.mostRequestBytes) bytes"),
+            CellRefusal(.overLimit, "the request exceeds \(CellListener.mostRequestBytes) bytes"),
             as: .payloadTooLarge)
     }
 

@@ -111,7 +111,7 @@ private final class SessionStream: GRPCReceiver, SessionLink {
 
     func send(_ update: SessionUpdate) {
         guard call.queuedBytes < Self.mostQueuedBytes else {
-            return hangUp(CellRefusal(.unavailable, "the client does not read its stream"))
+            return hangUp(CellRefusal(.unavailable, "the client is not reading its stream"))
         }
         call.send(update)
         if update.hasEnded { halfClosed() }

@@ -100,8 +100,10 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
         guard master.epoch != toldEpoch else { return }
         toldEpoch = master.epoch
         notice(
-            master.epoch.map { "is the cell's master in epoch \($0), with \(master.sessionCount) sessions" }
-                ?? "is the cell's master no more")
+            master.epoch.map {
+                "this member became the Chubby master in epoch \($0), with \(master.sessionCount) sessions"
+            }
+                ?? "this member is no longer the Chubby master")
     }
 
     /// Runs in the read pool. The view is opened here, so that a queued listing does not hold one.

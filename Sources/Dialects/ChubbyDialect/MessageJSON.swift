@@ -14,11 +14,12 @@ extension CodedMessage {
         var reader = FormReader(json)
         let form: Form?
         do { form = try reader.form() } catch {
-            throw MalformedMessage("the body is no JSON: \((error as? FormError)?.message ?? "\(error)")")
+            throw MalformedMessage(
+                "the request body is not valid JSON:  \((error as? FormError)?.message ?? "\(error)")")
         }
         reader.skipBlanks()
         guard reader.isAtEnd else {
-            throw MalformedMessage("the body is no JSON: something follows the first value")
+            throw MalformedMessage("the request body is not valid JSON:  something follows the first value")
         }
         try self.init(form ?? .map([]), named: "the body")
     }
@@ -112,11 +113,11 @@ private struct JSONFieldReader: FieldCoder {
     }
 
     mutating func code(_: Int, _ name: StaticString, _ value: inout UInt64) {
-        read(name, into: &value, as: "a whole number that is not negative") { UInt64($0) }
+        read(name, into: &value, as: "a non-negative integer") { UInt64($0) }
     }
 
     mutating func code(_: Int, _ name: StaticString, _ value: inout Int64) {
-        read(name, into: &value, as: "a whole number") { Int64($0) }
+        read(name, into: &value, as: "an integer") { Int64($0) }
     }
     mutating func code(_: Int, _ name: StaticString, _ value: inout Bool) {
         read(name, into: &value, as: "true or false") { Bool($0) }
@@ -126,7 +127,7 @@ private struct JSONFieldReader: FieldCoder {
     }
 
     mutating func code(_: Int, _ name: StaticString, _ value: inout [UInt8]) {
-        read(name, into: &value, as: "a string in base 64") { try? Base64.decode($0) }
+        read(name, into: &value, as: "a base64 string") { try? Base64.decode($0) }
     }
 
     mutating func code<Value: CodedEnumeration>(_: Int, _ name: StaticString, _ value: inout Value) {

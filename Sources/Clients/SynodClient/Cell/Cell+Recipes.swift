@@ -55,7 +55,7 @@ extension Cell {
                 for await _ in handle.events {}
                 try Task.checkCancellation()
                 throw await self.host.end
-                    ?? ClientError(.superseded, "\(path) was deleted, and its lock with it")
+                    ?? ClientError(.superseded, "\(path) was deleted, so its lock is lost")
             }
         }
     }

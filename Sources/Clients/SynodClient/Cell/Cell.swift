@@ -24,7 +24,7 @@ public final class Cell: Sendable {
         async throws
     {
         guard settings.user == nil else {
-            throw ClientError(.invalid, "a cell knows clients by certificates, and has no passwords")
+            throw ClientError(.invalid, "a cell authenticates clients by certificate, not by password")
         }
         let named = try ServerAddress.all(of: settings, defaultPort: CellMethod.defaultPort)
         let addresses = try await NIOThreadPool.singleton.runIfActive { named.flatMap(\.resolved) }

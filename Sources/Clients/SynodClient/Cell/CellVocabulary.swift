@@ -185,7 +185,7 @@ extension ClientError {
         case .notSent, .lost, .cancelled, .closed: return nil
         case .answerTooLarge: self.init(.overLimit, failure.reason)
         case .status(let status) where status.code == .unimplemented:
-            self.init(.invalid, "the server is no cell of Synod's: \(status.message)")
+            self.init(.invalid, "the server does not serve the Chubby API: \(status.message)")
         case .status(let status):
             guard let kind = CellRefusal.Kind(rawValue: UInt64(status.code.rawValue)), kind != .unavailable
             else { return nil }

@@ -74,7 +74,7 @@ public final class Handle: Sendable {
     /// Waits for the lock, in the order of arrival. A task that is cancelled meanwhile leaves the queue.
     public func acquire(shared: Bool = false) async throws -> Sequencer {
         guard let sequencer = try await lock(.acquire, shared: shared) else {
-            throw ClientError(.serverFailure, "the master has given a lock without a sequencer")
+            throw ClientError(.serverFailure, "the master granted a lock without a sequencer")
         }
         return sequencer
     }
@@ -114,7 +114,7 @@ public final class Handle: Sendable {
 extension Stat {
     fileprivate init(of answer: CellAnswer) throws(ClientError) {
         guard let stat = answer.stat else {
-            throw ClientError(.serverFailure, "the master's answer has no stat")
+            throw ClientError(.serverFailure, "the master's response has no stat")
         }
         self.init(stored: stat)
     }
@@ -123,7 +123,7 @@ extension Stat {
 extension CellRequest {
     fileprivate init(comparing generation: Int64?) throws(ClientError) {
         guard generation.map({ $0 > 0 }) ?? true else {
-            throw ClientError(.conflict, "no node has a generation below 1")
+            throw ClientError(.conflict, "the expected generation must be at least 1")
         }
         self.init()
         self.generation = generation ?? 0
@@ -132,7 +132,7 @@ extension CellRequest {
     static func checked(_ contents: [UInt8]) throws(ClientError) -> [UInt8] {
         guard contents.count <= mostContentBytes else {
             throw ClientError(
-                .overLimit, "a file has at most \(mostContentBytes) bytes, not \(contents.count)")
+                .overLimit, "a file can hold at most \(mostContentBytes) bytes, not \(contents.count)")
         }
         return contents
     }

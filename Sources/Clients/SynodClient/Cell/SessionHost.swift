@@ -14,7 +14,7 @@ actor SessionHost {
     /// Why every call fails from now on.
     private(set) var end: ClientError?
     private var isClosing = false
-    private var lastFailure = "no master has answered"
+    private var lastFailure = "no master has responded"
     private var sleepers: [UInt64: CheckedContinuation<Void, Never>] = [:]
     private var listeners: [UInt64: AsyncStream<SessionState>.Continuation] = [:]
     private var lastNumber: UInt64 = 0
@@ -102,7 +102,7 @@ actor SessionHost {
                 while true {
                     for message in try await opened.next() where opened === stream {
                         guard let update = try? SessionUpdate(decoding: message[...]) else {
-                            throw .lost("the master's message cannot be read")
+                            throw .lost("cannot decode the master's message")
                         }
                         step(.received(update))
                         backoff = Backoff()
@@ -202,7 +202,7 @@ actor SessionHost {
                 continue
             }
             guard let answer = try? CellAnswer(decoding: bytes[...]) else {
-                throw ClientError(.serverFailure, "the master's answer cannot be read")
+                throw ClientError(.serverFailure, "cannot decode the master's response")
             }
             if let key, let ticket {
                 session.remember(answer, hasContents: method == .getContentsAndStat, as: key, by: ticket)
@@ -241,7 +241,7 @@ actor SessionHost {
         guard let deadline else { return try await body() }
         return try await race(body) {
             try await Backoff.wait(deadline - .now())
-            throw ClientError(code, "no answer before the deadline: \(await self.lastFailure)")
+            throw ClientError(code, "no response before the deadline: \(await self.lastFailure)")
         }
     }
 

@@ -138,7 +138,7 @@ public final class EtcdClient: Sendable {
 
     static func decode<Answer: EtcdAnswer>(_ bytes: [UInt8]) -> Result<Answer, AttemptFailure> {
         Result { () throws(MalformedMessage) in try Answer(bytes[...]) }.mapError {
-            .status(CallStatus(code: .dataLoss, message: "the server's answer cannot be read: \($0)"))
+            .status(CallStatus(code: .dataLoss, message: "cannot decode the server's response: \($0)"))
         }
     }
 

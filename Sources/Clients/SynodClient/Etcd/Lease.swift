@@ -47,7 +47,7 @@ extension EtcdClient {
     /// A lease that nobody keeps alive yet.
     public func grantLease(seconds: Int64) async throws -> Lease {
         guard seconds > 0 else {
-            throw ClientError(.invalid, "a lease lasts at least a second, not \(seconds)")
+            throw ClientError(.invalid, "a lease's TTL must be at least 1 second, not \(seconds)")
         }
         let lease = try await grant(seconds)
         // After a long wait for a leader, little is left of a lease that counts from the first attempt.
@@ -87,7 +87,7 @@ extension EtcdClient {
         var count = SessionLease(
             granted: .seconds(UInt64(lease.seconds)), askedAt: lease.askedAt, grace: .zero,
             renewsAfterPercent: 33)
-        var (backoff, reason) = (Backoff(), "this process stood still")
+        var (backoff, reason) = (Backoff(), "this process was paused")
         while true {
             try await LeaseClock.wait(until: count.renewal)
             let askedAt = LeaseClock.now
@@ -99,7 +99,7 @@ extension EtcdClient {
             let patience = min(left, .milliseconds(lease.seconds * 250))
             do {
                 let seconds = Self.bounded(try await renew(lease.id, until: .now() + patience))
-                guard seconds > 0 else { throw ClientError(.expired, "the lease has ended") }
+                guard seconds > 0 else { throw ClientError(.expired, "the lease has expired or was revoked") }
                 _ = count.renew(by: .seconds(UInt64(seconds)), askedAt: askedAt, now: LeaseClock.now)
                 backoff = Backoff()
             } catch let error as ClientError where error.code == .unavailable {

@@ -24,7 +24,7 @@ extension EtcdClient {
         -> Watch
     {
         if let revision, revision < 1 {
-            throw ClientError(.invalid, "revisions begin with 1, not \(revision)")
+            throw ClientError(.invalid, "the revision must be at least 1, not \(revision)")
         }
         let reader = WatchReader(of: keys, from: revision ?? 0, withPrevious: withPrevious, by: self)
         try await reader.open(until: transport.deadline)
@@ -95,7 +95,9 @@ actor WatchReader {
 
     /// At least one event.
     func next() async throws -> [WatchEvent] {
-        guard !isRead else { throw ClientError(.invalid, "two tasks read one watch; each needs its own") }
+        guard !isRead else {
+            throw ClientError(.invalid, "only one task can read a watch; create one for each task")
+        }
         let rest = unread.withLock { exchange(&$0, with: []) }
         guard rest.isEmpty else { return Array(rest) }
         isRead = true

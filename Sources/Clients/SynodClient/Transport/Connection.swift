@@ -180,7 +180,7 @@ final class Connection: ChannelInboundHandler {
         guard let exchange = exchanges[stream] else { return }
         let status = payload.headers.first(name: ":status") ?? "200"
         guard status == "200" else {
-            return reset(exchange, .lost("\(address) answered with the HTTP status \(status)"))
+            return reset(exchange, .lost("\(address) responded with HTTP status \(status)"))
         }
         guard payload.endStream else { return }
         let code = payload.headers.first(name: "grpc-status").flatMap { Int($0) }
@@ -256,7 +256,7 @@ final class Connection: ChannelInboundHandler {
         }
         if lastPing > lastHeard {
             guard now - lastPing >= Self.patience else { return }
-            abandon(.lost("\(address) does not answer"))
+            abandon(.lost("\(address) is not responding"))
         } else if now - lastHeard >= Self.patience, lastPing + Self.pingInterval <= now,
             now - lastHeard >= Self.pingInterval || exchanges.values.contains(where: { !$0.isStream })
         {

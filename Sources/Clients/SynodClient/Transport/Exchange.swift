@@ -28,7 +28,7 @@ enum AttemptFailure: Error, Hashable {
         switch self {
         case .notSent(let reason), .lost(let reason): reason
         case .status(let status): status.message.isEmpty ? "gRPC status \(status.code)" : status.message
-        case .answerTooLarge(let bytes): "an answer of \(bytes) bytes is larger than `answerBytesLimit`"
+        case .answerTooLarge(let bytes): "a response of \(bytes) bytes is larger than `answerBytesLimit`"
         case .cancelled: "cancelled"
         case .closed: ClientError.closed.message
         }
@@ -90,7 +90,7 @@ final class UnaryExchange: Exchange, @unchecked Sendable {
     override func onEnd(_ failure: AttemptFailure?) {
         let result: Result<[UInt8], AttemptFailure> =
             if let failure { .failure(failure) } else if let answer { .success(answer) } else {
-                .failure(.lost("the server ended the call without an answer"))
+                .failure(.lost("the server ended the call without a response"))
             }
         waiter.take()?.resume(returning: result)
     }

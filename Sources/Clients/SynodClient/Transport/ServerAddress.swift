@@ -48,7 +48,7 @@ struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
             addresses.append(
                 try ServerAddress(text, defaultPort: defaultPort, canEncrypt: settings.encryption != nil))
         }
-        guard !addresses.isEmpty else { throw ClientError(.invalid, "the client was given no endpoint") }
+        guard !addresses.isEmpty else { throw ClientError(.invalid, "at least one endpoint is required") }
         return addresses
     }
 

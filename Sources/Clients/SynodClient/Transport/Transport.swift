@@ -141,7 +141,7 @@ final class Transport: @unchecked Sendable {
         var next = NIODeadline.distantFuture
         for exchange in waiting + connections.flatMap(\.exchanges.values) {
             if exchange.deadline <= now {
-                giveUp(exchange, "did not answer in time")
+                giveUp(exchange, "did not respond in time")
             } else {
                 next = min(next, exchange.deadline)
             }
@@ -213,7 +213,7 @@ final class Transport: @unchecked Sendable {
         // The kernel accepts connections for a process that stands still, so only the server's greeting counts.
         loop.scheduleTask(in: TimeAmount(settings.connectTimeout)) {
             if self.attempt?.number == number, self.active.isEmpty { self.note(silenceOf: address) }
-            self.onFailed(attempt: number, "\(address) did not greet in time")
+            self.onFailed(attempt: number, "\(address) did not complete the HTTP/2 handshake in time")
         }
     }
 
@@ -233,7 +233,7 @@ final class Transport: @unchecked Sendable {
     static func reason(of error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError:
-            error.connectionErrors.first.map { reason(of: $0.error) } ?? "the name does not resolve"
+            error.connectionErrors.first.map { reason(of: $0.error) } ?? "cannot resolve the host name"
         case let error as IOError: String(cString: strerror(error.errnoCode))
         default: "\(error)"
         }

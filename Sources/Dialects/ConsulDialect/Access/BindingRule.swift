@@ -17,7 +17,7 @@ struct BindingRule {
         guard !method.isEmpty else { throw invalid("no AuthMethod is set") }
         selector = try fields.text("Selector") ?? ""
         guard let kind = Kind(rawValue: try fields.text("BindType") ?? "") else {
-            throw invalid("invalid BindType. It is service, node or role")
+            throw invalid("invalid BindType. Use service, node or role")
         }
         type = kind
         name = try fields.text("BindName") ?? ""

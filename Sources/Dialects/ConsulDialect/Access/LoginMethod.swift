@@ -28,15 +28,15 @@ struct LoginMethod {
         }
         let ttl = try fields.text("MaxTokenTTL") ?? ""
         guard let span = ttl.isEmpty ? 0 : GoDuration.nanoseconds(ttl), span >= 0 else {
-            throw invalid("MaxTokenTTL is no duration: \(ttl)")
+            throw invalid("MaxTokenTTL is not a valid duration: \(ttl)")
         }
         seconds = UInt64(span / 1_000_000_000)
         let config = RequestFields(fields.value["Config"] ?? .null)
         for other in ["JWKSURL", "OIDCDiscoveryURL"] where try config.text(other) ?? "" != "" {
-            throw invalid("\(other) is not asked for keys; JWTValidationPubKeys has them")
+            throw invalid("\(other) is not supported; put the keys in JWTValidationPubKeys")
         }
         keys = try config.texts("JWTValidationPubKeys") ?? []
-        guard !keys.isEmpty else { throw invalid("JWTValidationPubKeys must have a key in PEM") }
+        guard !keys.isEmpty else { throw invalid("JWTValidationPubKeys must contain a PEM public key") }
         let chosen = try config.texts("JWTSupportedAlgs") ?? []
         algorithms = chosen.isEmpty ? ["RS256"] : chosen
         issuer = try config.text("BoundIssuer") ?? ""
@@ -51,12 +51,13 @@ struct LoginMethod {
         )
         for algorithm in algorithms {
             guard WebTokenKey.methods.contains(algorithm), !algorithm.hasPrefix("HS") else {
-                throw invalid("\(algorithm) is no method with public keys")
+                throw invalid("\(algorithm) is not a supported public-key algorithm")
             }
         }
         for key in keys where !algorithms.contains(where: { Self.key(key, $0) != nil }) {
             throw invalid(
-                "a key of JWTValidationPubKeys is not one for \(algorithms.joined(separator: ", "))")
+                "a key in JWTValidationPubKeys does not match the algorithms "
+                    + algorithms.joined(separator: ", "))
         }
     }
 

@@ -77,7 +77,7 @@ struct HTTPProbe: Sendable {
     init(_ fields: RequestFields) throws(ConsulFault) {
         url = try fields.text("HTTP") ?? ""
         guard let place = Place(url) else {
-            throw ConsulFault(.badRequest, "Invalid check: HTTP is no address: \(url)")
+            throw ConsulFault(.badRequest, "Invalid check: HTTP is not a valid URL: \(url)")
         }
         self.place = place
         method = HTTPMethod(rawValue: try fields.text("Method").flatMap { $0.isEmpty ? nil : $0 } ?? "GET")

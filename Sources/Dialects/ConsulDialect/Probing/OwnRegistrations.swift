@@ -37,7 +37,7 @@ extension ConsulServer {
                     try? await loop.scheduleTask(in: .seconds(1)) {}.futureResult.get()
                     continue
                 }
-                complaints.append("\((try? fields.text("Name")) ?? "one without a name"): \(result.output)")
+                complaints.append("\((try? fields.text("Name")) ?? "(unnamed)"): \(result.output)")
                 break
             }
         }

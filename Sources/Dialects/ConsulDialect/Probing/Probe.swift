@@ -64,7 +64,7 @@ struct Probe: Sendable {
     {
         guard let colon = address.lastIndex(of: ":"), let port = Int(address[address.index(after: colon)...]),
             (1...65_535).contains(port)
-        else { throw ConsulFault(.badRequest, "Invalid check: \(field) is no address: \(address)") }
+        else { throw ConsulFault(.badRequest, "Invalid check: \(field) is not a valid address: \(address)") }
         return (String(address[..<colon].drop { $0 == "[" }.prefix { $0 != "]" }), port)
     }
 

@@ -54,14 +54,14 @@ extension ConsulCall {
         } catch { throw ConsulFault("\(error)") }
         change(changes) { refusal in
             guard case .staleIndex(let index) = refusal else {
-                return Self.absent(ConsulFault("that token is there"))
+                return Self.absent(ConsulFault("a token with this ID already exists"))
             }
             return Self.absent(
                 ConsulFault(
                     .forbidden, "Permission denied: ACL bootstrap no longer allowed (reset index: \(index))"))
         } _: { document, reader in
             guard let document, case .members(let members) = try Self.token(document, in: reader) else {
-                throw ConsulFault("the token is gone again")
+                throw ConsulFault("the token was deleted by a concurrent request")
             }
             return .json(.members(members + [.init(name: "ID", value: .text(document.alias))]))
         }
@@ -91,7 +91,7 @@ extension ConsulCall {
         ]
         guard let known = names[name] else { throw ConsulFault(.notFound, "Token \"\(name)\" is unknown") }
         guard agent == nil else {
-            throw ConsulFault("an agent without data is given its tokens by --token and --client-token")
+            throw ConsulFault("set the tokens of a client agent with --token and --client-token")
         }
         endpoint.server.access.setOwnToken(known, try fields().text("Token") ?? "")
         respond(ConsulAnswer())
@@ -199,7 +199,7 @@ extension ConsulCall {
             let name = refusal == .aliasTaken ? "SecretID" : "AccessorID"
             return Self.absent(ConsulFault("Invalid Token: \(name) is already in use"))
         } _: { document, reader in
-            guard let document else { throw ConsulFault("the token is gone again") }
+            guard let document else { throw ConsulFault("the token was deleted by a concurrent request") }
             return .json(try Self.token(document, in: reader))
         }
     }

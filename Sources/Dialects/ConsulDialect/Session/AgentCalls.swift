@@ -27,7 +27,8 @@ extension ConsulCall {
             // An agent without data ends itself once it has heard that its client may ask for it.
             if route == .leave { return agent == nil ? leave() : respond(ConsulAnswer()) }
             guard route == .reload else {
-                throw ConsulFault("members join by a change of the cluster, not by gossip")
+                throw ConsulFault(
+                    "joining by gossip is not supported; add a server with `etcdctl member add`")
             }
             respond(ConsulAnswer())
         case .host:
@@ -80,7 +81,8 @@ extension ConsulCall {
         case .forget(let node):
             try rights().demand(.write, .operators)
             guard !endpoint.service.status.members.contains(where: { $0.name == node }) else {
-                throw ConsulFault("agent: '\(node)' is a member, which leaves by a change of the cluster")
+                throw ConsulFault(
+                    "agent: '\(node)' is a server; remove it with `consul operator raft remove-peer`")
             }
             throw ConsulFault("agent: No node found with name '\(node)'")
         case .tell(let status, let id): tell(id, status, query.values("note").first ?? "")

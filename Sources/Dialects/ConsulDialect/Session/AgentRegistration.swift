@@ -244,7 +244,7 @@ extension RequestFields {
         let later = ["H2PING", "DockerContainerID", "OSService"]
         if let kind = later.first(where: { value[$0] != nil && value[$0] != .null && value[$0] != .text("") })
         {
-            throw ConsulFault(.badRequest, "Invalid check: \(kind) checks are not run here")
+            throw ConsulFault(.badRequest, "Invalid check: \(kind) checks are not supported")
         }
         if isAlias, kinds.isEmpty, ttl == 0 {
             check.type = "alias"
@@ -288,7 +288,7 @@ extension RequestFields {
                 throw ConsulFault(.badRequest, "Request decode failed: time: invalid duration \"\(text)\"")
             }
             return (UInt64(max(0, span)) + 999_999) / 1_000_000
-        default: throw ConsulFault(.badRequest, "Request decode failed: \(name) is no duration")
+        default: throw ConsulFault(.badRequest, "Request decode failed: \(name) is not a duration")
         }
     }
 }

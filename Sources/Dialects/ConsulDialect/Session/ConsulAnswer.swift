@@ -45,14 +45,21 @@ struct ConsulFault: Error {
         switch error {
         case .noLeader: self = .noLeader
         case .leaderChanged, .timedOut, .timedOutLeaderFailure, .timedOutConnectionLost:
-            self.init("rpc error making call: no answer in time; a change may have taken effect")
+            self.init("rpc error making call: no response in time; a write may have taken effect")
         case .tooManyRequests: self.init(.tooManyRequests, "rate limit exceeded, try again later")
         case .commandTooLarge: self.init(.payloadTooLarge, "Request body is too large")
         case .notUnderstoodByAll:
             self.init("not all members understand this request yet, the cluster is being upgraded")
-        case .corrupt: self.init("the members' stores differ: see the alarm CORRUPT")
-        case .stopped: self.init("the server stops")
-        default: self.init("\(error)")
+        case .corrupt: self.init("the members' stores differ (alarm CORRUPT)")
+        case .stopped: self.init("the server is shutting down")
+        case .notLeader: self.init("this server is not the leader; send the request to the leader")
+        case .unsuitableTransferee: self.init("cannot transfer leadership: the target is not a voting member")
+        case .unsuitableChange:
+            self.init("the membership change is not possible in the cluster's current state")
+        case .changeInProgress: self.init("another membership change is in progress; try again later")
+        case .unsupportedForLearner:
+            self.init("this server is a learner; send the request to a voting member")
+        case .internalFailure(let message): self.init("internal error: \(message)")
         }
     }
 
@@ -62,7 +69,14 @@ struct ConsulFault: Error {
             self.init(
                 "no space is left for this write: the store is full (alarm NOSPACE) or the Consul API has reached "
                     + "its storage quota (--api-quota-bytes); delete data or raise the quota")
-        default: self.init("\(refusal)")
+        case .corrupt: self.init(ServiceError.corrupt)
+        case .leaseNotFound: self.init("the session's lease does not exist")
+        case .leaseExists: self.init("the session's lease already exists")
+        case .leaseTooLong: self.init("the session's TTL is too long")
+        case .userMissing, .rulesChanged, .permissionDenied: self.init("the write was not authorized")
         }
     }
+
+    /// For an outcome that the submitted command cannot have.
+    init(unexpected outcome: CatalogOutcome) { self.init("internal error: unexpected result \(outcome)") }
 }

@@ -183,7 +183,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     /// Whoever speaks for a node must be allowed to change it.
     private func demandAgent(_ node: String) throws(ConsulFault) {
         guard !endpoint.service.status.members.contains(where: { $0.name == node }) else {
-            throw ConsulFault(.forbidden, "\(node) is a member, for which no other agent speaks")
+            throw ConsulFault(.forbidden, "\(node) is a server; a client agent cannot use its node name")
         }
         let access = endpoint.server.access
         guard access.settings.isOn else { return }
@@ -259,7 +259,9 @@ final class ConsulCall: ServiceCaller, TurnReader {
         ) {
             view, budget -> Value in
             // A write takes effect even if its client does not wait for the response.
-            if isRead, call.isAbandoned.load(ordering: .relaxed) { throw ConsulFault("the client has gone") }
+            if isRead, call.isAbandoned.load(ordering: .relaxed) {
+                throw ConsulFault("the client disconnected")
+            }
             return try job(view, budget)
         } completion: { outcome in
             nonisolated(unsafe) let outcome = outcome
@@ -420,7 +422,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
                 fail(fault)
             } catch { fail(ConsulFault("\(error)")) }
         case .success(.done) where onDone != nil: respond(onDone!())
-        case .success: fail(ConsulFault("the service has answered something else"))
+        case .success: fail(ConsulFault("internal error: unexpected result"))
         case .failure(let error): fail(ConsulFault(error))
         }
     }

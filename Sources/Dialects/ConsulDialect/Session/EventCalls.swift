@@ -27,7 +27,7 @@ extension ConsulCall {
         }
         try rights().demand(.write, .event, name)
         submit(.fire(event)) { outcome in
-            guard case .event(let event) = outcome else { throw ConsulFault("\(outcome)") }
+            guard case .event(let event) = outcome else { throw ConsulFault(unexpected: outcome) }
             return .json(Self.json(event, time: 0))
         }
     }

@@ -39,7 +39,9 @@ extension ConsulCall {
             throw ConsulFault(.badRequest, "Bad request: Unknown log level: \(name)")
         }
         // The right to read an agent is not that to read the member behind it.
-        guard agent == nil else { throw ConsulFault(.notImplemented, "only members tell their log") }
+        guard agent == nil else {
+            throw ConsulFault(.notImplemented, "log streaming is not supported on a client agent")
+        }
         auditOutcome(ConsulAnswer())
         guard let connection = takeConnection() else { return }
         endpoint.server.settings.logReaders.add(

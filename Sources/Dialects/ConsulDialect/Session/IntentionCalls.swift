@@ -112,7 +112,7 @@ extension ConsulCall {
         var document = Self.newDocument(.intention, name, .members(members))
         document.alias = id
         change([.put(document, index: isNew ? 0 : nil)]) { _ in
-            Self.absent(ConsulFault("somebody else has made this intention at the same time"))
+            Self.absent(ConsulFault("a concurrent request created this intention"))
         } _: { _, _ in
             .json(isNew ? .object(["ID": .text(id)]) : .flag(true))
         }

@@ -225,7 +225,7 @@ extension ConsulCall {
                 try deleteFenced(key, cas: cas, fence: fence, attempt: attempt + 1)
                 endpoint.flush()
                 return nil
-            default: throw ConsulFault("\(outcome)")
+            default: throw ConsulFault(unexpected: outcome)
             }
         }
     }
@@ -255,7 +255,7 @@ extension ConsulCall {
             case .refusedKey(.lockIndexExhausted, _):
                 throw Self.refusal("the key cannot be locked because its LockIndex has reached the maximum")
             case .refusedKey(_, let index): return flagResponse(false, at: index)
-            default: throw ConsulFault("\(outcome)")
+            default: throw ConsulFault(unexpected: outcome)
             }
         }
     }

@@ -15,7 +15,8 @@ extension ConsulCall {
             guard let claims = method.claims(of: proof) else {
                 var fault = ConsulFault(.forbidden, "Permission denied")
                 fault.reason =
-                    "the token is not signed by a key of \"\(name)\", is over, or is meant for somebody else"
+                    "the token is not signed by a key of \"\(name)\", is expired or not yet valid, "
+                    + "or has the wrong issuer or audience"
                 throw fault
             }
             var token = AccessToken()
@@ -28,7 +29,7 @@ extension ConsulCall {
             }
             guard !token.grants.isEmpty else {
                 var fault = ConsulFault(.forbidden, "Permission denied")
-                fault.reason = "no binding rule of \"\(name)\" is for whoever has this token"
+                fault.reason = "no binding rule of \"\(name)\" matches the claims of this token"
                 throw fault
             }
             token.description =
@@ -39,9 +40,9 @@ extension ConsulCall {
             return try token.document(in: seen.all)
         }
         change([.put(document, index: 0)]) { _ in
-            Self.absent(ConsulFault("try again"))
+            Self.absent(ConsulFault("the login conflicted with a concurrent request; try again"))
         } _: { document, reader in
-            guard let document else { throw ConsulFault("the token is gone again") }
+            guard let document else { throw ConsulFault("the token was deleted by a concurrent request") }
             return .json(try Self.token(document, in: reader))
         }
     }

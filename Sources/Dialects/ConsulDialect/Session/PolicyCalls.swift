@@ -88,7 +88,7 @@ extension ConsulCall {
                 : "Invalid \(title): A \(title) with Name \"\(called)\" already exists"
             return Self.absent(ConsulFault(text))
         } _: { document, reader in
-            guard let document else { throw ConsulFault("it is gone again") }
+            guard let document else { throw ConsulFault("the object was deleted by a concurrent request") }
             return .json(try Self.access(document, in: reader))
         }
     }

@@ -151,7 +151,7 @@ extension ConsulCall {
                     "ConsistencyLevel": .text(consistency), "NotModified": .flag(false),
                     "Backend": .number(0),
                 ])
-            else { throw ConsulFault("no answer") }
+            else { throw ConsulFault("internal error: cannot encode the response") }
             return Finding(
                 answer: .json(.members(members + rest)), index: 1, changed: 1,
                 watched: CatalogKind.query.range(of: []), tells: .consistency)

@@ -58,7 +58,7 @@ extension ConsulCall {
         case nil, .null: return nil
         default: break
         }
-        throw ConsulFault(.badRequest, "Request decode failed: LockDelay is no duration")
+        throw ConsulFault(.badRequest, "Request decode failed: LockDelay is not a duration")
     }
 
     private func takeSpan(_ text: String, _ session: inout CatalogSession) throws(ConsulFault) {

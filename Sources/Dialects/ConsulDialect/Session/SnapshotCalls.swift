@@ -51,7 +51,7 @@ extension ConsulCall {
             of: picture, from: number, Array(rows[..<end]), isLast: end == rows.endIndex)
         submit(.restore(part)) { [self] outcome in
             if case .noSuchPlace = outcome {
-                throw ConsulFault("another snapshot was restored meanwhile; try again")
+                throw ConsulFault("another snapshot was restored concurrently; try again")
             }
             if case .unreadableSnapshot = outcome {
                 throw ConsulFault("the snapshot contains a row that cannot be decoded; nothing was restored")

@@ -64,7 +64,7 @@ extension ConsulCall {
                     ($0.operation, Self.text($0.refusal, of: operations[$0.operation]))
                 }
                 return Self.failure(.object(["Results": .null, "Errors": Self.json(errors)]))
-            default: throw ConsulFault("\(outcome)")
+            default: throw ConsulFault(unexpected: outcome)
             }
         }
     }

@@ -12,9 +12,11 @@ extension ConsulCall {
             switch value[name] {
             case nil, .null: return 0
             case .number(let text):
-                guard let number = UInt64(text) else { throw fault("json: \(name) is no whole number") }
+                guard let number = UInt64(text) else {
+                    throw fault("json: \(name) is not a non-negative integer")
+                }
                 return number
-            default: throw fault("json: \(name) is no number")
+            default: throw fault("json: \(name) is not a number")
             }
         }
         let verb = try fields.text("Verb") ?? ""

@@ -148,7 +148,7 @@ private struct FilterParser {
                 rest.removeFirst()
             } else if first == "\"" || first == "`" {
                 guard let (content, behind) = Self.string(in: rest) else {
-                    broken = "a string has no end, or a sign in it means nothing"
+                    broken = "a string is not terminated or contains an invalid escape sequence"
                     return
                 }
                 tokens.append(.quoted(content))
@@ -159,7 +159,7 @@ private struct FilterParser {
             } else {
                 let word = rest.prefix { !$0.isWhitespace && !"\"`()[]=!".contains($0) }
                 guard !word.isEmpty else {
-                    broken = "'\(first)' means nothing here"
+                    broken = "unexpected character '\(first)'"
                     return
                 }
                 tokens.append(.word(String(word)))
@@ -186,7 +186,7 @@ private struct FilterParser {
     }
 
     private func fault(_ expected: String) -> Filter.Fault {
-        Filter.Fault(text: broken ?? "at part \(place + 1): expected \(expected)")
+        Filter.Fault(text: broken ?? "at token \(place + 1): expected \(expected)")
     }
 
     private mutating func take(_ token: Token) -> Bool {
@@ -203,7 +203,7 @@ private struct FilterParser {
     }
 
     private mutating func any(_ depth: Int) throws(Filter.Fault) -> Filter {
-        guard depth < Self.deepest else { throw Filter.Fault(text: "it is nested too deeply") }
+        guard depth < Self.deepest else { throw Filter.Fault(text: "the expression is nested too deeply") }
         var parts = [try all(depth)]
         while take(.word("or")) { parts.append(try all(depth)) }
         return parts.count == 1 ? parts[0] : .any(parts)
@@ -216,7 +216,7 @@ private struct FilterParser {
     }
 
     private mutating func part(_ depth: Int) throws(Filter.Fault) -> Filter {
-        guard depth < Self.deepest else { throw Filter.Fault(text: "it is nested too deeply") }
+        guard depth < Self.deepest else { throw Filter.Fault(text: "the expression is nested too deeply") }
         if take(.word("not")) { return .not(try part(depth + 1)) }
         if take(.sign("(")) {
             let filter = try any(depth + 1)

@@ -70,7 +70,7 @@ package struct HCLReader {
 
     private mutating func members(until end: Unicode.Scalar?, depth: Int) throws(Fault) -> [JSONValue.Member]
     {
-        guard depth < Self.deepest else { throw fault("it is nested too deeply") }
+        guard depth < Self.deepest else { throw fault("the input is nested too deeply") }
         var members: [JSONValue.Member] = []
         while true {
             try skipBlanks()
@@ -109,7 +109,7 @@ package struct HCLReader {
                 return .init(name: names[0], value: value)
             case nil: throw fault("key '\(names[0])' expected start of object ('{') or assignment ('=')")
             default:
-                guard names.count < Self.deepest else { throw fault("it is nested too deeply") }
+                guard names.count < Self.deepest else { throw fault("the input is nested too deeply") }
                 names.append(try name())
             }
         }
@@ -130,7 +130,7 @@ package struct HCLReader {
     }
 
     private mutating func value(_ depth: Int) throws(Fault) -> JSONValue {
-        guard depth < Self.deepest else { throw fault("it is nested too deeply") }
+        guard depth < Self.deepest else { throw fault("the input is nested too deeply") }
         try skipBlanks()
         switch next {
         case "\"": return .text(try quoted())

@@ -8,7 +8,8 @@ extension RequestFields {
         var pairs: [CatalogPair] = []
         for member in members {
             guard case .text(let text) = member.value else {
-                throw ConsulFault(.badRequest, "Request decode failed: \(name).\(member.name) is no text")
+                throw ConsulFault(
+                    .badRequest, "Request decode failed: \(name).\(member.name) is not a string")
             }
             pairs.append(CatalogPair(member.name, text))
         }
@@ -21,7 +22,7 @@ extension RequestFields {
         case .number(let text):
             if let number = Int64(text) { return number }
             fallthrough
-        default: throw ConsulFault(.badRequest, "Request decode failed: \(name) is no whole number")
+        default: throw ConsulFault(.badRequest, "Request decode failed: \(name) is not an integer")
         }
     }
 

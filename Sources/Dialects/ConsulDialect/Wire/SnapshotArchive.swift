@@ -81,13 +81,15 @@ package enum SnapshotArchive {
         guard content.starts(with: mark) else {
             throw Fault(
                 text:
-                    "this snapshot was written by a server of Consul; its keys and catalog can be copied over HTTP"
+                    "cannot restore a snapshot written by Consul; copy its keys and catalog over the HTTP API"
             )
         }
         var (rows, rest): ([SnapshotRow], ArraySlice<UInt8>) = ([], content.dropFirst(mark.count))
         func part() throws(Fault) -> [UInt8] {
             let count = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
-            guard rest.count >= 4 + count else { throw Fault(text: "the snapshot ends within a row") }
+            guard rest.count >= 4 + count else {
+                throw Fault(text: "the snapshot is truncated in the middle of a row")
+            }
             defer { rest = rest.dropFirst(4 + count) }
             return Array(rest.dropFirst(4).prefix(count))
         }

@@ -27,7 +27,9 @@ public final class WebTokenKey: @unchecked Sendable {
     ///     it tokens are judged and not made.
     public init(method: String, publicKey: [UInt8]?, privateKey: [UInt8]?) throws(Failure) {
         guard Self.methods.contains(method) else {
-            throw Failure(description: "\(method) is none of \(Self.methods.joined(separator: ", "))")
+            throw Failure(
+                description:
+                    "unknown signing method \(method); use one of \(Self.methods.joined(separator: ", "))")
         }
         self.method = method
         family =
@@ -53,13 +55,13 @@ public final class WebTokenKey: @unchecked Sendable {
         }
         (self.privateKey, self.publicKey) = (own, other ?? own)
         if privateKey != nil, own == nil {
-            throw Failure(description: "priv-key names no private key in PEM")
+            throw Failure(description: "the priv-key file contains no PEM private key")
         }
         if publicKey != nil, other == nil {
-            throw Failure(description: "pub-key names no public key or certificate in PEM")
+            throw Failure(description: "the pub-key file contains no PEM public key or certificate")
         }
         guard let judge = other ?? own else {
-            throw Failure(description: "pub-key or priv-key must name a key")
+            throw Failure(description: "pub-key or priv-key is required")
         }
         let wanted: Int32 =
             switch family {
@@ -68,7 +70,7 @@ public final class WebTokenKey: @unchecked Sendable {
             default: EVP_PKEY_RSA
             }
         guard EVP_PKEY_get_base_id(judge) == wanted else {
-            throw Failure(description: "the key is not one for \(method)")
+            throw Failure(description: "the key type does not match the signing method \(method)")
         }
         if let own, let other, EVP_PKEY_eq(own, other) != 1 {
             throw Failure(description: "public and private keys don't match")

@@ -124,7 +124,7 @@ final class GatewayCall: GRPCCall {
     func send(_ message: UnsafeRawBufferPointer) {
         guard !isOver else { return }
         guard let json = method.transcoder.response(message) else {
-            return fail(GRPCStatus(.internalError, "the response has no form in JSON"))
+            return fail(GRPCStatus(.internalError, "cannot encode the response as JSON"))
         }
         guard isStream else {
             response = json
@@ -158,7 +158,7 @@ final class GatewayCall: GRPCCall {
             self.large = nil
             response = json
             finish(
-                json == nil ? GRPCStatus(.internalError, "the response has no form in JSON") : .ok,
+                json == nil ? GRPCStatus(.internalError, "cannot encode the response as JSON") : .ok,
                 asUnary: true)
         }
     }

@@ -90,7 +90,7 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         guard client.isEncrypted || endpoint.server.access.takes(host: host) else {
             return connection.refuse(
                 .misdirectedRequest,
-                "\(host ?? "") is no name of this server (--host-whitelist); over TLS it may have any")
+                "host \(host ?? "") is not allowed; add it to --host-whitelist or use TLS")
         }
         let path: String
         switch RequestTarget(head.method, head.uri) {
@@ -179,7 +179,7 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
     private func goOn(_ opening: WebSocketOpening, _ method: EtcdMethod, _ head: HTTPRequestHead) {
         let origin = head.headers.first(name: "origin")
         guard origin == nil || endpoint.server.access.allowedOrigin(for: origin) != nil else {
-            return connection.respondText(.forbidden, "\(origin!) is not among the origins of --cors\n")
+            return connection.respondText(.forbidden, "\(origin!) is not an allowed origin (--cors)\n")
         }
         let (endpoint, limit, client) = (endpoint, bodyLimit, client)
         let socket = WebSocketHandler(endpoint: endpoint, maxMessageBytes: maxMessageBytes, bodyLimit: limit)

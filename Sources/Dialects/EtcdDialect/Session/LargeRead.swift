@@ -103,7 +103,7 @@ final class LargeRead {
             lastQueued = queued
             guard idle < Self.idleTimes else {
                 return call.fail(
-                    EtcdFault(.resourceExhausted, "etcdserver: the client does not take the answer"))
+                    EtcdFault(.resourceExhausted, "etcdserver: the client is not reading the response"))
             }
             waitForClient()
             produce()

@@ -33,7 +33,7 @@ final class BoltFile: @unchecked Sendable {
         let count = Int(status.st_size)
         guard count > trailingBytes, let memory = mmap(nil, count, PROT_READ, MAP_PRIVATE, file, 0),
             memory != MAP_FAILED
-        else { throw .damaged("too short") }
+        else { throw .damaged("the file is too short") }
         bytes = UnsafeRawBufferPointer(start: memory, count: count)
         try findRoot(UnsafeRawBufferPointer(rebasing: bytes.dropLast(trailingBytes)))
     }
@@ -57,7 +57,9 @@ final class BoltFile: @unchecked Sendable {
             usedBytes = min(Int(clamping: used), file.count)
             root = Bucket(root: .page(Self.number(UInt64.self, meta, at: 16)))
         }
-        guard newest != nil, 512...(1 << 20) ~= pageBytes else { throw .damaged("no file of etcd's store") }
+        guard newest != nil, 512...(1 << 20) ~= pageBytes else {
+            throw .damaged("the file is not an etcd database")
+        }
     }
 
     /// In the order of their names.
@@ -114,19 +116,19 @@ final class BoltFile: @unchecked Sendable {
         _ body: (Entry, _ isBucket: Bool) throws -> Void
     ) throws {
         guard page.count >= BoltPage.headerBytes, depth < 64 else {
-            throw EtcdSnapshotError.damaged("its tree goes in circles")
+            throw EtcdSnapshotError.damaged("its B+tree contains a cycle")
         }
         let isLeaf = Self.number(UInt16.self, page, at: 8) == BoltPage.Kind.leaf.rawValue
         guard isLeaf || Self.number(UInt16.self, page, at: 8) == BoltPage.Kind.branch.rawValue else {
-            throw EtcdSnapshotError.damaged("a page is not what it should be")
+            throw EtcdSnapshotError.damaged("a page has an unexpected type")
         }
         for index in 0..<Int(Self.number(UInt16.self, page, at: 10)) {
             let element = BoltPage.headerBytes + index * BoltPage.elementBytes
             guard element + BoltPage.elementBytes <= page.count else {
-                throw EtcdSnapshotError.damaged("a page ends too early")
+                throw EtcdSnapshotError.damaged("a page is truncated")
             }
             unread -= BoltPage.elementBytes
-            guard unread >= 0 else { throw EtcdSnapshotError.damaged("its tree goes in circles") }
+            guard unread >= 0 else { throw EtcdSnapshotError.damaged("its B+tree contains a cycle") }
             func word(_ place: Int) -> Int { Int(Self.number(UInt32.self, page, at: element + 4 * place)) }
             guard isLeaf else {
                 let below = Self.number(UInt64.self, page, at: element + 8)
@@ -136,7 +138,7 @@ final class BoltFile: @unchecked Sendable {
             let key = element + word(1)
             let value = key + word(2)
             guard value + word(3) <= page.count else {
-                throw EtcdSnapshotError.damaged("a page ends too early")
+                throw EtcdSnapshotError.damaged("a page is truncated")
             }
             unread -= word(2) + word(3)
             guard unread >= 0 else { throw EtcdSnapshotError.damaged("its entries overlap") }

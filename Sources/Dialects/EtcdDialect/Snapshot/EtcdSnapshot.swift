@@ -14,9 +14,9 @@ public enum EtcdSnapshotError: Error, CustomStringConvertible, Equatable {
     public var description: String {
         switch self {
         case .unreadable(let path, let code): "cannot read \(path): \(String(cString: strerror(code)))"
-        case .damaged(let reason): "a damaged snapshot of etcd: \(reason)"
+        case .damaged(let reason): "a damaged etcd snapshot: \(reason)"
         case .hashDiffers:
-            "a snapshot of etcd whose checksum is another one: it was changed, or not copied whole"
+            "an etcd snapshot with a checksum mismatch: it was modified or copied incompletely"
         }
     }
 }
@@ -63,7 +63,7 @@ public final class EtcdSnapshot {
             // That of a store has the length of whole pages.
             throw file.bytes.count % 512 == 0
                 ? EtcdSnapshotError.damaged(
-                    "it has no checksum, as the file of a store has none (--skip-hash-check)")
+                    "it has no checksum; for a file copied from a data directory, use --skip-hash-check")
                 : EtcdSnapshotError.hashDiffers
         }
         self.digest = own.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
@@ -129,11 +129,11 @@ public final class EtcdSnapshot {
         _ key: UnsafeRawBufferPointer
     ) throws -> (revision: Int64, sub: UInt32, isDeletion: Bool) {
         guard key.count == 17 || key.count == 18 else {
-            throw EtcdSnapshotError.damaged("a revision is none")
+            throw EtcdSnapshotError.damaged("it contains an invalid revision")
         }
         func number(_ start: Int) -> UInt64 { key[start..<start + 8].reduce(0) { $0 << 8 | UInt64($1) } }
         guard number(0) < Self.revisionLimit, let sub = UInt32(exactly: number(9)) else {
-            throw EtcdSnapshotError.damaged("a revision is none")
+            throw EtcdSnapshotError.damaged("it contains an invalid revision")
         }
         return (Int64(number(0)), sub, key.count == 18)
     }

@@ -1,4 +1,5 @@
 import GRPC
+import Glibc
 import NIOCore
 import NIOPosix
 import Synchronization
@@ -145,11 +146,21 @@ public final class SpanRecorder: Tracer {
         ).whenComplete { [weak self] in self?.onSent(spans.count, $0) }
     }
 
+    /// The cause of a failed export in the system's words, without the names of NIO's error types.
+    private static func reason(of error: any Error) -> String {
+        switch error {
+        case let error as NIOConnectionError:
+            error.connectionErrors.first.map { reason(of: $0.error) } ?? "cannot resolve the host name"
+        case let error as IOError: String(cString: strerror(error.errnoCode))
+        default: "\(error)"
+        }
+    }
+
     private func onSent(_ count: Int, _ result: Result<GRPCStatus, any Error>) {
         let reason: String? =
             switch result {
             case .success(let status): status.code == .ok ? nil : "\(status.code) \(status.message)"
-            case .failure(let error): "\(error)"
+            case .failure(let error): Self.reason(of: error)
             }
         let (lost, isLeft, ending) = state.withLock { state in
             state.isSending = false
@@ -166,7 +177,7 @@ public final class SpanRecorder: Tracer {
         ending?.resume()
         if lost > 0 {
             notice(
-                "\(lost) spans were not taken by the collector at \(settings.host):\(settings.port)"
+                "\(lost) spans could not be exported to the collector at \(settings.host):\(settings.port)"
                     + (reason.map { ": \($0)" } ?? " in time"))
         }
         if isLeft { send() }

@@ -28,7 +28,7 @@ final class TracedCall: GRPCCall {
     }
 
     /// Whoever answers lets go of a call whose client is gone.
-    deinit { end(GRPCStatus(.cancelled, "the client is gone")) }
+    deinit { end(GRPCStatus(.cancelled, "the client disconnected")) }
 
     private func end(_ status: GRPCStatus) {
         span.attributes["rpc.grpc.status_code"] = status.code.rawValue

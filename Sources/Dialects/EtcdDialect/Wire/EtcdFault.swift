@@ -143,7 +143,8 @@ extension EtcdFault {
         case .emptyKey: self = .keyNotProvided
         case .responseTooLarge: self = .readResponseTooLarge
         case .ledger(let refusal): self.init(refusal)
-        case .unknownCommand: self.init(.unimplemented, "etcdserver: command of a later version")
+        case .unknownCommand:
+            self.init(.unimplemented, "etcdserver: the command requires a newer server version")
         }
     }
 

@@ -47,7 +47,8 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
             endpoint.traffic.lostConnections += 1
             connection.note(
                 .lostConnection,
-                "has lost its connection; the session waits \(connection.sessionTimeout) ms for it")
+                "lost its connection; the session expires in \(connection.sessionTimeout) ms "
+                    + "unless it reconnects")
         }
         connection.end()
         context.fireChannelInactive()
@@ -109,7 +110,8 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
             endpoint.traffic.largeRequests += 1
             connection.note(
                 .tooLarge,
-                "is hung up on: its request has \(length) bytes, and jute.maxbuffer is \(endpoint.settings.maxFrameBytes)"
+                "was disconnected: its request of \(length) bytes exceeds jute.maxbuffer "
+                    + "(\(endpoint.settings.maxFrameBytes))"
             )
             connection.end()
             return false

@@ -210,7 +210,8 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
                         guard connection.requests.isSettled else { continue }
                         if connection.lastRevision == nil {
                             connection.note(
-                                .lostConnection, "is hung up on: the session has ended or goes on elsewhere")
+                                .lostConnection,
+                                "was disconnected: the session ended or moved to another connection")
                         }
                         // What went with the session its client may watch: it is told of that first.
                         let last = try connection.lastRevision ?? tree.revision()
@@ -233,7 +234,8 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
             guard case .connecting = connection.phase else { continue }
             traffic.silentStrangers += 1
             connection.note(
-                .handshake, "is hung up on: it has asked for no session in \(settings.introductionTime) ms")
+                .handshake,
+                "was disconnected: it did not request a session within \(settings.introductionTime) ms")
             connection.end()
         }
     }

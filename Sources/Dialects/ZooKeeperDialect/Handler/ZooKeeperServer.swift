@@ -47,8 +47,8 @@ public final class ZooKeeperServer: Sendable {
             guard addresses.enter(address) else {
                 log.note(
                     .tooManyConnections,
-                    "refused a client at \(address): too many connections from there, maxClientCnxns is "
-                        + "\(settings.maxClientConnections)")
+                    "refused a ZooKeeper client at \(address): too many connections from this address, "
+                        + "maxClientCnxns is \(settings.maxClientConnections)")
                 return channel.close(promise: nil)
             }
             channel.closeFuture.whenComplete { [addresses] _ in addresses.leave(address) }

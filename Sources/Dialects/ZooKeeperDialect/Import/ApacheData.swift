@@ -18,12 +18,12 @@ public struct ApacheData {
         let logs = try ApacheFile.all("log", in: logDirectory ?? directory)
         guard !snapshots.isEmpty || !logs.isEmpty else {
             throw ApacheDataError(
-                "\(directory) holds no snapshot and no transaction log of an Apache ZooKeeper")
+                "\(directory) contains no ZooKeeper snapshot or transaction log")
         }
         let hasSnapshot = snapshots.reversed().contains { load($0) }
         // Only a server of 3.4 begins without one, and then its first log begins with the first transaction.
         guard hasSnapshot || logs.first.map({ [1, 1 << 32 + 1].contains($0.zxid) }) == true else {
-            throw failure("\(directory) has no snapshot that is whole")
+            throw failure("\(directory) has no intact snapshot")
         }
         let first = logs.lastIndex { $0.zxid <= revision } ?? 0
         for log in logs[first...] { try replay(log) }
@@ -35,8 +35,8 @@ public struct ApacheData {
         }
         if logs.isEmpty {
             notices.append(
-                "\(logDirectory ?? directory) has no transaction log: what came after the snapshot is missing if the "
-                    + "server had a dataLogDir, which --data-log-dir names")
+                "\(logDirectory ?? directory) has no transaction log: if the server had a dataLogDir, "
+                    + "pass it with --data-log-dir, or the changes after the snapshot will be missing")
         }
         revision = max(1, revision, Self.epochBeginning(in: directory))
     }
@@ -66,7 +66,7 @@ public struct ApacheData {
         } catch {
             notices.append(
                 (error as? ApacheDataError)?.description
-                    ?? "\(snapshot.path) is torn or damaged, and passed over")
+                    ?? "\(snapshot.path) is truncated or damaged and was skipped")
             return false
         }
     }
@@ -85,7 +85,7 @@ public struct ApacheData {
             }
         } catch is RequestFault {
             throw failure(
-                "\(log.path) is damaged behind \(Self.text(revision)): take the files of another server")
+                "\(log.path) is damaged after zxid \(Self.text(revision)): use the files of another server")
         }
     }
 
@@ -154,7 +154,7 @@ public struct ApacheData {
         for session in ended.sorted() {
             tree.end(session, at: revision)
             notices.append(
-                "session \(session.hexadecimal) does not go on, and its ephemeral nodes are left out")
+                "session \(session.hexadecimal) and its ephemeral nodes were not imported")
         }
         let counts = try childCounts()
         var rest = tree.nodes.sorted { $0.key.lexicographicallyPrecedes($1.key) }[...]
@@ -187,13 +187,13 @@ public struct ApacheData {
     /// Throws where the nodes are no tree.
     private func childCounts() throws -> [[UInt8]: Int64] {
         guard tree.nodes[TreePath.root]?.kind == .persistent else {
-            throw failure("the root node is missing or not persistent: take the files of another server")
+            throw failure("the root node is missing or not persistent: use the files of another server")
         }
         var counts: [[UInt8]: Int64] = [:]
         for (path, node) in tree.nodes where path != TreePath.root {
             guard !TreePath.name(of: path).isEmpty, !path.starts(with: "//".utf8) else {
                 throw failure(
-                    "the path \"\(String(decoding: path, as: UTF8.self))\" has an empty node name: take the "
+                    "the path \"\(String(decoding: path, as: UTF8.self))\" has an empty node name: use the "
                         + "files of another server")
             }
             let parent = TreePath.parent(of: path)
@@ -201,8 +201,8 @@ public struct ApacheData {
                 !node.access.isEmpty
             else {
                 throw failure(
-                    "\(String(decoding: path, as: UTF8.self)) lacks its parent or its access list: transactions "
-                        + "behind the snapshot are missing")
+                    "\(String(decoding: path, as: UTF8.self)) has no parent or no ACL: transactions "
+                        + "after the snapshot are missing")
             }
             counts[parent, default: 0] += 1
         }

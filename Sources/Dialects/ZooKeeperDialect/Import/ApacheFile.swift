@@ -49,8 +49,8 @@ struct ApacheFile {
     static func contents(of path: String, limit: Int = sizeLimit) throws -> [UInt8] {
         guard !path.hasSuffix(".snappy") else {
             throw ApacheDataError(
-                "\(path) is compressed by Snappy: start Apache's server once without snapshot.compression.method"
-            )
+                "\(path) is compressed with Snappy, which is not supported: start ZooKeeper once "
+                    + "without snapshot.compression.method")
         }
         guard let file = gzopen(path, "rbe") else {
             throw ApacheDataError("cannot read \(path): \(String(cString: strerror(errno)))")
@@ -60,7 +60,7 @@ struct ApacheFile {
         let piece = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: 64 << 10)
         defer { piece.deallocate() }
         while case let count = Int(gzread(file, piece.baseAddress, UInt32(piece.count))), count != 0 {
-            guard count > 0 else { throw ApacheDataError("\(path) cannot be read to its end") }
+            guard count > 0 else { throw ApacheDataError("cannot read \(path) to the end") }
             guard bytes.count + count <= limit else {
                 throw ApacheDataError(
                     "\(path) is larger than the import's memory limit of \(limit) bytes when uncompressed: "

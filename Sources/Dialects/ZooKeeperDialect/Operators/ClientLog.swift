@@ -7,7 +7,7 @@ final class ClientLog: Sendable {
     /// As the line that counts them calls them.
     enum Trouble: String {
         case tooManyConnections = "refused connections"
-        case tooLarge = "requests that were too large"
+        case tooLarge = "oversized requests"
         case handshake = "refused handshakes"
         case authentication = "failed authentications"
         case lostConnection = "lost connections"
@@ -38,7 +38,9 @@ final class ClientLog: Sendable {
             return periods.filter { $0.value.end <= now }
         }
         for (trouble, period) in ended where period.count > Self.linesLimit {
-            notice("and \(period.count - Self.linesLimit) more \(trouble.rawValue) of ZooKeeper's clients")
+            notice(
+                "suppressed \(period.count - Self.linesLimit) more messages about \(trouble.rawValue) "
+                    + "from ZooKeeper clients")
         }
     }
 }
@@ -50,7 +52,7 @@ extension ClientConnection {
         if case .attaching(let request) = phase { session = request.session ?? session }
         endpoint.server.log.note(
             trouble,
-            "the client at \(address):\(counters.port)"
+            "ZooKeeper client at \(address):\(counters.port)"
                 + (session.rawValue == 0 ? "" : " with session \(session.hexadecimal)")
                 + " \(what())")
     }

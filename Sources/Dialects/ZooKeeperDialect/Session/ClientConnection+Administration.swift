@@ -20,7 +20,7 @@ extension ClientConnection {
 
     func auditReconfiguration(_ reply: ZooKeeperReply) {
         switch reply {
-        case .refused(let error): audit.failed(event("reconfigure the members"), because: "\(error)")
+        case .refused(let error): audit.failed(event("reconfigure the members"), because: error.auditReason)
         case .data(let configuration, _):
             audit.succeeded(
                 event("reconfigure the members to \(AuditEvent.quoted(bytes: configuration ?? []))"))
@@ -33,7 +33,7 @@ extension ClientConnection {
         guard let index = pendingACLChanges.firstIndex(where: { $0.number == number }) else { return }
         let event = event(
             "set the ACL of \(AuditEvent.quoted(bytes: pendingACLChanges.remove(at: index).path))")
-        if case .refused(let error) = reply { return audit.failed(event, because: "\(error)") }
+        if case .refused(let error) = reply { return audit.failed(event, because: error.auditReason) }
         audit.clientChanged(event)
     }
 

@@ -4,7 +4,7 @@ import Coordination
 extension ClientConnection {
     func connect(_ reader: inout JuteReader) {
         guard let request = try? ConnectRequest(reading: &reader) else {
-            note(.handshake, "is hung up on: its first request is no handshake")
+            note(.handshake, "was disconnected: its first request is not a handshake")
             return end()
         }
         phase = .attaching(request)
@@ -27,11 +27,11 @@ extension ClientConnection {
         guard request.lastZxidSeen > endpoint.revision, request.session != nil else { return attach(request) }
         refuse(
             request,
-            "it has seen zxid 0x\(String(request.lastZxidSeen, radix: 16)), which this cluster never had")
+            "it has seen zxid 0x\(String(request.lastZxidSeen, radix: 16)), which is ahead of this cluster")
     }
 
     private func refuse(_ request: ConnectRequest, _ reason: String) {
-        note(.handshake, "is told that the session has expired: \(reason)")
+        note(.handshake, "was told that its session has expired: \(reason)")
         output.connected(.refusal(to: request))
         end()
     }
@@ -53,7 +53,7 @@ extension ClientConnection {
         guard case .attached(let session, let attachment, let timeout, let revision) = outcome else {
             // Only who is told that its session is over begins another; for want of room it is to ask again.
             guard case .refused(.sessionExpired, _, _) = outcome else { return end() }
-            return refuse(request, "there is none of that id and password")
+            return refuse(request, "no session has this ID and password")
         }
         // Clients take 0 for nothing.
         counters.lastRevision = max(1, revision)

@@ -138,7 +138,7 @@ extension ZooKeeperEndpoint {
         try server.service.read { reader in
             let tree = TreeReader(reader)
             guard var node = try tree.node(at: ClusterConfiguration.path) else {
-                throw StoreError(.damaged, "the node of the configuration is not there")
+                throw StoreError(.damaged, "the znode /zookeeper/config is missing")
             }
             complete(&node, at: ClusterConfiguration.path)
             return (node, try tree.revision())

@@ -37,6 +37,24 @@ enum ZooKeeperError: Int32, Error, CaseIterable {
 }
 
 extension ZooKeeperError {
+    /// Why an ACL change or a reconfiguration failed, for the audit log.
+    var auditReason: String {
+        switch self {
+        case .noAuthority: "permission denied"
+        case .noNode: "the znode does not exist"
+        case .badVersion: "the version does not match"
+        case .badArguments: "invalid arguments"
+        case .invalidAccess: "invalid ACL"
+        case .quotaExceeded: "quota exceeded"
+        case .sessionExpired: "the session has expired"
+        case .connectionLoss: "connection lost"
+        case .newConfigurationWithoutQuorum: "the new configuration has no quorum"
+        case .reconfigurationInProgress: "another reconfiguration is in progress"
+        case .reconfigurationDisabled: "reconfiguration is disabled"
+        default: "ZooKeeper error code \(rawValue)"
+        }
+    }
+
     init(_ refusal: TreeRefusal) {
         switch refusal {
         case .badArguments: self = .badArguments

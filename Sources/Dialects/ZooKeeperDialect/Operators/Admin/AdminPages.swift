@@ -34,7 +34,7 @@ extension ZooKeeperServer {
             eventLoop.makeSucceededFuture(page)
         }
         guard head.method == .GET || head.method == .HEAD else {
-            return succeed(Page(.methodNotAllowed, text: "Only GET and HEAD are answered.\n"))
+            return succeed(Page(.methodNotAllowed, text: "Only GET and HEAD are allowed.\n"))
         }
         let parts = head.uri.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         let (path, query) = (parts[0], parts.count > 1 ? parts[1] : "")
@@ -46,8 +46,8 @@ extension ZooKeeperServer {
             }
         }
         guard offer == .all, path == Self.commands || path.hasPrefix(Self.commands + "/") else {
-            let offered = offer == .all ? "There are \(Self.commands) and /metrics" : "There is /metrics"
-            return succeed(Page(.notFound, text: offered + ".\n"))
+            let offered = offer == .all ? "Use \(Self.commands) or /metrics" : "Use /metrics"
+            return succeed(Page(.notFound, text: "Not found. \(offered).\n"))
         }
         let name = path.dropFirst(Self.commands.count + 1)
         guard !name.isEmpty else {

@@ -82,9 +82,9 @@ extension ClientConnection {
         switch item.state {
         case .answered(.refused(.authenticationFailed), _), .answered(.tokenRefused, _):
             endpoint.traffic.failedAuthentications += 1
-            note(.authentication, "is hung up on: its authentication has failed")
+            note(.authentication, "was disconnected: authentication failed")
         case .answered(.refused(.sessionClosedForWantOfSASL), _):
-            note(.authentication, "is hung up on: it has not authenticated by a scheme that is required")
+            note(.authentication, "was disconnected: it did not authenticate with a required scheme")
         default: break
         }
         if Opcode(rawValue: item.origin.opcode)?.isChange == true {
