@@ -147,7 +147,9 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
         #expect(all["listen-metrics-urls"] == "http://127.0.0.1:1,http://127.0.0.1:2")
         #expect(!all.isGiven("data-dir"))
         #expect(!all.isGiven("wal-dir"))
-        #expect(all.notices == ["the configuration file overrides these flags: data-dir, name"])
+        #expect(
+            all.notices == ["these settings are ignored because a configuration file is used: data-dir, name"]
+        )
     }
 
     @Test("JSON is read as well, and unknown keys are refused by name")
@@ -170,7 +172,9 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
             complaint {
                 _ = try values(["--config-file=c"], file: "client-transport-security: {allowed-cn: x}")
             }?
-            .message == "c: client-transport-security: allowed-cn: it is for connections between members")
+            .message
+                == "c: client-transport-security: allowed-cn: this key is valid only in peer-transport-security"
+        )
         #expect(
             complaint {
                 _ = try values(["--config-file=c"], file: "client-transport-security: {certfile: x}")
@@ -199,7 +203,7 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
             complaint {
                 _ = try values(["--config-file=c"], file: "discovery-config: {client: {endpoints: [h]}}")
             }?
-            .message.contains("discovery is not supported yet") == true)
+            .message.contains("discovery service is not supported") == true)
     }
 
     @Test(
@@ -297,7 +301,8 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
     func standing() throws {
         #expect(
             complaint { _ = try values(["--discovery=x"]) }?.message
-                == "--discovery=x: discovery is not supported yet: name the members in --initial-cluster")
+                == "--discovery=x: etcd's discovery service is not supported; "
+                + "use --initial-cluster or --discovery-srv")
         #expect(try values(["--client-cert-auth=f", "--cert-file="]).notices.isEmpty)
         #expect(try values(["--pre-vote=false"]).notices.count == 1)
         #expect(try values(["--logger=zap"]).notices.isEmpty)
@@ -319,7 +324,46 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
         for flag in serverFlags {
             let row = rows.first { $0.hasPrefix("| `--\(flag.name)` |") }
             #expect(row?.hasSuffix(" |") == true, "\(flag.name)")
-            #expect(FlagHelp.markdown.contains(" | \(flag.help)"), "\(flag.name)")
+            let plain: String = String(row ?? "").filter { $0 != "`" && $0 != "\\" }
+            #expect(plain.contains(" | \(flag.help)"), "\(flag.name)")
+            for alias: String in flag.aliases { #expect(plain.contains("--\(alias)"), "\(alias)") }
+        }
+    }
+}
+
+@Suite("The layout of the help and of the flag reference") struct FlagHelpTests {
+    private let help: String = FlagHelp.usage(command: "synod serve", prefix: "SYNOD")
+
+    @Test("no line of help is wider than 80 columns")
+    func width() {
+        let texts: [String] = [help] + FileCommand.all.map { FlagHelp.usage($0) }
+        for line: Substring in texts.flatMap({ $0.split(separator: "\n") }) {
+            #expect(line.count <= 80, "\(line)")
+        }
+    }
+
+    @Test("each flag is listed once, and the last section has exactly the ignored and refused flags")
+    func compatibilitySection() throws {
+        try checkSections(of: help, heading: "etcd compatibility:") { "  --\($0) '" }
+        let page: String = FlagHelp.markdown.components(separatedBy: "\n## `synod ")[0]
+        try checkSections(of: page, heading: "## etcd compatibility") { "| `--\($0)` |" }
+    }
+
+    @Test("a table cell escapes Markdown and shows flags as code")
+    func cells() {
+        #expect(FlagHelp.cell("a|b, * or _c") == #"a\|b, \* or \_c"#)
+        #expect(FlagHelp.cell("See --a=b|c, or --d.") == #"See `--a=b\|c`, or `--d`."#)
+    }
+
+    private func checkSections(of text: String, heading: String, entry: (String) -> String) throws {
+        let lines: [String] = text.components(separatedBy: "\n")
+        let start: Int = try #require(lines.firstIndex(of: heading))
+        for flag: ServerFlag in serverFlags {
+            let prefix: String = entry(flag.name)
+            let found: [Int] = lines.indices.filter { lines[$0].hasPrefix(prefix) }
+            let isInLastSection: [Bool] = found.map { $0 > start }
+            let expected: [Bool] = [flag.standing != .used]
+            #expect(isInLastSection == expected, "\(flag.name)")
         }
     }
 }

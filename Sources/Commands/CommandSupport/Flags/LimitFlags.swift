@@ -30,10 +30,10 @@ extension ResourceLimit {
             "Maximum bytes of buffered requests and unread responses over all connections. 0 means a quarter of "
                 + "the memory of the cgroup or machine."
         case .requestReadTimeout:
-            "Time after which a connection is closed that has sent nothing or has stalled within a request. "
+            "Time after which the server closes a connection that never sent data or stalls mid-request. "
                 + "0 turns the timeout off."
         case .dnsQueries:
-            "Maximum number of DNS queries over UDP in progress. One IP address may have half of them."
+            "Maximum number of DNS queries in progress on each UDP listener. One IP address may use half."
         case .recursorQueries:
             "Maximum number of DNS queries that are being forwarded to another server. 0 derives it from the "
                 + "limit of open files."

@@ -14,7 +14,7 @@ extension ParsableCommand {
             print(fullMessage(for: error))
             return 0
         } catch {
-            let words = message(for: error).split(separator: "\n").first ?? "wrong command line"
+            let words = message(for: error).split(separator: "\n").first ?? "Invalid command line."
             writeAll("\(name): \(words) See \(name) --help.\n", to: 2)
             return 2
         }

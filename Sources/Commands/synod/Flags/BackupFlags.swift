@@ -4,32 +4,43 @@ import CommandSupport
 let backupFlags: [ServerFlag] = [
     ServerFlag(
         name: "endpoint", section: .member, kind: .text, standard: "http://localhost:2379",
-        help: "Client URL of a running member: http://HOST:PORT, https://…, HOST:PORT or unix://NAME.",
+        help: """
+            Client URL of a running member: http://HOST:PORT, https://HOST:PORT, HOST:PORT or unix://PATH.
+            """,
         aliases: ["endpoints"]),
     ServerFlag(
         name: "cacert", section: .security, kind: .text, standard: "",
-        help: "Who may vouch for the member over TLS, a file of PEM; otherwise those whom the system trusts."),
+        help: """
+            Path to the CA certificates (PEM) that verify the member's certificate. By default, the system's \
+            CAs are trusted.
+            """),
     ServerFlag(
         name: "cert", section: .security, kind: .text, standard: "",
-        help: "Certificate to show to the member, a file of PEM."),
+        help: "Path to the client certificate (PEM) to present to the member."),
     ServerFlag(
         name: "key", section: .security, kind: .text, standard: "",
-        help: "Its private key, where that is in another file."),
+        help: "Path to the private key (PEM) for --cert, if the certificate file does not contain the key."),
     ServerFlag(
         name: "insecure-skip-tls-verify", section: .security, kind: .bool, standard: "false",
-        help: "Take any certificate for the member's."),
+        help: "Do not verify the member's TLS certificate. This is insecure."),
     ServerFlag(
         name: "user", section: .security, kind: .text, standard: "",
-        help: "Name of an administrator, or NAME:PASSWORD; the password is asked for where it is not given."),
+        help: """
+            Administrator to authenticate as: NAME, NAME:PASSWORD, or consul:SECRET_ID for a Consul token. \
+            If no password is given, the command prompts for it.
+            """),
     ServerFlag(
         name: "password", section: .security, kind: .text, standard: "",
-        help: "Password of the user."),
+        help: "Password for --user."),
     ServerFlag(
         name: "data-dir", section: .member, kind: .text, standard: "",
-        help: "Data directory of a member on this machine, whether it runs or not, instead of an endpoint."),
+        help: """
+            Back up the running or stopped member that has this data directory on the local machine, instead \
+            of connecting to --endpoint.
+            """),
     ServerFlag(
         name: "wal-dir", section: .member, kind: .text, standard: "",
-        help: "Where that member's log lies, if not in its data directory."),
+        help: "WAL directory of the member named by --data-dir, if the WAL is outside the data directory."),
     ServerFlag(
         name: "before-slot", section: .member, kind: .unsigned, standard: "0",
         help:
@@ -48,20 +59,32 @@ let restoreFlags: [ServerFlag] =
     } + [
         ServerFlag(
             name: "zoo-cfg", section: .member, kind: .text, standard: "",
-            help:
-                "The zoo.cfg with which the member is started afterwards, in place of the flags that say who it is."
-        ),
+            help: """
+                Path to the zoo.cfg that the restored member will start from. The member's name, directories \
+                and cluster are read from this file instead of flags.
+                """),
         ServerFlag(
             name: "data-log-dir", section: .member, kind: .text, standard: "",
-            help: "Where the transaction logs of an Apache ZooKeeper lie, if not beside its snapshots."),
+            help: """
+                Directory of the transaction logs (dataLogDir) when restoring from ZooKeeper, if the logs \
+                are not stored with the snapshots.
+                """),
         ServerFlag(
             name: "skip-hash-check", section: .member, kind: .bool, standard: "false",
-            help:
-                "Take a snapshot of etcd without a checksum, such as the file of its store (member/snap/db)."),
+            help: """
+                Do not verify the checksum of an etcd snapshot. Required for a copy of etcd's member/snap/db \
+                file, which has no checksum.
+                """),
         ServerFlag(
             name: "bump-revision", section: .member, kind: .unsigned, standard: "0",
-            help: "Raise the revision of a snapshot of etcd by so much, above any that clients have seen."),
+            help: """
+                Number to add to the revision of an etcd snapshot, so that clients do not see revisions go \
+                backward.
+                """),
         ServerFlag(
             name: "mark-compacted", section: .member, kind: .bool, standard: "false",
-            help: "Let nothing below that revision be read, so that watchers of before begin anew."),
+            help: """
+                Mark the history before the restored revision of an etcd snapshot as compacted, so that \
+                watchers must read their keys again.
+                """),
     ]

@@ -54,7 +54,7 @@ struct ConfigurationFile {
             throw UsageError(message: "\(path): invalid value \"\(value)\" for \(name): \(complaint)")
         }
         if let earlier = values.updateValue(value, forKey: flag.name), earlier != value {
-            notices.append("\(path): \(name) stands twice, and the last counts")
+            notices.append("\(path): \(name) is set more than once; the last value is used")
         }
     }
 
@@ -70,7 +70,7 @@ struct ConfigurationFile {
     private static let groups: [String: Group] = [
         "client-transport-security": Group(
             flags: security(prefix: "").merging(["allowed-hostname": "client-cert-allowed-hostname"]) { $1 },
-            refusal: "it is for connections between members"),
+            refusal: "this key is valid only in peer-transport-security"),
         "peer-transport-security": Group(
             flags: security(prefix: "peer-").merging([
                 "allowed-cn": "peer-cert-allowed-cn", "allowed-hostname": "peer-cert-allowed-hostname",
@@ -101,7 +101,7 @@ struct ConfigurationFile {
             let own = group.flags.first(where: { $0.value == key && !key.isEmpty })?.key
         {
             guard values[key] == nil else { return }
-            notices.append("\(path): \(key) in \(name) is taken for \(own); etcd passes over it")
+            notices.append("\(path): \(key) in \(name) is treated as \(own), although etcd ignores it")
             return try take(key, node)
         }
         guard let flag = group.flags[key] else {

@@ -48,7 +48,7 @@ struct EncryptionFlags {
             return nil
         }
         if let url = urls.first(where: { !$0.isEncrypted }) {
-            notices.append("\(url.text) is served in the clear, although there is a certificate")
+            notices.append("\(url.text) is served without TLS although a certificate is configured")
         }
         func path(_ flag: String) -> String? { values[flag].isEmpty ? nil : values[flag] }
         var settings = TLSSettings(
@@ -107,7 +107,8 @@ struct EncryptionFlags {
         if let unknown = suites.first(where: { !CipherSuites.has($0) }) {
             throw UsageError(
                 message:
-                    "--cipher-suites: \(unknown) is none of \(CipherSuites.selectable.joined(separator: ", "))"
+                    "--cipher-suites: unsupported cipher suite \(unknown); expected one of "
+                    + CipherSuites.selectable.joined(separator: ", ")
             )
         }
         if !suites.isEmpty { settings.cipherSuites = suites }

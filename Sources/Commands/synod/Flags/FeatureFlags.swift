@@ -4,92 +4,105 @@ import CommandSupport
 let featureFlags: [ServerFlag] = [
     ServerFlag(
         name: "snapshot-catchup-entries", section: .features, kind: .unsigned, standard: "5000",
-        help: "Entries kept in the log behind a checkpoint for processes that are a little late.",
+        help: """
+            Number of log entries to keep after a store flush for slow followers. A follower that is further \
+            behind receives a checkpoint of the whole store instead.
+            """,
         aliases: ["experimental-snapshot-catchup-entries", "experimental-snapshot-catch-up-entries"]),
     ServerFlag(
         name: "lease-reads-clock-drift", section: .features, kind: .unsigned, standard: "0",
-        help:
-            "Answer linearizable reads without asking the others, while a quorum is bound not to elect anybody "
-            + "else. The bound holds if no two members' clocks differ in rate by more than this many parts "
-            + "per million, say 1000; if they do, reads may be stale. Set it on all members alike (0: off). "
-            + "Not a flag of etcd."),
+        help: """
+            Serve linearizable reads under a leader lease, which saves a round trip to a quorum. The value \
+            is the maximum difference between the rates of the members' clocks, in parts per million, such \
+            as 1000. If the clocks drift more, reads may be stale. 0 turns lease reads off. Use the same \
+            value on every member.
+            """),
     ServerFlag(
         name: "initial-corrupt-check", section: .features, kind: .bool, standard: "false",
-        help: "Have the members compare their stores once this one has started; see --corrupt-check-time.",
+        help: """
+            Compare the stores of all members in the background after this member has started. A member that \
+            differs from the majority gets the CORRUPT alarm and exits.
+            """,
         aliases: ["experimental-initial-corrupt-check"]),
     ServerFlag(
         name: "corrupt-check-time", section: .features, kind: .duration, standard: "0s",
-        help:
-            "Time between comparisons of the stores of all members (0s: never). Whoever holds something else than most "
-            + "ends, and its alarm CORRUPT is raised; the others go on.",
+        help: """
+            Interval between comparisons of the stores of all members. A member that differs from the \
+            majority gets the CORRUPT alarm and exits. 0s turns the periodic check off.
+            """,
         aliases: ["experimental-corrupt-check-time"]),
     ServerFlag(
         name: "compact-hash-check-enabled", section: .features, kind: .bool, standard: "false",
-        help: "The same as --corrupt-check-time with the time that --compact-hash-check-time says.",
+        help: """
+            Compare the stores of all members every --compact-hash-check-time, as --corrupt-check-time does. \
+            If both checks are on, the shorter interval applies.
+            """,
         aliases: ["experimental-compact-hash-check-enabled"]),
     ServerFlag(
         name: "compact-hash-check-time", section: .features, kind: .duration, standard: "1m",
-        help: "Time between such comparisons.",
+        help: "Interval between the store comparisons that --compact-hash-check-enabled turns on.",
         aliases: ["experimental-compact-hash-check-time"]),
     ServerFlag(
         name: "compaction-batch-limit", section: .features, kind: .unsigned, standard: "1000",
-        help: "Revisions removed in one step of a compaction.",
-        standing: .accepted(because: "a compaction makes way for requests by itself"),
+        help: "Maximum number of revisions to delete in one compaction batch.",
+        standing: .accepted(because: "compaction yields to requests automatically"),
         aliases: ["experimental-compaction-batch-limit"]),
     ServerFlag(
         name: "compaction-sleep-interval", section: .features, kind: .duration, standard: "10ms",
-        help: "Pause between such steps.",
-        standing: .accepted(because: "a compaction makes way for requests by itself"),
+        help: "Pause between compaction batches.",
+        standing: .accepted(because: "compaction yields to requests automatically"),
         aliases: ["experimental-compaction-sleep-interval"]),
     ServerFlag(
         name: "warning-apply-duration", section: .features, kind: .duration, standard: "100ms",
-        help: "Time after which a request is reported as slow.",
-        standing: .accepted(because: "slow requests are seen in /metrics"),
+        help: "Log a warning if applying a request takes longer than this.",
+        standing: .accepted(because: "Synod reports request latency in /metrics instead"),
         aliases: ["experimental-warning-apply-duration"]),
     ServerFlag(
         name: "warning-unary-request-duration", section: .features, kind: .duration, standard: "300ms",
-        help: "Time after which a request is reported as slow.",
-        standing: .accepted(because: "slow requests are seen in /metrics"),
+        help: "Log a warning if a unary request takes longer than this.",
+        standing: .accepted(because: "Synod reports request latency in /metrics instead"),
         aliases: ["experimental-warning-unary-request-duration"]),
     ServerFlag(
         name: "bootstrap-defrag-threshold-megabytes", section: .features, kind: .unsigned, standard: "0",
-        help: "Reclaimable space from which the store is defragmented at the start.",
-        standing: .accepted(because: "the store reuses its free pages"),
+        help: "Defragment the store at startup if that frees at least this many megabytes.",
+        standing: .accepted(because: "the store reuses free pages and is defragmented only on request"),
         aliases: ["experimental-bootstrap-defrag-threshold-megabytes"]),
     ServerFlag(
         name: "enable-lease-checkpoint", section: .features, kind: .bool, standard: "false",
-        help: "Record the remaining time of long leases.",
-        standing: .accepted(because: "a new leader grants every lease its full time again"),
+        help: "Replicate the remaining TTL of leases, so that a leader change does not reset it.",
+        standing: .accepted(because: "a new leader always resets every lease to its full TTL"),
         aliases: ["experimental-enable-lease-checkpoint"]),
     ServerFlag(
         name: "enable-lease-checkpoint-persist", section: .features, kind: .bool, standard: "false",
-        help: "Record the remaining time of long leases durably.",
-        standing: .accepted(because: "a new leader grants every lease its full time again"),
+        help: "Persist the remaining TTL of leases, so that a restart does not reset it.",
+        standing: .accepted(because: "a new leader always resets every lease to its full TTL"),
         aliases: ["experimental-enable-lease-checkpoint-persist"]),
     ServerFlag(
         name: "downgrade-check-time", section: .features, kind: .duration, standard: "5s",
-        help: "Time between looks at whether a downgrade is finished.",
-        standing: .accepted(because: "there is no downgrade"),
+        help: "Interval between checks of the downgrade status.",
+        standing: .accepted(because: "Synod does not use etcd's downgrade procedure"),
         aliases: ["experimental-downgrade-check-time"]),
     ServerFlag(
         name: "experimental-stop-grpc-service-on-defrag", section: .features, kind: .bool, standard: "false",
-        help: "Serve no client while the store is defragmented.",
-        standing: .accepted(because: "clients wait no longer than without it")),
+        help: "Stop serving gRPC requests during defragmentation.",
+        standing: .accepted(because: "reads and writes continue during defragmentation")),
     ServerFlag(
         name: "experimental-txn-mode-write-with-shared-buffer", section: .features, kind: .bool,
         standard: "true",
-        help: "How etcd's transactions read.",
-        standing: .accepted(because: "a transaction always reads what it has written")),
+        help: "Use a shared buffer for the reads of write transactions.",
+        standing: .accepted(because: "Synod's store has no such buffer")),
     ServerFlag(
         name: "feature-gates", section: .features, kind: .gates, standard: "",
-        help: "Switches of etcd's own development: Name=true,Name=false,…",
-        standing: .accepted(because: "what some of them switch has flags of its own")),
+        help: "etcd's feature gates, as NAME=true or NAME=false separated by commas.",
+        standing: .accepted(because: "use individual flags instead, such as --initial-corrupt-check")),
     ServerFlag(
         name: "force-new-cluster", section: .unsafe, kind: .bool, standard: "false",
-        help:
-            "Make a cluster of one from this member's data, when a majority of the others is lost for good. Done once: "
-            + "as long as the flag stays, later starts pass over it."),
+        help: """
+            Create a new single-member cluster from this member's data. Use it only if a majority of the \
+            members is permanently lost. It takes effect once: to use it again, first start the member \
+            without it.
+            """),
     ServerFlag(
         name: "unsafe-no-fsync", section: .unsafe, kind: .bool, standard: "false",
-        help: "Do not wait for the disk. What was acknowledged can be lost when the machine stops."),
+        help: "Disable fsync. Acknowledged writes can be lost if the machine crashes or loses power."),
 ]

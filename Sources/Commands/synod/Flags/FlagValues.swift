@@ -48,7 +48,8 @@ struct FlagValues: Equatable, Sendable {
             let ignored = given.keys.filter { $0 != "config-file" }.sorted()
             if !ignored.isEmpty {
                 notices.append(
-                    "the configuration file overrides these flags: \(ignored.joined(separator: ", "))")
+                    "these settings are ignored because a configuration file is used: "
+                        + ignored.joined(separator: ", "))
             }
             let file = try ConfigurationFile(text: try read(path), path: path, flags: flags)
             for flag in flags where flag.isSecuritySetting {

@@ -4,86 +4,108 @@ import CommandSupport
 let memberFlags: [ServerFlag] = [
     ServerFlag(
         name: "config-file", section: .member, kind: .text, standard: "",
-        help: "Path to a configuration file, YAML or JSON, whose keys are these flags. "
-            + "When it is given, all other flags and environment variables are ignored."),
+        help: """
+            Path to a YAML or JSON configuration file whose keys are the flag names. All other flags and \
+            environment variables are then ignored. If one of them is a security setting that differs from \
+            the file, the server does not start.
+            """),
     ServerFlag(
         name: "name", section: .member, kind: .text, standard: "default",
-        help: "Human-readable name for this member."),
+        help: "Name of this member, which is also its Consul node name."),
     ServerFlag(
         name: "data-dir", section: .member, kind: .text, standard: "${name}.synod",
-        help: "Path to the data directory."),
+        help: """
+            Path to the data directory, which holds the store and, by default, the write-ahead log (WAL).
+            """),
     ServerFlag(
         name: "wal-dir", section: .member, kind: .text, standard: "",
-        help: "Path to a directory of its own for the write-ahead log."),
+        help: "Path to a separate directory for the write-ahead log (WAL), for example on a dedicated disk."),
     ServerFlag(
         name: "snapshot-count", section: .member, kind: .unsigned, standard: "100000",
-        help: "Number of chosen entries between two checkpoints, after which the log is trimmed. "
-            + "A store over 512 MiB takes it once for each 256 MiB, at most six times."),
+        help: """
+            Number of applied log entries that triggers a store flush, after which the WAL is trimmed. For a \
+            store of 512 MiB or more, the number is multiplied by the store's size in units of 256 MiB, up \
+            to six times.
+            """),
     ServerFlag(
         name: "heartbeat-interval", section: .member, kind: .unsigned, standard: "100",
-        help: "Time (in milliseconds) of a heartbeat interval."),
+        help: """
+            Interval between the leader's heartbeats, in milliseconds. Set it to about one round trip \
+            between members.
+            """),
     ServerFlag(
         name: "election-timeout", section: .member, kind: .unsigned, standard: "1000",
-        help: "Time (in milliseconds) for an election to timeout; at most 50000."),
+        help: """
+            Time in milliseconds without a heartbeat after which a follower may start an election. It must \
+            be at least five times --heartbeat-interval and at most 50000.
+            """),
     ServerFlag(
         name: "initial-election-tick-advance", section: .member, kind: .bool, standard: "true",
-        help: "Whether to shorten the first election timeout.",
-        standing: .accepted(because: "the first election timeout is drawn like every other")),
+        help: "Shorten the first election timeout after startup.",
+        standing: .accepted(because: "the first election timeout is randomized like all later ones")),
     ServerFlag(
         name: "listen-peer-urls", section: .member, kind: .urls, standard: "http://localhost:2380",
-        help: "List of URLs to listen on for peer traffic."),
+        help: "URLs to listen on for traffic from other members, separated by commas."),
     ServerFlag(
         name: "max-snapshots", section: .member, kind: .unsigned, standard: "5",
         help: "Maximum number of snapshot files to retain.",
-        standing: .accepted(because: "one checkpoint is kept, which is all that recovery reads")),
+        standing: .accepted(because: "Synod recovers from its store and WAL, not from snapshot files")),
     ServerFlag(
         name: "max-wals", section: .member, kind: .unsigned, standard: "5",
-        help: "Maximum number of log files to retain.",
-        standing: .accepted(because: "a segment is removed when a checkpoint has made it useless")),
+        help: "Maximum number of WAL files to retain.",
+        standing: .accepted(because: "the WAL is trimmed automatically after store flushes")),
     ServerFlag(
         name: "quota-backend-bytes", section: .member, kind: .integer, standard: "0",
-        help: "Size of the store at which the space alarm is raised (0: 2 GiB, below 0: none)."),
+        help: """
+            Storage quota in bytes. When the store exceeds it, the NOSPACE alarm stops the writes of every \
+            API. 0 means 2 GiB, and a negative value means no quota.
+            """),
     ServerFlag(
         name: "api-quota-bytes", section: .member, kind: .text, standard: "",
-        help:
-            "Storage quotas of single APIs, as API=BYTES separated by commas. The APIs are etcd, zookeeper, "
-            + "consul and chubby. While any API is secured, the unsecured ones divide half of "
-            + "--quota-backend-bytes by default; 0 turns that default off for an API."),
+        help: """
+            Storage quotas for individual APIs, as API=BYTES separated by commas. The APIs are etcd, \
+            zookeeper, consul and chubby. While any API is secured, the unsecured APIs divide half of \
+            --quota-backend-bytes equally by default. API=0 removes the quota of that API.
+            """),
     ServerFlag(
         name: "auto-disarm-nospace", section: .member, kind: .bool, standard: "false",
-        help:
-            "Take the space alarm back when there is room again: a tenth of the quota, and some on the disks."
-    ),
+        help: """
+            Disarm this member's NOSPACE alarm automatically when the store is below 90% of the storage \
+            quota and there is free disk space.
+            """),
     ServerFlag(
         name: "backend-batch-interval", section: .member, kind: .duration, standard: "0",
-        help: "Maximum time before the store's transaction is committed.",
+        help: "Maximum time before a backend transaction is committed.",
         standing: .accepted(because: "the store commits once for each batch of applied entries")),
     ServerFlag(
         name: "backend-batch-limit", section: .member, kind: .integer, standard: "0",
-        help: "Maximum operations before the store's transaction is committed.",
+        help: "Maximum number of operations before a backend transaction is committed.",
         standing: .accepted(because: "the store commits once for each batch of applied entries")),
     ServerFlag(
         name: "backend-bbolt-freelist-type", section: .member, kind: .text, standard: "map",
-        help: "Kind of free list of etcd's store.", standing: .accepted(because: "the store is LMDB"),
+        help: "Freelist type of etcd's bbolt backend: array or map.",
+        standing: .accepted(because: "Synod's store uses LMDB, not bbolt"),
         aliases: ["experimental-backend-bbolt-freelist-type"]),
     ServerFlag(
         name: "socket-reuse-port", section: .member, kind: .bool, standard: "false",
         help: "Set SO_REUSEPORT on listeners.",
-        standing: .refused(unless: ["false"], because: "two processes on one port are \(later)")),
+        standing: .refused(unless: ["false"], because: "sharing a port between processes is \(later)")),
     ServerFlag(
         name: "socket-reuse-address", section: .member, kind: .bool, standard: "false",
-        help: "Set SO_REUSEADDR on listeners.", standing: .accepted(because: "it is always set")),
+        help: "Set SO_REUSEADDR on listeners.", standing: .accepted(because: "Synod always sets SO_REUSEADDR")
+    ),
     ServerFlag(
         name: "memory-mlock", section: .member, kind: .bool, standard: "false",
         help: "Lock the store's pages in memory.",
-        standing: .accepted(because: "it changes latency on a machine that swaps, and nothing else"),
+        standing: .accepted(
+            because: "Synod does not lock memory, which matters only on a machine that swaps"),
         aliases: ["experimental-memory-mlock"]),
     ServerFlag(
         name: "raft-read-timeout", section: .member, kind: .duration, standard: "5s",
-        help: "Longest silence of a connection between members.",
+        help: "Read timeout of peer connections.",
         standing: .accepted(because: ownLimits)),
     ServerFlag(
         name: "raft-write-timeout", section: .member, kind: .duration, standard: "5s",
-        help: "Longest wait for a connection between members to take bytes.",
+        help: "Write timeout of peer connections.",
         standing: .accepted(because: ownLimits)),
 ]

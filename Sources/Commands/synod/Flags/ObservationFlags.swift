@@ -5,34 +5,39 @@ let observationFlags: [ServerFlag] = [
     ServerFlag(
         name: "log-level", section: .observation,
         kind: .choice(["debug", "info", "warn", "error", "panic", "fatal"]), standard: "info",
-        help: "Least level that is logged: debug, info, warn, error, panic or fatal."),
+        help: "Minimum level of messages in the server log: debug, info, warn, error, panic or fatal."),
     ServerFlag(
         name: "log-outputs", section: .observation, kind: .text, standard: "default",
-        help:
-            "Where the log goes, separated by commas: stderr (default), stdout, or paths of files, which are "
-            + "made when they are not there and appended to.",
+        help: """
+            Destinations of the server log, separated by commas: stderr, stdout or file paths. The value \
+            default means stderr. Files are created if necessary and appended to.
+            """,
         aliases: ["log-output"]),
     ServerFlag(
         name: "logger", section: .observation, kind: .choice(["zap", "capnslog"]), standard: "zap",
-        help: "Kind of logger.", standing: .accepted(because: "there is one form of log")),
+        help: "Logging library that etcd uses: zap or capnslog.",
+        standing: .accepted(because: "Synod has its own logger; use --log-format to choose the format")),
     ServerFlag(
         name: "log-format", section: .observation, kind: .choice(["json", "console"]), standard: "console",
-        help: "Form of log lines: json as etcd writes it, or console, which is easier to read. "
-            + "json when the command runs under the name etcd."),
+        help: """
+            Format of the server log: console for plain text, or json for one object per line with etcd's \
+            fields. Under the name etcd, the default is json.
+            """),
     ServerFlag(
         name: "enable-log-rotation", section: .observation, kind: .bool, standard: "false",
-        help: "Begin a new file of the log when it is large.",
+        help: "Rotate the server log file.",
         standing: .accepted(
-            because: "the log is only appended to, so that logrotate can cut it with copytruncate")),
+            because: "Synod does not rotate log files; use logrotate with copytruncate")),
     ServerFlag(
         name: "log-rotation-config-json", section: .observation, kind: .text, standard: "",
-        help: "When that is, and what is kept.",
+        help: "Log rotation settings, as JSON.",
         standing: .accepted(
-            because: "the log is only appended to, so that logrotate can cut it with copytruncate")),
+            because: "Synod does not rotate log files; use logrotate with copytruncate")),
     ServerFlag(
         name: "log-package-levels", section: .observation, kind: .text, standard: "",
-        help: "Levels by package.", standing: .accepted(because: "the whole server has one level")),
+        help: "Log levels of individual etcd packages.",
+        standing: .accepted(because: "--log-level applies to the whole server")),
     ServerFlag(
         name: "debug", section: .observation, kind: .bool, standard: "false",
-        help: "The same as --log-level=debug."),
+        help: "Log at the debug level, regardless of --log-level."),
 ]

@@ -4,49 +4,76 @@ import CommandSupport
 let securityFlags: [ServerFlag] = [
     ServerFlag(
         name: "peer-cert-file", section: .security, kind: .text, standard: "",
-        help: "Path to this member's certificate, for the others. Files are read anew when they change."),
+        help: """
+            Path to this member's TLS certificate (PEM) for peer connections. The file is reloaded when it \
+            changes.
+            """),
     ServerFlag(
         name: "peer-key-file", section: .security, kind: .text, standard: "",
-        help: "Path to this member's key."),
+        help: "Path to the private key (PEM) for --peer-cert-file."),
     ServerFlag(
         name: "peer-client-cert-auth", section: .security, kind: .bool, standard: "false",
-        help: "Ask other members for certificates."),
+        help: """
+            Require a client certificate on incoming peer connections. Without --peer-trusted-ca-file, the \
+            system's CAs are trusted.
+            """),
     ServerFlag(
         name: "peer-client-cert-file", section: .security, kind: .text, standard: "",
-        help: "Certificate with which this member calls others, where it is another."),
+        help: """
+            Path to the client certificate (PEM) for outgoing peer connections. By default, --peer-cert-file \
+            is used.
+            """),
     ServerFlag(
         name: "peer-client-key-file", section: .security, kind: .text, standard: "",
-        help: "Key of that certificate."),
+        help: "Path to the private key (PEM) for --peer-client-cert-file."),
     ServerFlag(
         name: "peer-trusted-ca-file", section: .security, kind: .text, standard: "",
-        help: "Path to the authorities that sign members' certificates; who calls must have one then."),
+        help: """
+            Path to the CA certificates (PEM) that verify other members. If set, incoming peer connections \
+            must present a certificate.
+            """),
     ServerFlag(
         name: "peer-cert-allowed-cn", section: .security, kind: .text, standard: "",
-        help: "Common names of which a member's certificate must have one, separated by commas."),
+        help: "Allowed common names (CN) of peer certificates, separated by commas."),
     ServerFlag(
         name: "peer-cert-allowed-hostname", section: .security, kind: .text, standard: "",
-        help: "Host names of which a member's certificate must have one, separated by commas."),
+        help: """
+            Allowed host names, separated by commas. The certificate of an incoming peer connection must be \
+            valid for one of them.
+            """),
     ServerFlag(
         name: "peer-auto-tls", section: .security, kind: .bool, standard: "false",
-        help: "Encrypt between members with a certificate that each makes itself, at each start another."),
+        help: """
+            Use a self-signed certificate, generated at each start, for https peer URLs. This encrypts peer \
+            traffic but does not authenticate members.
+            """),
     ServerFlag(
         name: "peer-crl-file", section: .security, kind: .text, standard: "",
-        help: "Path to a list of revoked certificates of members."),
+        help: "Path to the certificate revocation list (CRL) for peer certificates."),
     ServerFlag(
         name: "self-signed-cert-validity", section: .security, kind: .unsigned, standard: "1",
-        help: "Years for which certificates that the server makes itself are valid."),
+        help: "Validity in years of the certificates that --auto-tls and --peer-auto-tls generate."),
     ServerFlag(
         name: "peer-skip-client-san-verification", section: .security, kind: .bool, standard: "false",
-        help: "Let other members call from addresses that their certificates do not name.",
-        standing: .accepted(because: "they always may"),
+        help: """
+            Do not check a connecting peer's address against the subject alternative names (SAN) of its \
+            certificate.
+            """,
+        standing: .accepted(because: "Synod never makes this check"),
         aliases: ["experimental-peer-skip-client-san-verification"]),
     ServerFlag(
         name: "cipher-suites", section: .security, kind: .text, standard: "",
-        help: "Cipher suites before TLS 1.3, separated by commas; empty for those that are thought safe."),
+        help: """
+            TLS 1.2 cipher suites for peer, etcd, Consul and Chubby connections, separated by commas. Empty \
+            selects secure defaults. TLS 1.3 suites are not configurable.
+            """),
     ServerFlag(
         name: "tls-min-version", section: .security, kind: .choice(["TLS1.2", "TLS1.3"]), standard: "TLS1.2",
-        help: "Lowest TLS version."),
+        help: "Minimum TLS version for peer, etcd, Consul and Chubby connections: TLS1.2 or TLS1.3."),
     ServerFlag(
         name: "tls-max-version", section: .security, kind: .choice(["", "TLS1.2", "TLS1.3"]), standard: "",
-        help: "Highest TLS version; empty for the latest."),
+        help: """
+            Maximum TLS version for peer, etcd, Consul and Chubby connections: TLS1.2 or TLS1.3. Empty means \
+            TLS1.3.
+            """),
 ]

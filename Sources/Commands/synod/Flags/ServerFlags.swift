@@ -1,9 +1,9 @@
 import CommandSupport
 
-let noSecondAPI = "the second API is not offered"
-let noDiscovery = "no discovery service is asked"
-let laterDiscovery = "discovery is not supported yet: name the members in --initial-cluster"
-let ownLimits = "connections between members are watched within the election timeout"
+let noSecondAPI = "etcd's v2 API is not supported"
+let noDiscovery = "etcd's discovery service is not supported"
+let laterDiscovery = "etcd's discovery service is not supported; use --initial-cluster or --discovery-srv"
+let ownLimits = "the timeouts of peer connections follow from --election-timeout"
 let later = "not supported yet"
 
 /// Every flag that `synod serve` knows, in the order of its help.

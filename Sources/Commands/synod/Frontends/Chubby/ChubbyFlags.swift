@@ -7,44 +7,53 @@ extension ServerFlag.Section {
 let chubbyFlags: [ServerFlag] = [
     ServerFlag(
         name: "listen-chubby", section: .chubby, kind: .text, standard: "127.0.0.1:2390",
-        help:
-            "Addresses for the cell's clients, HOST:PORT, separated by commas; empty for none. The standard one is passed over "
-            + "where somebody else has it, and under the names of other servers. Every voter needs one, as the leader is the master.",
+        help: """
+            Addresses to listen on for Chubby clients, as IP:PORT separated by commas. Empty turns the \
+            listener off. Every voting member needs an address, because the leader is the cell's master. If \
+            this flag is not set and the default port is in use, the server starts without it, unless --apis \
+            lists chubby. The default does not apply under the name etcd or with a zoo.cfg.
+            """,
         emptyMeansNone: true),
     ServerFlag(
         name: "advertise-chubby", section: .chubby, kind: .text, standard: "",
-        help:
-            "HOST:PORT that other members name to clients while this one is the master. Without it, the first address listened on."
-    ),
+        help: """
+            Address (IP:PORT) to which other members redirect Chubby clients while this member is the \
+            master. By default, the first address of --listen-chubby is used.
+            """),
     ServerFlag(
         name: "chubby-cell", section: .chubby, kind: .text, standard: "local",
-        help:
-            "The cell's name in /ls/NAME; /ls/local always stands for it too. Every member must say the same."
-    ),
+        help: """
+            Name of the Chubby cell, as in /ls/NAME. The path /ls/local always refers to this cell too. Use \
+            the same value on every member.
+            """),
     ServerFlag(
         name: "chubby-lease", section: .chubby, kind: .duration, standard: "12s",
-        help:
-            "How long a session lasts unrenewed. With each 15,000 sessions it grows by as much, to five times this at most."
-    ),
+        help: """
+            Duration of a Chubby session lease, from 1s to 10m. The master extends leases by this duration \
+            for every 15,000 sessions, up to five times the setting.
+            """),
     ServerFlag(
         name: "chubby-quota-nodes", section: .chubby, kind: .unsigned, standard: "100000",
-        help: "How many files and directories one principal may have created; 0 for no limit."),
+        help: "Maximum number of Chubby files and directories created by one principal. 0 means no limit."),
     ServerFlag(
         name: "chubby-quota-bytes", section: .chubby, kind: .unsigned, standard: "268435456",
-        help: "How many bytes those files may have together; 0 for no limit."),
+        help: "Maximum total size in bytes of the Chubby files created by one principal. 0 means no limit."),
     ServerFlag(
         name: "chubby-administrator", section: .chubby, kind: .text, standard: "",
-        help: "A principal that passes every access list, and is then the only one that may list sessions."),
+        help: "Chubby principal that bypasses all ACLs. If set, only this principal can list sessions."),
     ServerFlag(
         name: "chubby-cert-file", section: .chubby, kind: .text, standard: "",
-        help:
-            "Path to a certificate; with it the cell's clients speak TLS. Files are read again when they change."
-    ),
+        help: """
+            Path to the TLS certificate (PEM) for the Chubby API. If set, Chubby clients must use TLS. The \
+            file is reloaded when it changes.
+            """),
     ServerFlag(
-        name: "chubby-key-file", section: .chubby, kind: .text, standard: "", help: "Path to its key."),
+        name: "chubby-key-file", section: .chubby, kind: .text, standard: "",
+        help: "Path to the private key (PEM) for --chubby-cert-file."),
     ServerFlag(
         name: "chubby-ca-file", section: .chubby, kind: .text, standard: "",
-        help:
-            "Path to the authorities that sign clients' certificates. A client must have one then, and its common name is the "
-            + "client's principal. Without this, a client is whoever it says."),
+        help: """
+            Path to the CA certificates (PEM) that verify Chubby clients. If set, a client must present a \
+            certificate, whose common name is its principal. Otherwise a client can claim any principal.
+            """),
 ]

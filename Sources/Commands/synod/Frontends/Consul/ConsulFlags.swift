@@ -7,53 +7,75 @@ extension ServerFlag.Section {
 let consulFlags: [ServerFlag] = [
     ServerFlag(
         name: "listen-consul", section: .consul, kind: .text, standard: "127.0.0.1:8500",
-        help:
-            "Addresses for Consul's clients over HTTP, HOST:PORT or unix://PATH, separated by commas; empty for none. The standard one is "
-            + "passed over where somebody else has it, and under the names of other servers.",
+        help: """
+            Addresses to listen on for Consul's HTTP API, as IP:PORT or unix://PATH separated by commas. \
+            Empty turns the listener off. If this flag is not set and the default port is in use, the server \
+            starts without it, unless --apis lists consul. The default does not apply under the name etcd or \
+            with a zoo.cfg.
+            """,
         emptyMeansNone: true),
     ServerFlag(
         name: "listen-consul-dns", section: .consul, kind: .text, standard: "127.0.0.1:8600",
-        help: "Addresses for questions about names below consul., over UDP and TCP; the same holds for them.",
+        help: """
+            Addresses to listen on for DNS queries over UDP and TCP, as IP:PORT separated by commas. Empty \
+            turns DNS off. If this flag is not set and the default port is in use, the server starts without \
+            DNS. The default does not apply under the name etcd or with a zoo.cfg.
+            """,
         emptyMeansNone: true),
     ServerFlag(
         name: "listen-consul-https", section: .consul, kind: .text, standard: "",
-        help: "Addresses for Consul's clients over TLS, HOST:PORT, separated by commas."),
+        help: """
+            Addresses to listen on for Consul's API over HTTPS, as IP:PORT separated by commas. Requires \
+            --consul-cert-file and --consul-key-file. The plain HTTP port stays open unless --listen-consul \
+            is empty.
+            """),
     ServerFlag(
         name: "consul-cert-file", section: .consul, kind: .text, standard: "",
-        help: "Path to the certificate for them. Files are read anew when they change."),
+        help: """
+            Path to the TLS certificate (PEM) for --listen-consul-https. The file is reloaded when it \
+            changes.
+            """),
     ServerFlag(
-        name: "consul-key-file", section: .consul, kind: .text, standard: "", help: "Path to its key."),
+        name: "consul-key-file", section: .consul, kind: .text, standard: "",
+        help: "Path to the private key (PEM) for --consul-cert-file."),
     ServerFlag(
         name: "consul-ca-file", section: .consul, kind: .text, standard: "",
-        help: "Path to the authorities that sign clients' certificates; a client over TLS must have one then."
-    ),
+        help: """
+            Path to the CA certificates (PEM) that verify Consul clients. If set, clients of the HTTPS port \
+            must present a certificate.
+            """),
     ServerFlag(
         name: "consul-datacenter", section: .consul, kind: .text, standard: "dc1",
-        help: "What Consul's clients know this cluster as."),
+        help: "Name of the datacenter that Consul clients see."),
     ServerFlag(
         name: "consul-recursors", section: .consul, kind: .text, standard: "",
-        help:
-            "Name servers to ask for names of other domains, ADDRESS or ADDRESS:PORT, separated by commas, in their order."
-    ),
+        help: """
+            Upstream DNS servers for names outside the consul domain, as IP or IP:PORT separated by commas. \
+            They are tried in order.
+            """),
     ServerFlag(
         name: "consul-script-checks", section: .consul, kind: .choice(["off", "local", "on"]),
         standard: "off",
-        help:
-            "Whether checks may run programs, with the rights of the server: those that its configuration has (local), or also "
-            + "those that clients register (on)."),
+        help: """
+            Which Consul health checks may run scripts: none (off), checks in configuration files (local), \
+            or also checks registered through the HTTP API (on). Scripts run with the server's privileges.
+            """),
     ServerFlag(
         name: "consul-acl", section: .consul, kind: .choice(["off", "allow", "deny"]), standard: "off",
-        help:
-            "Whether Consul's clients need tokens, and what they may do where no rule says anything. Every member must say the "
-            + "same."),
+        help: """
+            Consul ACL mode: off disables ACLs, and allow or deny enables them with that default policy. Use \
+            the same value on every member.
+            """),
     ServerFlag(
         name: "consul-acl-token", section: .consul, kind: .text, standard: "",
-        help:
-            "A secret that may do everything, made where the cluster does not have it yet. Better given by the environment or "
-            + "the configuration file, as others see a command line."),
+        help: """
+            Secret ID of the initial Consul management token, which is created if it does not exist. \
+            Requires --consul-acl=allow or --consul-acl=deny. Prefer the environment variable or the \
+            configuration file, because other users can see the command line.
+            """),
     ServerFlag(
         name: "consul-acl-key-lists", section: .consul, kind: .bool, standard: "false",
-        help: "Whether listing keys takes a right of its own, list."),
+        help: "Require the list permission to list Consul keys, like Consul's enable_key_list_policy."),
     ServerFlag(
         name: "consul-max-body-bytes", section: .consul, kind: .unsigned, standard: "524288",
         help:

@@ -8,21 +8,24 @@ extension RequestLimits {
             ServerFlag(
                 name: "consul-max-request-work", section: .consul, kind: .unsigned,
                 standard: "\(defaults.maxWorkUnits)",
-                help:
-                    "Maximum work of one Consul request or DNS query. A unit is one row of the store, 256 bytes of it, "
-                    + "or 64 steps of a filter."),
+                help: """
+                    Maximum work for one Consul request or DNS query, in units of one row of the store, 256 \
+                    bytes of stored data, or 64 steps of a filter.
+                    """),
             ServerFlag(
                 name: "consul-max-response-bytes", section: .consul, kind: .unsigned,
                 standard: "\(defaults.maxResponseBytes)",
-                help:
-                    "Maximum bytes that one Consul request may load from the store or return. Snapshots are exempt."
-            ),
+                help: """
+                    Maximum number of bytes that one Consul request may load from the store or return. \
+                    Snapshots are exempt.
+                    """),
             ServerFlag(
                 name: "consul-max-queued-requests", section: .consul, kind: .unsigned,
                 standard: "\(defaults.maxQueuedRequests)",
-                help:
-                    "Maximum number of costly Consul reads that wait for a worker thread. Writes and DNS queries may "
-                    + "each queue an eighth of it."),
+                help: """
+                    Maximum number of expensive Consul reads that may wait for a worker thread. The queues \
+                    for writes and for DNS queries each hold an eighth of this number.
+                    """),
         ]
     }
 

@@ -1,134 +1,177 @@
 import CommandSupport
 
 extension ServerFlag.Section {
-    static let auth = Self(title: "Auth")
+    static let auth = Self(title: "etcd authentication")
 }
 
 /// What concerns etcd's clients alone, by etcd's names.
 let etcdFlags: [ServerFlag] = [
     ServerFlag(
         name: "listen-client-urls", section: .member, kind: .urls, standard: "http://localhost:2379",
-        help: "List of URLs to listen on for client traffic: gRPC, JSON, /health, /metrics. "
-            + "unix://NAME is a socket file.", emptyMeansNone: true),
+        help: """
+            URLs to listen on for etcd clients, separated by commas. They serve gRPC, the JSON gateway, \
+            health checks and /metrics. Use unix://PATH for a Unix socket. Empty turns the listener off. If \
+            you set any URL, set --advertise-client-urls too.
+            """,
+        emptyMeansNone: true),
     ServerFlag(
         name: "listen-client-http-urls", section: .member, kind: .urls, standard: "",
-        help: "List of URLs to listen on for client traffic over HTTP only.",
+        help: "URLs to listen on for etcd clients that use HTTP instead of gRPC.",
         standing: .refused(
-            unless: [""], because: "one port serves gRPC and HTTP; a port for HTTP alone is \(later)")),
+            unless: [""],
+            because: "HTTP-only ports are \(later); --listen-client-urls serves gRPC and HTTP")),
     ServerFlag(
         name: "max-txn-ops", section: .member, kind: .unsigned, standard: "128",
-        help: "Maximum number of operations in a transaction."),
+        help: "Maximum number of operations in an etcd transaction."),
     ServerFlag(
         name: "max-request-bytes", section: .member, kind: .unsigned, standard: "1572864",
-        help: "Maximum size of a client request in bytes."),
+        help: "Maximum size of an etcd request, in bytes."),
     ServerFlag(
         name: "max-concurrent-streams", section: .member, kind: .unsigned, standard: "4294967295",
-        help: "Maximum number of streams that a client may have open at a time on one connection."),
+        help: "Maximum number of concurrent gRPC streams on one etcd client connection."),
     ServerFlag(
         name: "grpc-keepalive-min-time", section: .member, kind: .duration, standard: "5s",
-        help: "Minimum interval that a client should wait before pinging the server (0: none)."),
+        help: "Minimum interval that an etcd client must leave between keepalive pings. 0 means no minimum."),
     ServerFlag(
         name: "grpc-keepalive-interval", section: .member, kind: .duration, standard: "2h",
-        help: "Silence of a client after which the server pings it (0: never)."),
+        help: "Idle time after which the server pings an etcd client. 0 turns these pings off."),
     ServerFlag(
         name: "grpc-keepalive-timeout", section: .member, kind: .duration, standard: "20s",
-        help: "Wait for the answer to such a ping before the connection is closed."),
+        help: """
+            Time to wait for an etcd client's response to a keepalive ping before closing the connection.
+            """),
     ServerFlag(
         name: "enable-grpc-gateway", section: .member, kind: .bool, standard: "true",
-        help: "Serve the JSON gateway.",
-        standing: .refused(unless: ["true"], because: "the gateway cannot be switched off yet")),
+        help: "Serve etcd's JSON gateway.",
+        standing: .refused(unless: ["true"], because: "disabling the JSON gateway is not supported yet")),
     ServerFlag(
         name: "enable-v2", section: .member, kind: .bool, standard: "false",
-        help: "Accept requests of etcd's second API.",
+        help: "Serve etcd's v2 API.",
         standing: .accepted(because: noSecondAPI)),
     ServerFlag(
         name: "experimental-enable-v2v3", section: .member, kind: .text, standard: "",
-        help: "Prefix under which the second API is served from the third.",
+        help: "Key prefix under which the v2 API is emulated on the v3 store.",
         standing: .accepted(because: noSecondAPI)),
     ServerFlag(
         name: "advertise-client-urls", section: .cluster, kind: .urls, standard: "http://localhost:2379",
-        help: "List of this member's client URLs to tell clients."),
+        help: """
+            URLs at which etcd clients reach this member, separated by commas. They appear in the member \
+            list.
+            """),
     ServerFlag(
         name: "cert-file", section: .security, kind: .text, standard: "",
-        help:
-            "Path to the server's certificate, for clients that come over TLS. Files are read anew when they change."
-    ),
+        help: """
+            Path to the TLS certificate (PEM) for etcd's https client and metrics URLs. The file is reloaded \
+            when it changes.
+            """),
     ServerFlag(
-        name: "key-file", section: .security, kind: .text, standard: "", help: "Path to the server's key."),
+        name: "key-file", section: .security, kind: .text, standard: "",
+        help: "Path to the private key (PEM) for --cert-file."),
     ServerFlag(
         name: "client-cert-auth", section: .security, kind: .bool, standard: "false",
-        help: "Ask clients for certificates; the common name in one is that of a user."),
+        help: """
+            Require a certificate from etcd clients on https URLs, and use its common name as the etcd user \
+            name. Without --trusted-ca-file, the system's CAs are trusted.
+            """),
     ServerFlag(
         name: "client-cert-file", section: .security, kind: .text, standard: "",
-        help: "Certificate with which the server calls itself when clients must have one.",
+        help: "Path to the client certificate that etcd uses to connect to itself.",
         standing: .accepted(because: neverCallsItself)),
     ServerFlag(
         name: "client-key-file", section: .security, kind: .text, standard: "",
-        help: "Key of that certificate.", standing: .accepted(because: neverCallsItself)),
+        help: "Path to the private key for --client-cert-file.",
+        standing: .accepted(because: neverCallsItself)),
     ServerFlag(
         name: "client-crl-file", section: .security, kind: .text, standard: "",
-        help: "Path to a list of revoked client certificates."),
+        help: "Path to the certificate revocation list (CRL) for etcd client certificates."),
     ServerFlag(
         name: "client-cert-allowed-hostname", section: .security, kind: .text, standard: "",
-        help: "Host names of which a client's certificate must have one, separated by commas."),
+        help: """
+            Allowed host names, separated by commas. An etcd client's certificate must be valid for one of \
+            them.
+            """),
     ServerFlag(
         name: "trusted-ca-file", section: .security, kind: .text, standard: "",
-        help: "Path to the authorities that sign client certificates; clients must have one then."),
+        help: """
+            Path to the CA certificates (PEM) that verify etcd clients. If set, clients of https URLs must \
+            present a certificate.
+            """),
     ServerFlag(
         name: "auto-tls", section: .security, kind: .bool, standard: "false",
-        help: "Encrypt with a certificate that the server makes itself and keeps in DATA-DIR/fixtures/client."
-    ),
+        help: """
+            Use a self-signed certificate for etcd's https client URLs. The certificate is generated and \
+            kept in DATA-DIR/fixtures/client.
+            """),
     ServerFlag(
         name: "cors", section: .security, kind: .text, standard: "*",
-        help: "Origins of pages in browsers that may read answers, separated by commas; * for all."),
+        help: """
+            Origins that may read the etcd API's responses in a browser (CORS), separated by commas. * \
+            allows all origins.
+            """),
     ServerFlag(
         name: "host-whitelist", section: .security, kind: .text, standard: "*",
-        help: "Host names that HTTP requests in the clear may be for, separated by commas; * for all."),
+        help: """
+            Allowed values of the Host header in HTTP requests to the etcd API without TLS, separated by \
+            commas. * allows all hosts.
+            """),
     ServerFlag(
         name: "auth-token", section: .auth, kind: .text, standard: "simple",
-        help:
-            "By which tokens users are known again: simple, or jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,ttl=5m. "
-            + "All members must have the same."),
+        help: """
+            Type of etcd authentication tokens: simple, or jwt with options, as in \
+            jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,ttl=5m. Use the same value on every member.
+            """),
     ServerFlag(
         name: "auth-token-ttl", section: .auth, kind: .unsigned, standard: "300",
-        help: "Seconds without use after which a simple token counts no more."),
+        help: "Time in seconds after which an unused simple token expires."),
     ServerFlag(
         name: "bcrypt-cost", section: .auth, kind: .unsigned, standard: "10",
-        help: "Cost of hashing a password, from 4 to 31; each is twice the one before."),
+        help: """
+            Cost of the bcrypt hashes of etcd passwords, from 4 to 31. Each step doubles the hashing time.
+            """),
     ServerFlag(
         name: "watch-progress-notify-interval", section: .features, kind: .duration, standard: "10m",
-        help: "Time between progress notices to a quiet watcher; 100ms where less is given, 10m for 0.",
+        help: """
+            Interval between progress notifications for idle etcd watches that request them. The minimum is \
+            100ms, and 0 selects the default.
+            """,
         aliases: ["experimental-watch-progress-notify-interval"]),
     ServerFlag(
         name: "enable-distributed-tracing", section: .features, kind: .bool, standard: "false",
-        help: "Send spans of the calls of etcd's clients to an OpenTelemetry collector.",
+        help: "Export traces of etcd requests to an OpenTelemetry collector.",
         aliases: ["experimental-enable-distributed-tracing"]),
     ServerFlag(
         name: "distributed-tracing-address", section: .features, kind: .text, standard: "localhost:4317",
-        help: "Where it listens for OTLP over gRPC, without encryption.",
+        help: """
+            Address (HOST:PORT) of the OpenTelemetry collector. Traces are sent with OTLP over gRPC, without \
+            TLS.
+            """,
         aliases: ["experimental-distributed-tracing-address"]),
     ServerFlag(
         name: "distributed-tracing-service-name", section: .features, kind: .text, standard: "etcd",
-        help: "Name of the service in traces.",
+        help: "Service name in exported traces.",
         aliases: ["experimental-distributed-tracing-service-name"]),
     ServerFlag(
         name: "distributed-tracing-instance-id", section: .features, kind: .text, standard: "",
-        help: "Name of this member in traces.",
+        help: "Instance ID that identifies this member in exported traces.",
         aliases: ["experimental-distributed-tracing-instance-id"]),
     ServerFlag(
         name: "distributed-tracing-sampling-rate", section: .features, kind: .integer, standard: "0",
-        help:
-            "Of a million calls how many are sampled, where the client says nothing of a trace (traceparent).",
+        help: """
+            Number of requests to trace per million. A request with a traceparent header follows the \
+            client's sampling decision instead.
+            """,
         aliases: ["experimental-distributed-tracing-sampling-rate"]),
     ServerFlag(
         name: "listen-metrics-urls", section: .observation, kind: .urls, standard: "",
-        help: "List of further URLs to answer /metrics and /health on."),
+        help: "Additional URLs that serve /metrics and the health checks but no data, separated by commas."),
     ServerFlag(
         name: "metrics", section: .observation, kind: .choice(["basic", "extensive"]), standard: "basic",
-        help: "Level of detail of the metrics.", standing: .accepted(because: "there is one level of detail")),
+        help: "Level of detail of the metrics: basic or extensive.",
+        standing: .accepted(because: "Synod always exports all metrics")),
     ServerFlag(
         name: "enable-pprof", section: .observation, kind: .bool, standard: "false",
-        help: "Serve profiles of the Go runtime.", standing: .accepted(because: "there is no Go runtime")),
+        help: "Serve Go runtime profiles at /debug/pprof.",
+        standing: .accepted(because: "Synod is not a Go program and has no pprof endpoint")),
 ]
 
-private let neverCallsItself = "the server never calls itself"
+private let neverCallsItself = "Synod never connects to its own client port"

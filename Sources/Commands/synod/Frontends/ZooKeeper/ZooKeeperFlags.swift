@@ -8,59 +8,86 @@ extension ServerFlag.Section {
 let zooKeeperFlags: [ServerFlag] = [
     ServerFlag(
         name: "listen-zookeeper", section: .zooKeeper, kind: .text, standard: "127.0.0.1:2181",
-        help:
-            "Addresses for ZooKeeper's clients, HOST:PORT, separated by commas; empty for none. The standard one is "
-            + "passed over where somebody else has it, and under the name etcd.", emptyMeansNone: true),
+        help: """
+            Addresses to listen on for ZooKeeper clients, as IP:PORT separated by commas. Empty turns the \
+            listener off. If this flag is not set and the default port is in use, the server starts without \
+            it, unless --apis lists zookeeper. The default does not apply under the name etcd.
+            """,
+        emptyMeansNone: true),
     ServerFlag(
         name: "zookeeper-tick-time", section: .zooKeeper, kind: .unsigned, standard: "2000",
-        help: "Milliseconds of a tick: sessions last from 2 to 20 of them, as their clients wish."),
+        help: """
+            Length of a ZooKeeper tick in milliseconds (tickTime). By default, clients may request session \
+            timeouts from 2 to 20 ticks.
+            """),
     ServerFlag(
         name: "zookeeper-min-session-timeout", section: .zooKeeper, kind: .unsigned, standard: "0",
-        help: "Least milliseconds of a session; 0 for 2 ticks."),
+        help: "Minimum ZooKeeper session timeout in milliseconds (minSessionTimeout). 0 means 2 ticks."),
     ServerFlag(
         name: "zookeeper-max-session-timeout", section: .zooKeeper, kind: .unsigned, standard: "0",
-        help: "Most milliseconds of a session; 0 for 20 ticks."),
+        help: "Maximum ZooKeeper session timeout in milliseconds (maxSessionTimeout). 0 means 20 ticks."),
     ServerFlag(
         name: "zookeeper-max-client-connections", section: .zooKeeper, kind: .unsigned, standard: "0",
-        help: "Connections that one address may have open; 0 for no limit."),
+        help: """
+            Maximum number of ZooKeeper connections from one IP address (maxClientCnxns). With 0, only \
+            --max-connections-per-address applies.
+            """),
     ServerFlag(
         name: "zookeeper-max-request-bytes", section: .zooKeeper, kind: .unsigned, standard: "1048575",
-        help: "Largest request, which Apache's server calls jute.maxbuffer."),
+        help: "Maximum size of a ZooKeeper request in bytes (jute.maxbuffer)."),
     ServerFlag(
         name: "zookeeper-max-answer-bytes", section: .zooKeeper, kind: .unsigned, standard: "0",
-        help:
-            "Largest answer; a longer one, such as the names of very many children, is an error instead (0: no limit). A "
-            + "Java client closes its connection at an answer beyond its own jute.maxbuffer, and asks again."),
+        help: """
+            Maximum size of a ZooKeeper response in bytes. A larger response, such as a long list of \
+            children, is replaced by an error. This keeps Java clients from disconnecting and retrying when \
+            a response exceeds their jute.maxbuffer. 0 means no limit.
+            """),
     ServerFlag(
         name: "zookeeper-4lw-whitelist", section: .zooKeeper, kind: .text, standard: "srvr",
-        help: "Four-letter words that are answered, separated by commas; * for all.", emptyMeansNone: true),
+        help: """
+            ZooKeeper four-letter commands to allow, separated by commas (4lw.commands.whitelist). * allows \
+            all commands.
+            """,
+        emptyMeansNone: true),
     ServerFlag(
         name: "zookeeper-enforce-quota", section: .zooKeeper, kind: .bool, standard: "false",
-        help: "Refuse what goes beyond the hard limit of a quota."),
+        help: "Reject ZooKeeper writes that would exceed a hard quota (enforceQuota)."),
     ServerFlag(
         name: "zookeeper-read-only", section: .zooKeeper, kind: .bool, standard: "false",
-        help:
-            "While there is no quorum, serve what this member has applied to clients that ask for such a server, which "
-            + "ZooKeeper calls readonlymode.enabled."),
+        help: """
+            While this member has no quorum, serve possibly stale reads to ZooKeeper clients that allow \
+            read-only mode (readonlymode.enabled).
+            """),
     ServerFlag(
         name: "zookeeper-reconfig", section: .zooKeeper, kind: .bool, standard: "false",
-        help:
-            "Let clients change who the members are, which ZooKeeper calls reconfigEnabled: whoever may write "
-            + "/zookeeper/config, which is the superuser unless somebody has changed that."),
+        help: """
+            Allow membership changes with ZooKeeper's reconfig command (reconfigEnabled). The client needs \
+            write permission on /zookeeper/config, which by default only a superuser has.
+            """),
     ServerFlag(
         name: "zookeeper-mirror", section: .zooKeeper, kind: .text, standard: "",
-        help:
-            "Prefix behind which etcd's clients find the nodes that anybody may read as keys, at the same revisions; off "
-            + "takes them away. Empty leaves it as it is."),
+        help: """
+            Key prefix under which world-readable znodes are mirrored as etcd keys, at the same revisions. \
+            The value off removes the mirror, and an empty value keeps the cluster's current setting.
+            """),
     ServerFlag(
         name: "zookeeper-super-digest", section: .zooKeeper, kind: .text, standard: "",
-        help: "Whom no access list binds, as user:base64(sha1(user:password))."),
+        help: """
+            Credentials of the ZooKeeper superuser, who bypasses all ACLs, as \
+            NAME:base64(sha1(NAME:PASSWORD)). Prefer the environment variable or the configuration file, \
+            because other users can see the command line.
+            """),
     ServerFlag(
         name: "zookeeper-admin-address", section: .zooKeeper, kind: .text, standard: "",
-        help:
-            "Addresses, HOST:PORT, on which /commands and /metrics are answered over HTTP as ZooKeeper's admin server "
-            + "does.", emptyMeansNone: true),
+        help: """
+            Addresses to listen on for ZooKeeper's AdminServer, as IP:PORT separated by commas. It serves \
+            /commands and /metrics over HTTP, without TLS or authentication.
+            """,
+        emptyMeansNone: true),
     ServerFlag(
         name: "zookeeper-metrics-address", section: .zooKeeper, kind: .text, standard: "",
-        help: "The same for /metrics alone, as ZooKeeper's provider for Prometheus does."),
+        help: """
+            Addresses that serve ZooKeeper's Prometheus metrics at /metrics, as IP:PORT separated by commas. \
+            They have no TLS or authentication.
+            """),
 ]

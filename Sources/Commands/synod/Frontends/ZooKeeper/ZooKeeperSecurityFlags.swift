@@ -4,48 +4,77 @@ import CommandSupport
 let zooKeeperSecurityFlags: [ServerFlag] = [
     ServerFlag(
         name: "listen-zookeeper-secure", section: .zooKeeper, kind: .text, standard: "",
-        help: "Addresses for ZooKeeper's clients over TLS, HOST:PORT, separated by commas."),
+        help: """
+            Addresses to listen on for ZooKeeper clients over TLS, as IP:PORT separated by commas. Requires \
+            --zookeeper-key-store. The plaintext port stays open unless --listen-zookeeper is empty.
+            """),
     ServerFlag(
         name: "zookeeper-port-unification", section: .zooKeeper, kind: .bool, standard: "false",
-        help: "Serve clients that begin with TLS on the addresses of --listen-zookeeper too."),
+        help: """
+            Accept both TLS and plaintext connections on the addresses of --listen-zookeeper \
+            (client.portUnification).
+            """),
     ServerFlag(
         name: "zookeeper-key-store", section: .zooKeeper, kind: .text, standard: "",
-        help:
-            "File with the server's certificate, those that vouch for it, and its key, as PEM or PKCS #12. It is read anew "
-            + "when it changes, as the next one is."),
+        help: """
+            Path to the key store (PEM or PKCS #12) with the server's certificate chain and private key for \
+            ZooKeeper clients. The file is reloaded when it changes.
+            """),
     ServerFlag(
         name: "zookeeper-key-store-password", section: .zooKeeper, kind: .text, standard: "",
-        help: "Its password. Others see a command line, and not the environment."),
+        help: """
+            Password for --zookeeper-key-store. Prefer the environment variable or the configuration file, \
+            because other users can see the command line.
+            """),
     ServerFlag(
         name: "zookeeper-trust-store", section: .zooKeeper, kind: .text, standard: "",
-        help: "File with the certificates of those who sign the clients'."),
+        help: """
+            Path to the trust store (PEM or PKCS #12) with the CA certificates that verify ZooKeeper \
+            clients. The file is reloaded when it changes.
+            """),
     ServerFlag(
         name: "zookeeper-trust-store-password", section: .zooKeeper, kind: .text, standard: "",
-        help: "Its password."),
+        help: """
+            Password for --zookeeper-trust-store. Prefer the environment variable or the configuration file, \
+            because other users can see the command line.
+            """),
     ServerFlag(
         name: "zookeeper-client-auth", section: .zooKeeper, kind: .choice(["need", "want", "none"]),
         standard: "need",
-        help: "Whether a client over TLS must have a certificate, may have one, or is not asked."),
+        help: """
+            Whether a certificate from ZooKeeper's TLS clients is required (need), optional (want) or not \
+            requested (none).
+            """),
     ServerFlag(
         name: "zookeeper-tls-versions", section: .zooKeeper, kind: .text, standard: "TLSv1.2,TLSv1.3",
-        help: "Versions of TLS that are spoken, without gaps."),
+        help: "TLS versions for ZooKeeper clients, separated by commas: TLSv1.2, TLSv1.3 or both."),
     ServerFlag(
         name: "zookeeper-cipher-suites", section: .zooKeeper, kind: .text, standard: "",
-        help: "Cipher suites before TLS 1.3, by their standard names; empty for those that are thought safe."),
+        help: """
+            TLS cipher suites for ZooKeeper clients, as IANA names separated by commas. Empty selects secure \
+            defaults. A TLS version with no suite in the list is disabled. Individual TLS 1.3 suites cannot \
+            be disabled.
+            """),
     ServerFlag(
         name: "zookeeper-x509-super-user", section: .zooKeeper, kind: .text, standard: "",
-        help: "Name in the certificate of whom no access list binds, as whoAmI shows it."),
+        help: "Certificate subject, such as CN=admin, of a ZooKeeper superuser, who bypasses all ACLs."),
     ServerFlag(
         name: "zookeeper-login-file", section: .zooKeeper, kind: .text, standard: "",
-        help:
-            "File with the users who may prove by SASL (DIGEST-MD5) who they are, in the form that Java has for it "
-            + "(java.security.auth.login.config)."),
+        help: """
+            Path to the JAAS file with the users and passwords for ZooKeeper's SASL (DIGEST-MD5) \
+            authentication (java.security.auth.login.config).
+            """),
     ServerFlag(
         name: "zookeeper-super-user", section: .zooKeeper, kind: .text, standard: "",
-        help: "One of them, whom no access list binds."),
+        help: """
+            Name of the SASL user in --zookeeper-login-file who is a ZooKeeper superuser and bypasses all \
+            ACLs.
+            """),
     ServerFlag(
         name: "zookeeper-required-schemes", section: .zooKeeper, kind: .text, standard: "",
-        help:
-            "Schemes of which a client must have used one before it may ask for anything: sasl, x509, digest, separated by "
-            + "commas."),
+        help: """
+            Authentication schemes, separated by commas: sasl, x509 or digest. A ZooKeeper client must \
+            authenticate with one of them before any other request. The digest scheme accepts any password, \
+            so it does not keep clients out.
+            """),
 ]
