@@ -54,8 +54,8 @@ final class Environment: @unchecked Sendable {
 
     /// An older copy would do harm, since the log beside it has gone on.
     static let whatToDo =
-        "put back the data directory as it was when the member last stopped; without it the member is lost, see "
-        + "\"A lost disk\" in docs/operations"
+        "restore the data directory as it was when the member last stopped, or replace the member. "
+        + "See \"A lost disk\" in docs/operations/README.md"
 
     /// Makes an empty store in `directory`, durable unless told otherwise.
     static func create(in directory: String, _ options: LMDBStore.Options) throws {
@@ -101,7 +101,7 @@ final class Environment: @unchecked Sendable {
             switch errno {
             case EINTR: continue
             case EOPNOTSUPP, ENOSYS: return
-            default: throw StoreError(system: "setting room aside for", path)
+            default: throw StoreError(system: "reserving disk space for", path)
             }
         }
     }
@@ -112,7 +112,7 @@ final class Environment: @unchecked Sendable {
         var size = mapBytes ?? dataBytesInMemory
         while true {
             var environment: OpaquePointer?
-            try check(mdb_env_create(&environment), "making an environment")
+            try check(mdb_env_create(&environment), "creating the LMDB environment")
             mdb_env_set_maxdbs(environment, UInt32(StoreTable.allCases.count + 1))
             mdb_env_set_maxreaders(environment, readers)
             mdb_env_set_mapsize(environment, size)
@@ -155,7 +155,8 @@ final class Environment: @unchecked Sendable {
             try names.map { name, _ in
                 var database: MDB_dbi = 0
                 try check(
-                    mdb_dbi_open(transaction, name, UInt32(MDB_CREATE), &database), "making the table \(name)"
+                    mdb_dbi_open(transaction, name, UInt32(MDB_CREATE), &database),
+                    "creating the table \(name)"
                 )
                 return database
             }
@@ -213,7 +214,7 @@ final class Environment: @unchecked Sendable {
         var status = stat()
         guard fstat(file, &status) == 0 else { throw StoreError(system: "reading", data) }
         guard UInt64(status.st_size) >= point.dataBytes, point.meta.pageBytes == getpagesize() else {
-            throw StoreError(.damaged, "\(data) is cut short: \(whatToDo)")
+            throw StoreError(.damaged, "\(data) is truncated: \(whatToDo)")
         }
         // The library takes a page for what it should be, and would look for rows anywhere.
         for root in point.meta.roots {
@@ -237,7 +238,7 @@ final class Environment: @unchecked Sendable {
     func holdPoint() throws -> HeldView {
         let view = try holdLatest()
         guard view.number == pointFile.point?.meta.transaction else {
-            throw StoreError(.damaged, "the store does not open at its point")
+            throw StoreError(.damaged, "cannot open the store at its last flush")
         }
         return view
     }
@@ -249,7 +250,8 @@ final class Environment: @unchecked Sendable {
             let offset = Int(view.number % 2) * pageBytes
             let bytes = try Self.read(descriptor, MetaPage.bytes, at: offset, StoreDirectory.dataName)
             guard let meta = MetaPage(bytes), meta.transaction == view.number else {
-                throw StoreError(.damaged, "the meta page of transaction \(view.number) is not in its place")
+                throw StoreError(
+                    .damaged, "the meta page of transaction \(view.number) is not at the expected position")
             }
             return HeldView(self, view, meta, dataBytes: try Self.dataBytes(descriptor, meta))
         } catch {

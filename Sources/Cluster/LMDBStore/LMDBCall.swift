@@ -10,7 +10,7 @@ extension StoreError {
         case ENOSPC, EDQUOT, EFBIG:
             self.init(.full, "\(call): the disk is full")
         case MDB_MAP_FULL:
-            self.init(.full, "\(call): the store has reached the size that it may have in memory")
+            self.init(.full, "\(call): the store has reached the size limit of its memory map")
         case MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_INVALID, MDB_VERSION_MISMATCH:
             self.init(.damaged, "\(call): \(String(cString: mdb_strerror(code))): \(Environment.whatToDo)")
         default:
@@ -56,7 +56,7 @@ extension MDB_val {
 
     /// The eight bytes that name a namespace of long keys.
     func namespace() throws -> UInt64 {
-        guard mv_size == 8 else { throw StoreError(.damaged, "a long key does not lead on") }
+        guard mv_size == 8 else { throw StoreError(.damaged, "the index of long keys has an invalid entry") }
         return UInt64(bigEndian: mv_data.loadUnaligned(as: UInt64.self))
     }
 }

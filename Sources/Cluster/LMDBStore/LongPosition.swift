@@ -118,7 +118,7 @@ final class LongPosition {
                     "seeking a long key")
             }
             guard isThere, LongKeys.belongs(entry, to: namespace) else {
-                throw StoreError(.damaged, "a long key leads to nothing")
+                throw StoreError(.damaged, "the index of long keys points to a missing entry")
             }
             return (entry, stored)
         }

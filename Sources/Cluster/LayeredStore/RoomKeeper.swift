@@ -32,7 +32,7 @@ final class RoomKeeper: Sendable {
             wanted += 2 * layer.amount.contentBytes + min(layer.amount.versions * Self.pageBytes, used)
         }
         if let limit = file.byteLimit, grows, used + wanted > limit {
-            throw StoreError(.full, "writing: the store has reached the size that it may have in memory")
+            throw StoreError(.full, "writing: the store has reached the size limit of its memory map")
         }
         guard file.isSpaceLow || wanted >= promised.load(ordering: .relaxed) + Self.step else { return }
         if file.setRoomAside(for: wanted) { promised.store(wanted, ordering: .relaxed) }

@@ -101,7 +101,9 @@ public final class Server: CoordinationService, @unchecked Sendable {
         let report = Reporter(from: options.logThreshold, log: options.log)
         let listenURLs = try options.listenPeerURLs.map { try PeerURL($0) }
         if options.peerEncryption == nil, let url = listenURLs.first(where: \.isSecure) {
-            throw ServerError(.badOptions, "\(url): there is no certificate for peers")
+            throw ServerError(
+                .badOptions,
+                "cannot listen for peers on \(url): https needs a peer certificate (see --peer-cert-file)")
         }
         let directory = try DataDirectory.open(options.dataDirectory)
         self.directory = directory

@@ -52,7 +52,7 @@ public final class DataDirectory: @unchecked Sendable {
             guard owner.clusterID == identity.clusterID, owner.memberID == identity.memberID else {
                 throw DataDirectoryError(
                     .foreign,
-                    "\(path) belongs to \(owner), not to \(identity): use the directory of that member")
+                    "\(path) belongs to \(owner), not to \(identity): use this member's own data directory")
             }
             return
         }
@@ -146,7 +146,7 @@ public final class DataDirectory: @unchecked Sendable {
             let process = String(decoding: holder.prefix(max(0, count)).prefix { $0 > 32 }, as: UTF8.self)
             throw DataDirectoryError(
                 .inUse,
-                "\(path) is in use by process \(process): stop that one or choose another data directory")
+                "\(path) is in use by process \(process): stop that process or choose another data directory")
         }
         // For the message above only; the lock itself ends with the process.
         let line = Array("\(getpid())\n".utf8)

@@ -83,9 +83,11 @@ extension DataDirectory.Identity {
     init(decoding bytes: [UInt8], path: String) throws {
         let damaged = DataDirectoryError(
             .damaged,
-            "\(path) is damaged. It says whose this directory is and which promises it may have to keep: put "
-                + "the file back as it was. Do not start the member with another directory under its name; see "
-                + "\"A lost disk\" in docs/operations")
+            """
+            \(path) is damaged. This file identifies the member that owns the data directory. Restore it \
+            unchanged, or replace the member; do not start the same member with another directory. See "A \
+            lost disk" in docs/operations/README.md
+            """)
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map {
             $0.split(separator: " ")
         }
@@ -96,7 +98,7 @@ extension DataDirectory.Identity {
         else { throw damaged }
         guard format <= Self.newestFormat else {
             throw DataDirectoryError(
-                .foreign, "\(path) has format \(format), which a newer version of this program wrote")
+                .foreign, "\(path) has format \(format), which needs a newer version of synod")
         }
         guard let cluster = number("cluster"), let member = number("member") else { throw damaged }
         self.init(clusterID: cluster, memberID: member, disk: number("disk") ?? 0)

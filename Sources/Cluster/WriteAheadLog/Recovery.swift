@@ -87,9 +87,9 @@ extension WriteAheadLog {
                 throw WriteAheadLogError(
                     .missingSegment,
                     """
-                    the log is damaged: segment \(LogFileName.segment(last.number + 1)) is missing from \
-                    \(directory), though later ones are there. Put the file back; without it the member is lost, \
-                    see "A lost disk" in docs/operations
+                    the WAL is damaged: segment \(LogFileName.segment(last.number + 1)) is missing from \
+                    \(directory), but later segments exist. Restore the file, or replace the member. See "A \
+                    lost disk" in docs/operations/README.md
                     """)
             }
             let block = try LogFile(path, in: options.files).contents(SegmentHeader.bytes)
@@ -97,7 +97,7 @@ extension WriteAheadLog {
             let header = try SegmentHeader(UnsafeRawBufferPointer(block), file: path)
             guard header.identity == options.identity else {
                 throw WriteAheadLogError(
-                    .foreign, "\(path) belongs to the log of another member or cluster")
+                    .foreign, "\(path) belongs to the WAL of another member or cluster")
             }
             guard header.number == number else {
                 throw WriteAheadLogError(
@@ -140,7 +140,8 @@ extension WriteAheadLog {
         case .damaged(let proof):
             throw WriteAheadLogError.damaged(
                 path, at: walk.end,
-                "record \(segment.nextRecord), which byte \(proof) shows to have been durable, cannot be read"
+                "record \(segment.nextRecord) cannot be read, although byte \(proof) shows that it "
+                    + "was fsynced"
             )
         }
         try segment.resume(behind: walk, options: options)

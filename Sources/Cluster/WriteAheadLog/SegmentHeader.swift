@@ -65,16 +65,16 @@ struct SegmentHeader: Hashable {
     /// Reads the block at the start of `bytes`; throws when it is damaged, or foreign to this program.
     init(_ bytes: UnsafeRawBufferPointer, file: String) throws(WriteAheadLogError) {
         guard bytes.count >= Self.bytes else {
-            throw .damaged(file, at: 0, "the header is cut short")
+            throw .damaged(file, at: 0, "the header is truncated")
         }
         check = CRC32C.check(UnsafeRawBufferPointer(rebasing: bytes[..<(Self.bytes - 4)]))
         guard bytes.littleEndian(UInt32.self, at: Self.bytes - 4) == check else {
-            throw .damaged(file, at: 0, "the header's check is wrong")
+            throw .damaged(file, at: 0, "the header's checksum does not match")
         }
         let format = bytes.littleEndian(UInt32.self, at: 8)
         guard bytes.littleEndian(UInt64.self, at: 0) == Self.magic, 1...Self.format ~= format else {
             throw WriteAheadLogError(
-                .foreign, "\(file) is not a segment that this version can read (format \(format))")
+                .foreign, "\(file) is not a WAL segment that this version can read (format \(format))")
         }
         number = bytes.littleEndian(UInt64.self, at: 16)
         firstRecord = bytes.littleEndian(UInt64.self, at: 24)

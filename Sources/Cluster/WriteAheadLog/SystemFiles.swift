@@ -201,7 +201,7 @@ final class SystemFile: OpenFile {
 
     func reserve(_ range: Range<Int>) throws(FileError) {
         while linux_reserve(descriptor, off_t(range.lowerBound), off_t(range.count)) != 0 {
-            guard errno == EINTR else { throw FileError("reserve room in", path, errno) }
+            guard errno == EINTR else { throw FileError("reserve disk space for", path, errno) }
         }
     }
 

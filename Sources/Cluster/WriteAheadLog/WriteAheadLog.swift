@@ -221,7 +221,7 @@ public final class WriteAheadLog: @unchecked Sendable {
             try? synchronize()
         }
         supply.close()
-        failure = WriteAheadLogError(.failed, "the log is closed")
+        failure = WriteAheadLogError(.failed, "the WAL is closed")
     }
 
     /// Waits until files asked for are prepared and files not needed are gone, as far as there is room; does

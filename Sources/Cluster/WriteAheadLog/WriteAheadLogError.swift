@@ -27,9 +27,9 @@ public struct WriteAheadLogError: Error, Hashable, Sendable, CustomStringConvert
         WriteAheadLogError(
             .damaged,
             """
-            the log is damaged: \(what) in \(file) at byte \(offset). Promises that this member made may be \
-            lost, so it does not start. Put back the data directory as it was when the member last stopped; \
-            without it the member is lost, see "A lost disk" in docs/operations
+            the WAL is damaged in \(file) at byte \(offset): \(what). The member cannot start because it may \
+            have lost votes. Restore the data directory as it was when the member last stopped, or replace \
+            the member. See "A lost disk" in docs/operations/README.md
             """)
     }
 }

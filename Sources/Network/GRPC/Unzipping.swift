@@ -9,7 +9,7 @@ enum Unzipping {
         let headerOfGzip: Int32 = 16
         let size = Int32(MemoryLayout<z_stream>.size)
         guard inflateInit2_(&stream, windowBits + headerOfGzip, ZLIB_VERSION, size) == Z_OK else {
-            throw .unreadable("zlib has no memory")
+            throw .unreadable("zlib is out of memory")
         }
         defer { inflateEnd(&stream) }
         stream.next_in = UnsafeMutablePointer(mutating: bytes.bindMemory(to: UInt8.self).baseAddress)
@@ -28,7 +28,7 @@ enum Unzipping {
             whole += piece
             guard whole.count <= limit else { throw .messageTooLarge(whole.count, limit: limit) }
         }
-        guard result == Z_STREAM_END else { throw .unreadable("it is not gzip, or not whole") }
+        guard result == Z_STREAM_END else { throw .unreadable("invalid or truncated gzip data") }
         return whole
     }
 }

@@ -2,11 +2,12 @@ import Listening
 
 extension MetricsText {
     private static let limitHelp: [String: String] = [
-        "synod_client_connections": "Open client connections over all listeners.",
+        "synod_client_connections": "Number of open client connections across all listeners.",
         "synod_client_buffered_bytes":
-            "Bytes of buffered requests and unread responses over all connections.",
-        "synod_limit": "The value of a resource limit. The label is the name of its flag.",
-        "synod_limit_exceeded_total": "Connections and queries that a resource limit has refused or closed.",
+            "Bytes of buffered requests and unread responses across all client connections.",
+        "synod_limit": "Configured value of each resource limit, by flag name: a count, bytes or seconds.",
+        "synod_limit_exceeded_total":
+            "Total connections, requests and DNS queries refused or closed by a resource limit, by flag name.",
     ]
 
     /// The metrics of the resource limits, as text to append to a page.

@@ -32,7 +32,7 @@ package final class Pages: HTTPRequests {
 
     package func onEnd(of head: HTTPRequestHead) {
         answer(head).assumeIsolated().whenComplete { [connection] result in
-            let page = (try? result.get()) ?? Page(.internalServerError, text: "The page cannot be made.\n")
+            let page = (try? result.get()) ?? Page(.internalServerError, text: "Cannot generate the page.\n")
             connection.respond(page.status, page.body, type: page.type, extra: page.headers)
         }
     }

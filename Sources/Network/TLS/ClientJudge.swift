@@ -17,7 +17,7 @@ final class ClientJudge: @unchecked Sendable {
         let bytes = try StoreContent.bytes(of: path)
         revoked = Self.list(in: bytes)
         guard revoked != nil else {
-            throw TLSFailure(description: "\(path): there is no list of revoked certificates in it")
+            throw TLSFailure(description: "\(path) contains no certificate revocation list (CRL)")
         }
     }
 
@@ -50,11 +50,12 @@ final class ClientJudge: @unchecked Sendable {
             let name = CertificateSubject.commonName(of: parsed) ?? ""
             guard commonNames.contains(name) else {
                 return
-                    "its certificate is that of \"\(name)\", not of \(commonNames.joined(separator: " or "))"
+                    "its certificate has the common name \"\(name)\", not "
+                    + "\(commonNames.joined(separator: " or "))"
             }
         }
         guard !hostNames.isEmpty else { return nil }
         let hasName = hostNames.contains { X509_check_host(parsed, $0, $0.utf8.count, 0, nil) == 1 }
-        return hasName ? nil : "its certificate is not for \(hostNames.joined(separator: " or "))"
+        return hasName ? nil : "its certificate is not valid for \(hostNames.joined(separator: " or "))"
     }
 }

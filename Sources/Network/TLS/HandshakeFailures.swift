@@ -23,7 +23,7 @@ final class HandshakeFailures: Sendable {
         -> String
     {
         let words = reason(of: error)
-        if words.contains("wrong version number") { return "it does not speak TLS (\(words))" }
+        if words.contains("wrong version number") { return "the other side does not use TLS (\(words))" }
         guard let bytes = try? encryption.peerCertificate?.toDERBytes(),
             let certificate = RefusedCertificate(bytes)
         else { return words }
@@ -58,7 +58,7 @@ final class HandshakeFailures: Sendable {
             return state.passedOver
         }
         guard let passedOver else { return }
-        let others = passedOver == 0 ? "" : ", as with \(passedOver) others before"
-        notice("no encryption with \(client?.ipAddress ?? "a client")\(others): \(reason)")
+        let others = passedOver == 0 ? "" : " (\(passedOver) earlier failures not logged)"
+        notice("TLS handshake with \(client?.ipAddress ?? "a client") failed\(others): \(reason)")
     }
 }

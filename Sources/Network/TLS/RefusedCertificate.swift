@@ -26,18 +26,18 @@ struct RefusedCertificate: ~Copyable {
     func fault(for use: Use) -> String {
         let whose = "its certificate (\(Self.text(ofName: X509_get_subject_name(parsed))))"
         let (begin, end) = (X509_get0_notBefore(parsed), X509_get0_notAfter(parsed))
-        if X509_cmp_current_time(end) < 0 { return "\(whose) has expired on \(Self.text(ofTime: end))" }
+        if X509_cmp_current_time(end) < 0 { return "\(whose) expired on \(Self.text(ofTime: end))" }
         if X509_cmp_current_time(begin) > 0 {
             return "\(whose) is not valid before \(Self.text(ofTime: begin))"
         }
         if X509_check_purpose(parsed, use == .server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT, 0)
             != 1
         {
-            return "\(whose) is for another use: its key usage does not allow \(use)Auth"
+            return "\(whose) has the wrong key usage: it does not allow \(use)Auth"
         }
         return
-            "\(whose) is signed by \(Self.text(ofName: X509_get_issuer_name(parsed))), an unknown authority here "
-            + "or one whose own certificate is not valid"
+            "\(whose) is signed by \(Self.text(ofName: X509_get_issuer_name(parsed))), which is not a "
+            + "trusted CA or has an invalid CA certificate"
     }
 
     /// For which names and addresses it is.

@@ -20,7 +20,9 @@ struct SelfSigned: Sendable {
     init(names: [String], years: Int, keepingIn folder: String?) throws(TLSFailure) {
         defer { ERR_clear_error() }
         func must<Value>(_ value: Value?) throws(TLSFailure) -> Value {
-            guard let value else { throw TLSFailure(description: "libcrypto cannot make a certificate") }
+            guard let value else {
+                throw TLSFailure(description: "libcrypto cannot generate a self-signed certificate")
+            }
             return value
         }
         func must(_ result: Int32) throws(TLSFailure) { _ = try must(result > 0 ? result : nil) }
@@ -70,7 +72,9 @@ struct SelfSigned: Sendable {
                 bytes: try must(PKCS12Store.encoded { i2d_X509(paper, $0) }), format: .der)
             key = try NIOSSLPrivateKey(
                 bytes: try must(PKCS12Store.encoded { i2d_PrivateKey(pair, $0) }), format: .der)
-        } catch { throw TLSFailure(description: "the certificate that was made cannot be used (\(error))") }
+        } catch {
+            throw TLSFailure(description: "cannot use the generated self-signed certificate (\(error))")
+        }
     }
 
     /// Makes the folders on the way.

@@ -12,27 +12,30 @@ struct StoreContent {
         func fail(_ reason: String) -> TLSFailure { TLSFailure(description: "\(store.path): \(reason)") }
         if Self.isJavaKeyStore(bytes) {
             throw fail(
-                "this is a Java keystore (JKS), which only Java reads: keytool -importkeystore -srckeystore \(store.path) "
-                    + "-destkeystore \(Self.converted(store.path)) -deststoretype PKCS12 makes one that can be read"
+                """
+                Java keystores (JKS) are not supported. Convert the file to PKCS #12 with: keytool \
+                -importkeystore -srckeystore \(store.path) -destkeystore \(Self.converted(store.path)) \
+                -deststoretype PKCS12
+                """
             )
         }
         if Self.isPEM(bytes) {
             guard let certificates = try? NIOSSLCertificate.fromPEMBytes(bytes), !certificates.isEmpty else {
-                throw fail("there is no certificate in it that can be read")
+                throw fail("the file contains no readable certificate")
             }
             self.certificates = certificates
             guard Self.hasKey(bytes) else { return }
             key = try? NIOSSLPrivateKey(bytes: bytes, format: .pem) { $0(store.password.utf8) }
-            if key == nil { throw fail("its key cannot be read, or its password is another") }
+            if key == nil { throw fail("the private key cannot be read, or the password is wrong") }
         } else {
             guard let content = PKCS12Store(bytes, password: store.password) else {
-                throw fail("it is neither PEM nor PKCS #12, or its password is another")
+                throw fail("the file is neither PEM nor PKCS #12, or the password is wrong")
             }
             do {
                 certificates = try content.certificates.map { try NIOSSLCertificate(bytes: $0, format: .der) }
                 key = try content.key.map { try NIOSSLPrivateKey(bytes: $0, format: .der) }
-            } catch { throw fail("what is in it cannot be read") }
-            if certificates.isEmpty { throw fail("there is no certificate in it") }
+            } catch { throw fail("the contents of the file cannot be parsed") }
+            if certificates.isEmpty { throw fail("the file contains no certificate") }
         }
     }
 
@@ -45,7 +48,7 @@ struct StoreContent {
         else {
             throw TLSFailure(
                 description:
-                    "\(store.path): there is no private key in it that can be read, or its password is another"
+                    "\(store.path): the file contains no readable private key, or the password is wrong"
             )
         }
         return key

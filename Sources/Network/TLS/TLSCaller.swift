@@ -30,14 +30,16 @@ public final class TLSCaller: Sendable {
             }
             guard let key = other ?? content.key else {
                 throw TLSFailure(
-                    description: "\(certificate): there is no private key beside the certificate")
+                    description: "\(certificate): the file contains no private key, and no key file was given"
+                )
             }
             configuration.certificateChain = content.certificates.map { .certificate($0) }
             configuration.privateKey = .privateKey(key)
         }
         do { context = try NIOSSLContext(configuration: configuration) } catch {
             throw TLSFailure(
-                description: "\(certificate ?? ""): the key is not that of the certificate (\(error))")
+                description: "\(certificate ?? ""): the private key does not match the certificate (\(error))"
+            )
         }
     }
 

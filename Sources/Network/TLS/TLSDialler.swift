@@ -47,7 +47,7 @@ final class FailureTranslator: ChannelInboundHandler {
             context.fireErrorCaught(TLSFailure(description: "the connection was closed"))
         case is NIOSSLError, is BoringSSLError, is NIOSSLExtraError:
             let reason = HandshakeFailures.reason(of: error, in: encryption, wanting: host)
-            context.fireErrorCaught(TLSFailure(description: "no encryption: \(reason)"))
+            context.fireErrorCaught(TLSFailure(description: "TLS error: \(reason)"))
         default: context.fireErrorCaught(error)
         }
     }

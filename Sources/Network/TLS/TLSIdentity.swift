@@ -70,7 +70,7 @@ final class TLSIdentity: Sendable {
                 return (state.context, judge, nil)
             } catch { return (state.context, state.judge, error) }
         }
-        if let failure { notice("\(failure); new connections go on with the certificates of before") }
+        if let failure { notice("\(failure); new connections keep using the previous certificates") }
         return (context, judge)
     }
 
@@ -94,7 +94,7 @@ final class TLSIdentity: Sendable {
             let content = try StoreContent(store)
             guard let key = try other.map(StoreContent.key) ?? content.key else {
                 throw TLSFailure(
-                    description: "\(store.path): there is no private key beside the certificate")
+                    description: "\(store.path): the file contains no private key, and no key file was given")
             }
             return (content.certificates, key)
         }
@@ -137,7 +137,8 @@ final class TLSIdentity: Sendable {
         }
         do { return try NIOSSLContext(configuration: configuration) } catch {
             throw TLSFailure(
-                description: "\(settings.files.last ?? ""): the key is not that of the certificate (\(error))"
+                description:
+                    "\(settings.files.last ?? ""): the private key does not match the certificate (\(error))"
             )
         }
     }

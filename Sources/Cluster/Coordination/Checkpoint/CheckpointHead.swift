@@ -117,7 +117,7 @@ public struct CheckpointHead: Hashable, Sendable {
             guard format == Self.currentFormat else {
                 throw CheckpointError(
                     .unknown,
-                    "a checkpoint of format \(format), where this program knows format \(Self.currentFormat): "
+                    "a checkpoint of format \(format), but this version of synod reads format \(Self.currentFormat): "
                         + Self.advice)
             }
             slot = try decoder.number()
@@ -136,7 +136,7 @@ public struct CheckpointHead: Hashable, Sendable {
 
     private static let advice = "use the version of synod that wrote it, or a later one"
     private static var unreadable: CheckpointError {
-        CheckpointError(.damaged, "a checkpoint's head that cannot be read")
+        CheckpointError(.damaged, "a checkpoint with an unreadable header")
     }
 
     // MARK: What this program knows
@@ -147,7 +147,7 @@ public struct CheckpointHead: Hashable, Sendable {
             guard let table = StoreTable.allCases.first(where: { $0.name == listed.name }) else {
                 throw CheckpointError(
                     .unknown,
-                    "a checkpoint with the table \"\(listed.name)\", which this program does not know: \(Self.advice)"
+                    "a checkpoint with the table \"\(listed.name)\", which this version of synod does not support: \(Self.advice)"
                 )
             }
             guard tables.count(where: { $0.number == listed.number || $0.name == listed.name }) == 1 else {
@@ -162,15 +162,17 @@ public struct CheckpointHead: Hashable, Sendable {
             guard let known = families.first(where: { $0.id == versions.space })?.versions else {
                 throw CheckpointError(
                     .unknown,
-                    "a checkpoint with the space \(versions.space.rawValue), which this program does not know: "
+                    "a checkpoint with the state machine \(versions.space.rawValue), which this version of synod does not support: "
                         + Self.advice)
             }
             guard versions.commands <= known.commands, versions.tables <= known.tables else {
                 throw CheckpointError(
                     .unknown,
-                    "a checkpoint with commands of version \(versions.commands) and tables of version "
-                        + "\(versions.tables) of the space \(versions.space.rawValue), where this program knows "
-                        + "those up to \(known.commands) and \(known.tables): \(Self.advice)")
+                    """
+                    a checkpoint with command version \(versions.commands) and table version \
+                    \(versions.tables) of state machine \(versions.space.rawValue), but this version of \
+                    synod supports only up to \(known.commands) and \(known.tables): \(Self.advice)
+                    """)
             }
         }
     }

@@ -20,9 +20,11 @@ public struct CheckpointReader {
         row: (_ table: StoreTable, _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws ->
             Void
     ) throws {
-        guard !isComplete else { throw CheckpointError(.damaged, "a checkpoint that goes on after its end") }
+        guard !isComplete else {
+            throw CheckpointError(.damaged, "a checkpoint with data after its end marker")
+        }
         guard (kind == .head) == (head == nil) else {
-            throw CheckpointError(.damaged, "a checkpoint with a piece out of place")
+            throw CheckpointError(.damaged, "a checkpoint with an unexpected record")
         }
         switch kind {
         case .head:
@@ -34,7 +36,7 @@ public struct CheckpointReader {
         case .end:
             guard body.count == 16, body.littleEndian(UInt64.self, at: 0) == pieces,
                 body.littleEndian(UInt64.self, at: 8) == rows
-            else { throw CheckpointError(.damaged, "a checkpoint from which something is missing") }
+            else { throw CheckpointError(.damaged, "a checkpoint with missing data") }
             isComplete = true
         }
     }
@@ -51,12 +53,12 @@ public struct CheckpointReader {
 
     /// Once it is complete: whether the rows are those that the head speaks of.
     public func judge(_ reader: any OrderedReader) throws {
-        guard let head, isComplete else { throw CheckpointError(.torn, "a checkpoint without an end") }
+        guard let head, isComplete else { throw CheckpointError(.torn, "a truncated checkpoint") }
         let applied = try AppliedState(from: reader)
         let revision = try LedgerReader(reader).revision()
         guard applied.slot == head.slot, applied.configuration == head.configuration,
             revision == head.revision ?? revision
-        else { throw CheckpointError(.damaged, "a checkpoint that is not what its head says") }
+        else { throw CheckpointError(.damaged, "a checkpoint whose contents do not match its header") }
     }
 
     private mutating func takeRows(
@@ -64,7 +66,7 @@ public struct CheckpointReader {
         _ row: (StoreTable, UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws -> Void
     ) throws {
         guard body.count >= 8, body.littleEndian(UInt64.self, at: 0) == pieces else {
-            throw CheckpointError(.damaged, "a checkpoint with a piece out of place")
+            throw CheckpointError(.damaged, "a checkpoint with an unexpected record")
         }
         pieces += 1
         var offset = 8

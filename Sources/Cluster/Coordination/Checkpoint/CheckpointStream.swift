@@ -50,15 +50,15 @@ public struct CheckpointStream {
     public func expectEnd() throws {
         if contents.isComplete, start == buffer.count { return }
         guard contents.head != nil || !buffer.isEmpty else {
-            throw CheckpointError(.torn, "empty, and no checkpoint")
+            throw CheckpointError(.torn, "empty, not a checkpoint")
         }
         guard contents.isComplete else {
             throw CheckpointError(
                 .torn,
-                "a checkpoint that ends before its end, after \(contents.rows) rows: the rest of it was lost"
+                "a truncated checkpoint that ends after \(contents.rows) rows"
             )
         }
-        throw CheckpointError(.damaged, "a checkpoint that goes on after its end")
+        throw CheckpointError(.damaged, "a checkpoint with data after its end marker")
     }
 
     private mutating func takePiece(
@@ -71,20 +71,21 @@ public struct CheckpointStream {
             let lengthCheck = CRC32C.check(UnsafeRawBufferPointer(rebasing: rest[..<4]))
             guard lengthCheck == rest.littleEndian(UInt32.self, at: 4), 1...Self.largestPiece ~= length else {
                 throw contents.head == nil
-                    ? CheckpointError(.foreign, "no checkpoint of synod")
-                    : CheckpointError(.damaged, "a checkpoint whose bytes are not what was written")
+                    ? CheckpointError(.foreign, "not a Synod backup or checkpoint")
+                    : CheckpointError(.damaged, "a damaged checkpoint (checksum mismatch)")
             }
             let end = CheckpointPiece.envelopeBytes + length
             guard rest.count >= end else { return false }
             let covered = UnsafeRawBufferPointer(rebasing: rest[CheckpointPiece.envelopeBytes..<end])
             let check = CRC32C.check(covered)
             guard check == rest.littleEndian(UInt32.self, at: 8) else {
-                throw CheckpointError(.damaged, "a checkpoint whose bytes are not what was written")
+                throw CheckpointError(.damaged, "a damaged checkpoint (checksum mismatch)")
             }
             guard let kind = CheckpointPiece.Kind(rawValue: covered[0]) else {
                 throw CheckpointError(
                     .unknown,
-                    "a checkpoint with a piece of kind \(covered[0]), which this program does not know"
+                    "a checkpoint with a record of type \(covered[0]), which this version of synod "
+                        + "does not support"
                 )
             }
             hash.combine(UInt64(check) << 32 | UInt64(length))

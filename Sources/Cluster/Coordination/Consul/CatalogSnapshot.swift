@@ -78,7 +78,8 @@ extension CatalogReader {
     public static func check(_ rows: [SnapshotRow]) throws {
         for row in rows {
             guard pictured.contains(where: { $0.number == row.table }) else {
-                throw StoreError(.damaged, "a picture has a row of table \(row.table)")
+                throw StoreError(
+                    .damaged, "a Consul snapshot has a row for the unexpected table \(row.table)")
             }
             guard case .key(let key)? = try SnapshotRecord(row), key.lockIndex > highestRestoredLockIndex
             else {
@@ -122,7 +123,7 @@ enum SnapshotRecord {
 extension CatalogDocument {
     init(snapshot key: [UInt8], _ value: UnsafeRawBufferPointer) throws {
         guard let kind = key.first.flatMap(Kind.init) else {
-            throw StoreError(.damaged, "a picture has a document of no kind")
+            throw StoreError(.damaged, "a Consul snapshot has a document of an unknown kind")
         }
         try self.init(kind, Array(key.dropFirst()), row: value)
     }

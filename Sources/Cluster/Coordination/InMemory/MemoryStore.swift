@@ -109,7 +109,7 @@ final class MemoryTransaction: MemoryReader, OrderedTransaction {
         precondition(!key.isEmpty, "a key is never empty")
         try willWrite(in: table)
         if let capacity, trees.reduce(key.count + value.count, { $0 + $1.bytes }) > capacity {
-            throw StoreError(.full, "the store has no room left")
+            throw StoreError(.full, "the store is full")
         }
         trees[Int(table.rawValue)].put(value, for: key)
     }

@@ -190,7 +190,7 @@ public struct UnknownCommand: Error, Hashable, Sendable, CustomStringConvertible
     }
 
     public var description: String {
-        "the log holds a command of space \(space.rawValue), version \(version), which this program does not know; "
-            + "it was written by a later version: upgrade this member"
+        "the replicated log contains a command for state machine \(space.rawValue), version "
+            + "\(version), that a later version of synod wrote: upgrade this member"
     }
 }

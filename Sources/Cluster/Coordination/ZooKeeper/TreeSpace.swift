@@ -95,7 +95,7 @@ public struct TreeSpace: Space {
             .init(
                 operation: Self.expiries,
                 text:
-                    "session \(session.hexadecimal) has expired: its client was not heard for \(milliseconds) ms; "
+                    "session \(session.hexadecimal) has expired: no contact with its client for \(milliseconds) ms; "
                     + "ephemeral nodes deleted: \(before - state.ephemerals)"))
     }
 

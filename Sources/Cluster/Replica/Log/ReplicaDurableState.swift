@@ -44,8 +44,8 @@ public struct ReplicaDurableState: Hashable, Sendable {
                 let before = Slot(acceptance.first.rawValue - 1)
                 guard before <= storedUpTo else {
                     throw ReplicaRecoveryError(
-                        "the log lacks the slots \(acceptor.accepted.last.next)...\(before), and the state "
-                            + "machine holds only those up to \(storedUpTo)")
+                        "the WAL is missing slots \(acceptor.accepted.last.next)...\(before), and the "
+                            + "store has applied only up to slot \(storedUpTo)")
                 }
                 acceptor.trim(upTo: before)
             }
@@ -63,7 +63,7 @@ public struct ReplicaDurableState: Hashable, Sendable {
         case .floor(let slot):
             guard slot <= storedUpTo else {
                 throw ReplicaRecoveryError(
-                    "the log was trimmed up to \(slot), and the state machine holds only the slots up to "
+                    "the WAL was trimmed up to slot \(slot), but the store has applied only up to slot "
                         + "\(storedUpTo)")
             }
             acceptor.trim(upTo: slot)
@@ -74,7 +74,7 @@ public struct ReplicaDurableState: Hashable, Sendable {
     private mutating func hint(_ slot: Slot) throws(ReplicaRecoveryError) {
         guard slot <= max(acceptor.accepted.last, storedUpTo) else {
             throw ReplicaRecoveryError(
-                "\(slot) is said to be chosen, and the log ends with \(acceptor.accepted.last)")
+                "slot \(slot) is marked as committed, but the WAL ends at slot \(acceptor.accepted.last)")
         }
         chosenUpTo = max(chosenUpTo, slot)
     }

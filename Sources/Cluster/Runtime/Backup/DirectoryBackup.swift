@@ -18,7 +18,7 @@ public enum DirectoryBackup {
         to write: ([UInt8]) throws -> Void
     ) throws {
         guard DataDirectory.isClaimed(path) else {
-            throw ServerError(.foreignDirectory, "\(path) is not the data directory of a member")
+            throw ServerError(.foreignDirectory, "\(path) is not a member's data directory")
         }
         if endSlot == nil, try LocalBackups.read(from: path, to: write) { return }
         let directory = try DataDirectory.open(path)

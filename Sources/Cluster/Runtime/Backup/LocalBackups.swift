@@ -40,7 +40,7 @@ final class LocalBackups: Sendable {
                         try send(store, families, to: client)
                     }
                 } catch {
-                    report(.warning, "a backup was broken off: \(error, as: "error")")
+                    report(.warning, "a backup over the local socket failed: \(error, as: "error")")
                 }
                 state.withLock { $0.client = nil }
                 close(client)

@@ -63,8 +63,8 @@ public struct Restoration: Sendable {
             guard found.isEmpty else {
                 throw ServerError(
                     .foreignDirectory,
-                    "\(path) is not empty, it holds \(found.prefix(3).joined(separator: ", ")): restore into a new "
-                        + "directory")
+                    "cannot restore into \(path): the directory is not empty (it contains "
+                        + "\(found.prefix(3).joined(separator: ", "))). Restore into a new directory")
             }
         }
         let directory = try DataDirectory.open(path)

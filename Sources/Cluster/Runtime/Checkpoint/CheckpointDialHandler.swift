@@ -39,7 +39,7 @@ final class CheckpointDialHandler: ChannelInboundHandler, @unchecked Sendable {
         context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)), promise: nil)
         let channel = context.channel
         greetingTimer = context.eventLoop.scheduleTask(in: TimeAmount(times.greeting)) {
-            self.end(channel, "it does not answer the greeting")
+            self.end(channel, "the peer handshake timed out")
         }
     }
 
@@ -67,11 +67,11 @@ final class CheckpointDialHandler: ChannelInboundHandler, @unchecked Sendable {
             let verdict = try CheckpointAnswer(decoding: body)
             // A refusal may come while there is much to send still.
             guard verdict.isInstalled else {
-                throw PeerProtocolError("it was not installed: \(verdict.reason)")
+                throw PeerProtocolError("the peer did not install it: \(verdict.reason)")
             }
             answer.succeed(verdict)
         case .alive: break
-        default: throw PeerProtocolError("a frame that is out of place")
+        default: throw PeerProtocolError("an unexpected frame")
         }
     }
 
@@ -86,8 +86,8 @@ final class CheckpointDialHandler: ChannelInboundHandler, @unchecked Sendable {
 
     private func onTick(_ channel: any Channel) {
         switch watch.tick() {
-        case .silent: end(channel, "nothing was heard from it for \(times.silence)")
-        case .stalled: end(channel, "the transfer has not got on for \(times.stall)")
+        case .silent: end(channel, "no data received from the peer for \(times.silence)")
+        case .stalled: end(channel, "the transfer made no progress for \(times.stall)")
         case .goOn:
             if channel.isWritable {
                 channel.writeAndFlush(ByteBuffer(bytes: PeerFrame.alive), promise: nil)

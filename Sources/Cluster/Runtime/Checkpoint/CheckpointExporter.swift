@@ -97,7 +97,7 @@ final class CheckpointExporter: Sendable {
             tell(.checkpointSent(to: receiver, success: true))
         case .failure(let error):
             if let damage = HostInput.damage(foundBy: error) { tell(damage) }
-            report(.warning, "could not send a checkpoint to \(member: receiver): \(error, as: "error")")
+            report(.warning, "cannot send a checkpoint to \(member: receiver): \(error, as: "error")")
             // The replica asks again at once, and what stood in the way may need a moment to go.
             loop.scheduleTask(in: TimeAmount(times.nextTransfer)) { [tell] in
                 tell(.checkpointSent(to: receiver, success: false))
@@ -153,7 +153,7 @@ final class CheckpointExporter: Sendable {
     }
 
     private func connect(to receiver: ProcessID, _ route: PeerRoute?) throws -> Connection {
-        guard let route else { throw PeerProtocolError("it has not been reached") }
+        guard let route else { throw PeerProtocolError("there is no connection to the peer") }
         let greeting = PeerGreeting(
             purpose: .checkpoint, clusterID: clusterID, sender: own, receiver: receiver,
             formation: formation.known?.nonce ?? 0)

@@ -78,7 +78,9 @@ final class CheckpointImporter: Sendable {
         switch result {
         case .success(let arrival): tell(.checkpointArrived(arrival))
         case .failure(let error):
-            report(.warning, "a checkpoint from \(member: incoming.sender) failed: \(error, as: "error")")
+            report(
+                .warning, "cannot receive a checkpoint from \(member: incoming.sender): \(error, as: "error")"
+            )
             incoming.answer(CheckpointAnswer(isInstalled: false, reason: "\(error)"))
             // The sender's end of it fails as well, or is gone: whoever is asked next is free to send another.
             tell(.checkpointFailed(incoming.sender))

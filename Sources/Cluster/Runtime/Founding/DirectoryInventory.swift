@@ -25,21 +25,24 @@ struct DirectoryInventory {
         switch inventory.loss {
         case nil: break
         case .identity:
-            let found = inventory.hasLog ? "a log in \(logDirectory)" : "a store in \(directory.path)"
+            let found = inventory.hasLog ? "a WAL in \(logDirectory)" : "a store in \(directory.path)"
             throw ServerError(
                 .damaged,
-                "there is \(found), but no identity in \(directory.path) that says whose it is. If the data "
-                    + "directory is on a volume of its own, see that it is mounted; if the file \"identity\" was "
-                    + "lost, put it back as it was. For a new member use an empty data directory"
+                """
+                found \(found), but the file "identity" is missing from \(directory.path). If the data \
+                directory is on a separate volume, check that it is mounted. If the file was lost, restore \
+                it unchanged. For a new member, use an empty data directory
+                """
                     + (inventory.hasLog ? " and an empty --wal-dir" : ""))
         case .log:
             throw ServerError(
                 .damaged,
-                "the log of \(directory.identity!) is missing: there is no segment of it in \(logDirectory), and "
-                    + "the member has taken part with it. See that its volume is mounted, and that --wal-dir and "
-                    + "--data-dir are what they were before. Without its log the member does not know what it has "
-                    + "promised and acknowledged, so it must not vote; if the log is lost for good, its vote is "
-                    + "lost too. See \"A lost disk\" in docs/operations")
+                """
+                the WAL of \(directory.identity!) is missing: \(logDirectory) contains no segments. Check \
+                that the volume is mounted and that --wal-dir and --data-dir have not changed. The member \
+                cannot vote safely without its WAL, so replace the member if the WAL is lost. See "A lost \
+                disk" in docs/operations/README.md
+                """)
         }
     }
 

@@ -43,8 +43,8 @@ enum SoleSurvivor {
         guard let disk = own.disk else {
             throw ServerError(
                 .badOptions,
-                "--force-new-cluster: \(directory.path) is of a version that did not name its disk; take a backup of it, "
-                    + "and restore that")
+                "cannot use --force-new-cluster: \(directory.path) was created by an older release "
+                    + "and has no disk ID. Take a backup and restore it instead")
         }
         let store = try recovery.store.store
         let me = recovery.member.replica.settings.process
@@ -65,8 +65,11 @@ enum SoleSurvivor {
         try directory.replace(mark, with: Array("\(hex(formation.nonce))\n".utf8))
         report(
             .warning,
-            "this member is a cluster of its own now, with all that it has, \(added, as: "entries") entries among it "
-                + "that it did not know to be chosen or had not applied. Start it without --force-new-cluster from now on"
+            """
+            forced a new cluster with this member as its only member, after applying \(added, as: "entries") \
+            remaining WAL entries, which may include uncommitted ones. Remove --force-new-cluster before the \
+            next start
+            """
         )
         return OwnFormation(disk: disk, formation: formation)
     }

@@ -43,9 +43,11 @@ struct FirstMembers: Hashable, Sendable {
         guard bytes == encoded() else {
             throw DataDirectoryError(
                 .damaged,
-                "\(path) is damaged; it names the members that the cluster began with: copy it from a backup of "
-                    + "this directory, or remove that file alone and start the member with the --initial-… flags "
-                    + "that it was first started with")
+                """
+                \(path), which lists the cluster's initial members, is damaged. Copy it from a backup of \
+                this directory, or delete only this file and start the member with its original --initial-* \
+                flags
+                """)
         }
     }
 

@@ -44,13 +44,15 @@ struct Identity: Hashable, Sendable {
         if let confused {
             throw ServerError(
                 .foreignDirectory,
-                "\(options.dataDirectory) belongs to \(name) and the options are those of \(confused.name), which "
-                    + "has the peer URLs \(advertised.joined(separator: ", ")): start each member with a directory "
-                    + "of its own")
+                """
+                the data directory \(options.dataDirectory) belongs to \(name), but the advertised peer URLs \
+                \(advertised.joined(separator: ", ")) belong to \(confused.name). Start each member with its \
+                own data directory
+                """)
         }
         identity.notices.append(
-            "\(options.dataDirectory) belongs to \(name), \(owner): what the options say otherwise about the initial "
-                + "cluster, its token and state and the advertised peer URLs is passed over")
+            "\(options.dataDirectory) already belongs to \(name), \(owner): ignoring the different "
+                + "settings for the initial cluster, its token and state, and the advertised peer URLs")
         return identity
     }
 
@@ -84,23 +86,27 @@ struct Identity: Hashable, Sendable {
     ///   for one of its own.
     init(
         _ options: ServerOptions, owner: DataDirectory.Identity?, origin: UInt64? = nil,
-        findPlace: () throws -> Joining.Place = { throw ServerError(.failed, "nobody to ask") }
+        findPlace: () throws -> Joining.Place = {
+            throw ServerError(.failed, "there is no member to ask for the member list")
+        }
     ) throws {
         let members = try Identity.members(options)
         let named = members.filter { $0.name == options.name }
         guard let own = named.first else {
             throw ServerError(
-                .badOptions, "the initial cluster does not name this member, \"\(options.name)\"")
+                .badOptions,
+                "the initial cluster does not include this member, \"\(options.name)\": check "
+                    + "--name and --initial-cluster")
         }
         guard named.count == 1 else {
-            throw ServerError(.badOptions, "the initial cluster names \"\(options.name)\" twice")
+            throw ServerError(.badOptions, "the initial cluster lists \"\(options.name)\" twice")
         }
         let advertised = try options.advertisePeerURLs.map { try PeerURL($0).description }.sorted()
         guard advertised == own.peerURLs.sorted() else {
             throw ServerError(
                 .badOptions,
-                "the initial cluster gives \"\(options.name)\" the peer URLs "
-                    + "\(own.peerURLs.joined(separator: ", ")), but it advertises "
+                "the initial cluster lists \"\(options.name)\" with the peer URLs "
+                    + "\(own.peerURLs.joined(separator: ", ")), but this member advertises "
                     + advertised.joined(separator: ", "))
         }
         isJoining = options.clusterState == .existing
@@ -137,7 +143,7 @@ struct Identity: Hashable, Sendable {
                     peerURLs: urls, isLearner: member.isLearner))
         }
         guard members.contains(where: { !$0.isLearner }) else {
-            throw ServerError(.badOptions, "the initial cluster has no member with a vote")
+            throw ServerError(.badOptions, "the initial cluster has no voting member")
         }
         members.sort { $0.id < $1.id }
         for (member, next) in zip(members, members.dropFirst()) where member.id == next.id {

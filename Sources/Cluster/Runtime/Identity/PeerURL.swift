@@ -24,7 +24,7 @@ struct PeerURL: Hashable, Sendable, CustomStringConvertible {
         guard !rest.contains("/") else { throw bad("a path is not allowed") }
         let portText: Substring
         if rest.hasPrefix("[") {
-            guard let close = rest.firstIndex(of: "]") else { throw bad("the bracket is not closed") }
+            guard let close = rest.firstIndex(of: "]") else { throw bad("the closing bracket is missing") }
             host = String(rest[rest.index(after: rest.startIndex)..<close])
             let tail = rest[rest.index(after: close)...]
             guard tail.hasPrefix(":") else { throw bad("the port is missing") }
@@ -33,7 +33,7 @@ struct PeerURL: Hashable, Sendable, CustomStringConvertible {
             guard let colon = rest.lastIndex(of: ":") else { throw bad("the port is missing") }
             host = String(rest[..<colon])
             portText = rest[rest.index(after: colon)...]
-            guard !host.contains(":") else { throw bad("an IPv6 address stands in brackets") }
+            guard !host.contains(":") else { throw bad("an IPv6 address must be in brackets") }
         }
         guard !host.isEmpty else { throw bad("the host is missing") }
         guard let number = Int(portText), (0...65535).contains(number) else {

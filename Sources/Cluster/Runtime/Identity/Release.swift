@@ -31,9 +31,12 @@ public struct Release: Hashable, Sendable, Comparable, CustomStringConvertible {
     /// What an operator is told of a peer whose greetings have another form.
     static func advice(peerVersion version: UInt16) -> String {
         version < PeerGreeting.baseVersion
-            ? "it runs synod 0.1, whose members do not understand those of synod \(current): they cannot be upgraded one "
-                + "after the other. Stop all members, then start each with synod \(current) on its data"
-            : "it speaks version \(version) of the peer protocol, and synod \(current) speaks version "
-                + "\(PeerGreeting.baseVersion): start all members with the same release"
+            ? """
+            the peer runs synod 0.1, which cannot communicate with synod \(current), so a rolling \
+            upgrade is not possible. Stop all members, then start each with synod \(current) on its \
+            existing data directory
+            """
+            : "the peer uses version \(version) of the peer protocol, but synod \(current) uses "
+                + "version \(PeerGreeting.baseVersion): start all members with the same release"
     }
 }

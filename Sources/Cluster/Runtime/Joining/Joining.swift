@@ -42,7 +42,8 @@ public enum Joining {
         let others = try options.initialCluster.flatMap(\.peerURLs).map { try PeerURL($0) }
             .filter { !own.contains($0.description) }
         guard !others.isEmpty else {
-            throw ServerError(.badOptions, "a member that joins must be told who the others are")
+            throw ServerError(
+                .badOptions, "cannot join an existing cluster: --initial-cluster lists no other member")
         }
         let loops = MultiThreadedEventLoopGroup.singleton
         let asked = others.map {
@@ -51,7 +52,7 @@ public enum Joining {
         var rosters: [Roster] = []
         for (url, answer) in zip(others, asked) {
             do { rosters.append(try answer.wait()) } catch {
-                unreached("cannot ask \(url) who the members are: \(reason(of: error))")
+                unreached("cannot get the member list from \(url): \(reason(of: error))")
             }
         }
         return finding(among: rosters, at: own)
@@ -76,7 +77,8 @@ public enum Joining {
                 throw ServerError(
                     .failed,
                     finding == .nobody
-                        ? "no member of the existing cluster could be asked who they are"
+                        ? "cannot join the existing cluster: no member in --initial-cluster "
+                            + "returned the member list"
                         : "the existing cluster has no member with the peer URLs "
                             + options.advertisePeerURLs.joined(separator: ", "))
             }

@@ -60,7 +60,7 @@ final class CallBackDesk: @unchecked Sendable {
             // Also where the event loop ends, which cancels its timers.
             late.futureResult.whenComplete { [self] _ in
                 requests.removeAll { $0.handler === handler }
-                connected.fail(PeerProtocolError("it does not call back"))
+                connected.fail(PeerProtocolError("the peer did not open a reverse connection"))
             }
             lines[member]?.writeAndFlush(ByteBuffer(bytes: Self.frame(because: reason)), promise: nil)
             return connected.futureResult

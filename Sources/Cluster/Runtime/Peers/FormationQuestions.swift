@@ -50,7 +50,7 @@ final class FormationQuestions: @unchecked Sendable {
         else { return }
         report(
             .warning,
-            "cannot ask \(member: way.member, as: "remote-member-id") at \(url, as: "remote-addr") how the "
-                + "cluster was formed: \(reason, as: "error")")
+            "cannot get the bootstrap state from \(member: way.member, as: "remote-member-id") at "
+                + "\(url, as: "remote-addr"): \(reason, as: "error")")
     }
 }

@@ -226,7 +226,7 @@ final class PeerConnection: @unchecked Sendable {
         if isHeard, attemptsWhileHeard == 0 { redial.succeeded() }
         attemptsWhileHeard = isHeard ? attemptsWhileHeard + 1 : 0
         if attemptsWhileHeard > urls.count {
-            let reason = "\(urls[0]): \(failure ?? "no answer")"
+            let reason = "\(urls[0]): \(failure ?? "no response")"
             attempt(.callBack(of: greeting.receiver, network.callBacks, reason: reason))
         }
         nextURL += 1
@@ -253,7 +253,7 @@ final class PeerConnection: @unchecked Sendable {
     }
 
     private static func address(of route: PeerRoute) -> String {
-        route.url?.description ?? "the address from which it calls back"
+        route.url?.description ?? "the address of its reverse connection"
     }
 
     func onWelcome(_ channel: any Channel, by route: PeerRoute, _ commands: CommandVersions) {

@@ -30,7 +30,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
         context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)), promise: nil)
         let channel = context.channel
         greetingTimer = context.eventLoop.scheduleTask(in: TimeAmount(connection.times.greeting)) {
-            self.reason = "it does not answer the greeting"
+            self.reason = "the peer handshake timed out"
             channel.close(promise: nil)
         }
     }
@@ -64,7 +64,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
         case (.alive, true): break
         case (.callBack, _):
             connection.onAskedToCallBack(route, because: String(decoding: body, as: UTF8.self))
-        default: throw PeerProtocolError("a frame that is out of place")
+        default: throw PeerProtocolError("an unexpected frame")
         }
     }
 
@@ -80,7 +80,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
 
     private func onTick(_ channel: any Channel) {
         if watch.tick() {
-            reason = "nothing was heard from it for \(connection.times.silence)"
+            reason = "no data received from the peer for \(connection.times.silence)"
             channel.close(promise: nil)
         } else if channel.isWritable {
             // What else is on its way says as much.

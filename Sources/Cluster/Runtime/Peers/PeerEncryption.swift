@@ -27,7 +27,7 @@ extension PeerURL {
             guard isSecure else { return }
             guard let encryption else {
                 throw PeerProtocolError(
-                    "it wants TLS, and this member was started without a certificate for it")
+                    "the peer URL uses https, but this member has no peer certificate (see --peer-cert-file)")
             }
             try encryption.dialling(channel, host)
         }

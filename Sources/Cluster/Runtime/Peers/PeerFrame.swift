@@ -38,7 +38,7 @@ enum PeerFrameKind: UInt8, Sendable {
 
 /// How a peer broke the protocol.
 struct PeerProtocolError: Error, Equatable, CustomStringConvertible {
-    static let unexpectedTLS = PeerProtocolError("TLS, where the peer URL says http")
+    static let unexpectedTLS = PeerProtocolError("TLS data, but the peer URL uses http")
 
     var description: String
     init(_ description: String) { self.description = description }
@@ -100,7 +100,7 @@ struct PeerFrameReader {
             let checksum: UInt32 = bytes.getInteger(at: bytes.readerIndex + 4, endianness: .little)
         else { return false }
         guard length >= 1, length <= limit else {
-            throw PeerProtocolError("a frame of \(length) bytes where at most \(limit) are allowed")
+            throw PeerProtocolError("a frame of \(length) bytes, which exceeds the limit of \(limit)")
         }
         guard bytes.readableBytes >= 8 + Int(length) else {
             // Grow once instead of with every read.
@@ -138,11 +138,11 @@ struct PeerFrameReader {
 typealias PeerBodyReader = ByteReader<PeerProtocolError>
 
 extension PeerProtocolError: ByteReadingError {
-    static let truncated = PeerProtocolError("a body that ends too early")
-    static let malformed = PeerProtocolError("a body with a number that no peer writes")
+    static let truncated = PeerProtocolError("a truncated message")
+    static let malformed = PeerProtocolError("a malformed message")
 
     static func trailingBytes(_ count: Int) -> PeerProtocolError {
-        PeerProtocolError("a body with \(count) bytes too many")
+        PeerProtocolError("a message with \(count) trailing bytes")
     }
 }
 

@@ -89,7 +89,7 @@ struct PeerGreeting: Hashable, Sendable {
     init(decoding bytes: UnsafeRawBufferPointer) throws {
         var reader = PeerBodyReader(bytes)
         guard try reader.littleEndian(UInt32.self) == PeerGreeting.magic else {
-            throw PeerProtocolError("a greeting that is not a peer's")
+            throw PeerProtocolError("data that is not a Synod peer handshake")
         }
         version = try reader.littleEndian()
         // Of another version nothing more is known than that it is one.
@@ -100,7 +100,7 @@ struct PeerGreeting: Hashable, Sendable {
             return
         }
         guard let purpose = Purpose(rawValue: try reader.littleEndian()) else {
-            throw PeerProtocolError("a greeting of unknown purpose")
+            throw PeerProtocolError("a handshake of an unknown type")
         }
         self.purpose = purpose
         clusterID = try reader.littleEndian()
@@ -171,7 +171,7 @@ struct PeerGreetingAnswer: Hashable, Sendable {
     init(decoding bytes: UnsafeRawBufferPointer) throws {
         var reader = PeerBodyReader(bytes)
         guard let verdict = Verdict(rawValue: try reader.littleEndian()) else {
-            throw PeerProtocolError("an answer to a greeting with an unknown verdict")
+            throw PeerProtocolError("a handshake response with an unknown status")
         }
         self.verdict = verdict
         version = try reader.littleEndian()
@@ -194,19 +194,23 @@ struct PeerGreetingAnswer: Hashable, Sendable {
     /// What to tell the operator of the dialling side.
     func reason(for greeting: PeerGreeting) -> String {
         switch verdict {
-        case .welcome: "it is welcome"
+        case .welcome: "the peer accepted the connection"
         case .otherVersion: Release.advice(peerVersion: version)
         case .otherCluster:
-            "it belongs to cluster \(hex(clusterID)), this process to \(hex(greeting.clusterID))"
+            "cluster ID mismatch: the peer belongs to cluster \(hex(clusterID)), this member to "
+                + "cluster \(hex(greeting.clusterID))"
         case .otherMember:
-            "it is member \(hex(member.rawValue)), not \(hex(greeting.receiver.rawValue))"
+            "member ID mismatch: the peer is member \(hex(member.rawValue)), not "
+                + "\(hex(greeting.receiver.rawValue))"
         case .strangeSender:
-            "it does not know a member \(hex(greeting.sender.rawValue))"
+            "the peer does not have \(hex(greeting.sender.rawValue)) in its member list"
         case .otherFormation:
-            "the clusters have the same name and were formed apart, it \(hex(formation)) and this process "
-                + "\(hex(greeting.formation)): they hold different data, and must not be joined"
+            """
+            the two clusters have the same ID but were bootstrapped separately (peer \(hex(formation)), this \
+            member \(hex(greeting.formation))): they hold different data and must not be joined
+            """
         case .notFormed:
-            "it does not know yet how the cluster was formed"
+            "the peer has not finished bootstrapping"
         }
     }
 }

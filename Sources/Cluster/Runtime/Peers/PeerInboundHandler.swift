@@ -115,7 +115,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             guard let piece = kind.checkpointPiece else { fallthrough }
             watch.progressed()
             incoming.receive(piece, [UInt8](body))
-        default: throw PeerProtocolError("a frame that is out of place")
+        default: throw PeerProtocolError("an unexpected frame")
         }
     }
 
@@ -125,7 +125,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             return tellRoster(context)
         }
         if let callBack, callBack.receiver != greeting.sender {
-            throw PeerProtocolError("the greeting of another member than the one that was called back")
+            throw PeerProtocolError("a handshake from the wrong member on a reverse connection")
         }
         if greeting.purpose == .callBack { return try handOver(greeting, context) }
         let answer = network.judge(greeting)
@@ -139,7 +139,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         let written = context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)))
         guard answer.verdict == .welcome else {
             network.complain(
-                "refused a peer at \(remote(context), as: "remote-addr") that says it is "
+                "refused a peer at \(remote(context), as: "remote-addr") that claims to be "
                     + "\(member: greeting.sender, as: "remote-member-id") of cluster "
                     + "\(hex(greeting.clusterID), as: "remote-cluster-id"): "
                     + "\(refusal(answer, greeting), as: "error")")
@@ -220,9 +220,9 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             phase = .ended
             channel.close(promise: nil)
         case (.checkpoint(let incoming), .silent):
-            giveUp(incoming, "nothing was heard from its sender for \(network.times.silence)", channel)
+            giveUp(incoming, "no data received from the sender for \(network.times.silence)", channel)
         case (.checkpoint(let incoming), .stalled) where incoming.awaitsMore:
-            giveUp(incoming, "it has not got on for \(network.times.stall)", channel)
+            giveUp(incoming, "the transfer made no progress for \(network.times.stall)", channel)
         case (.messages, _), (.checkpoint, _):
             channel.writeAndFlush(ByteBuffer(bytes: PeerFrame.alive), promise: nil)
         default: break
@@ -239,14 +239,18 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         switch answer.verdict {
         case .welcome: ""
         case .otherVersion: Release.advice(peerVersion: greeting.version)
-        case .otherCluster: "this process belongs to cluster \(hex(network.clusterID))"
+        case .otherCluster: "cluster ID mismatch: this member belongs to cluster \(hex(network.clusterID))"
         case .otherMember:
-            "it looks for member \(hex(greeting.receiver.rawValue)), this is \(hex(network.own.rawValue))"
-        case .strangeSender: "no such member is known"
+            "member ID mismatch: the peer expects member \(hex(greeting.receiver.rawValue)), but this "
+                + "is \(hex(network.own.rawValue))"
+        case .strangeSender: "the peer is not in the member list"
         case .otherFormation:
-            "the clusters have the same name and were formed apart, it \(hex(greeting.formation)) and this "
-                + "process \(hex(answer.formation)): they hold different data, and must not be joined"
-        case .notFormed: "this process does not know yet how the cluster was formed"
+            """
+            the two clusters have the same ID but were bootstrapped separately (peer \
+            \(hex(greeting.formation)), this member \(hex(answer.formation))): they hold different data and \
+            must not be joined
+            """
+        case .notFormed: "this member has not finished bootstrapping"
         }
     }
 

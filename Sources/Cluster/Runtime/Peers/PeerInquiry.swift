@@ -15,7 +15,7 @@ enum PeerInquiry {
         return ask(.dialling(url), greeting, by: encryption, on: loop, within: time, limit: Roster.bytesLimit)
         {
             kind, body in
-            guard kind == .roster else { throw PeerProtocolError("a frame that is out of place") }
+            guard kind == .roster else { throw PeerProtocolError("an unexpected frame") }
             return try Roster(decoding: body)
         }
     }
@@ -30,7 +30,7 @@ enum PeerInquiry {
                 callBack()
                 return nil
             }
-            guard kind == .greetingAnswer else { throw PeerProtocolError("a frame that is out of place") }
+            guard kind == .greetingAnswer else { throw PeerProtocolError("an unexpected frame") }
             return try PeerGreetingAnswer(decoding: body)
         }
     }
@@ -42,7 +42,9 @@ enum PeerInquiry {
         decode: @escaping @Sendable (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer?
     ) -> EventLoopFuture<Answer> {
         let answer = loop.makePromise(of: Answer.self)
-        let late = loop.scheduleTask(in: time) { answer.fail(ServerError(.failed, "no answer in time")) }
+        let late = loop.scheduleTask(in: time) {
+            answer.fail(ServerError(.failed, "the peer did not respond in time"))
+        }
         route.connect(
             ClientBootstrap(group: loop).connectTimeout(time),
             for: PeerInquiryHandler(greeting, answer, limit: limit, decode: decode), by: encryption

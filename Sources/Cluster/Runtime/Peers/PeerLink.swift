@@ -95,7 +95,7 @@ final class PeerLink: @unchecked Sendable {
             guard !isConnected else { return }
             report(
                 .debug,
-                "no connection for entries to \(member: peer, as: "remote-member-id") at "
+                "no replication connection to \(member: peer, as: "remote-member-id") at "
                     + "\(address, as: "remote-addr"): \(reason, as: "error")")
         }
     }

@@ -181,7 +181,7 @@ final class PeerNetwork: @unchecked Sendable {
         guard let suppressed else { return }
         report(
             .warning,
-            suppressed == 0 ? line : line + " (and \(suppressed, as: "suppressed") more like it before)")
+            suppressed == 0 ? line : line + " (\(suppressed, as: "suppressed") similar messages suppressed)")
     }
 
     /// An operator reads in the log how far an upgrade has come.
@@ -194,7 +194,7 @@ final class PeerNetwork: @unchecked Sendable {
         report(
             .info,
             "\(member: member, as: "remote-member-id") runs synod \(release.map { "\($0)" } ?? "0.2", as: "remote-release"), "
-                + "this member \(Release.current)")
+                + "this member runs \(Release.current)")
     }
 
     // MARK: listening
@@ -248,8 +248,11 @@ final class PeerNetwork: @unchecked Sendable {
         if !reason.isEmpty, toldCallBacks.updateValue(reason, forKey: member) != reason {
             report(
                 .warning,
-                "\(member: member, as: "remote-member-id") cannot reach this member at \(reason, as: "error"); "
-                    + "this member calls it back until its peer URLs or the network are put right")
+                """
+                \(member: member, as: "remote-member-id") cannot reach this member at \
+                \(reason, as: "error"); using a reverse connection instead. Check this member's peer URLs \
+                and the network
+                """)
         }
         let greeting = PeerGreeting(purpose: .callBack, clusterID: clusterID, sender: own, receiver: member)
         _ = PeerRoute.dialling(url).connect(

@@ -32,7 +32,7 @@ struct PeerRequest: Hashable, Sendable {
         switch try reader.byte() {
         case 1: question = .renew(LeaseID(try reader.littleEndian()))
         case 2: question = .timeToLive(LeaseID(try reader.littleEndian()))
-        case let other: throw PeerProtocolError("a request of unknown subject \(other)")
+        case let other: throw PeerProtocolError("a request of unknown type \(other)")
         }
         try reader.end()
     }
@@ -94,7 +94,7 @@ struct PeerAnswer: Hashable, Sendable {
         case 2:
             content = .timeToLive(remaining: try reader.littleEndian(), granted: try reader.littleEndian())
         case 3: content = .notLeader
-        case let other: throw PeerProtocolError("an answer of unknown content \(other)")
+        case let other: throw PeerProtocolError("a response of unknown type \(other)")
         }
         try reader.end()
     }

@@ -24,9 +24,11 @@ struct HostRecovery {
         if ownFormation.known == nil, applied.slot > 0, applied.configuration != .unknown {
             throw ServerError(
                 .damaged,
-                "\(directory.path(of: "identity")) says that this member never took part, and the store in "
-                    + "\(directory.path) holds what it has applied: one of them is not the other's. Put back the "
-                    + "one that belongs here")
+                """
+                \(directory.path(of: "identity")) says that this member has never joined a cluster, but the \
+                store in \(directory.path) contains applied entries. One of them is an older copy or from \
+                another member: restore the correct one
+                """)
         }
         var durable = ReplicaDurableState(storedUpTo: Slot(applied.slot), applied.configuration)
         var segments = LogSegments()
@@ -45,30 +47,37 @@ struct HostRecovery {
         } catch let error as ReplicaRecoveryError {
             throw ServerError(
                 .damaged,
-                "\(error): the log in \(logDirectory) and the store in \(directory.path(of: folders.current.name)) "
-                    + "do not belong together; one of them was lost, or is an older copy. Put back the one that "
-                    + "belongs to the other, as it was when the member last stopped. Without it the member cannot "
-                    + "go on; see \"A lost disk\" in docs/operations")
+                """
+                the WAL in \(logDirectory) does not match the store in \
+                \(directory.path(of: folders.current.name)): \(error). One of them was lost or is an older \
+                copy. Restore it as it was when the member last stopped, or replace the member. See "A lost \
+                disk" in docs/operations/README.md
+                """)
         }
         if ownFormation.known == nil, durable.acceptor.promised > .none {
             throw ServerError(
                 .damaged,
-                "\(directory.path(of: "identity")) says that this member never took part, and the log in "
-                    + "\(logDirectory) holds promises of its own: one of them is not the other's, or an older copy. "
-                    + "Put back the one that belongs here")
+                """
+                \(directory.path(of: "identity")) says that this member has never joined a cluster, but the \
+                WAL in \(logDirectory) contains votes. One of them is an older copy or from another member: \
+                restore the correct one
+                """)
         }
         segments.recovered(log.recovery.segments)
         self.segments = segments
         if log.isOfEarlierFormat {
             report(
                 .warning,
-                "\(directory.path) was made by synod 0.1: once synod \(Release.current) has written to it, synod 0.1 cannot open "
-                    + "it any more. The way back is a copy that was made before")
+                """
+                \(directory.path) was created by synod 0.1, which cannot open it after synod \
+                \(Release.current) has written to it. A downgrade needs a copy from before the upgrade
+                """)
         }
         if let unfinished = log.recovery.unfinished {
             report(
                 .info,
-                "passed over \(unfinished.bytes, as: "bytes") bytes of an unfinished write at the end of \(unfinished.file, as: "file")"
+                "discarded \(unfinished.bytes, as: "bytes") bytes of an incomplete write at the end "
+                    + "of the WAL segment \(unfinished.file, as: "file")"
             )
         }
 

@@ -17,7 +17,7 @@ extension ReplicaThread {
             keeper.discard(copyInHand)
             copy = nil
         case .suspendStore:
-            store.suspend(StoreError(.full, "the store is being made anew after a failed sync"))
+            store.suspend(StoreError(.full, "the store is being rebuilt after a failed fsync"))
         default: preconditionFailure("not of the store: \(output)")
         }
     }
@@ -81,17 +81,20 @@ extension ReplicaThread {
         switch failure {
         case .point(let error):
             onFailure(
-                "the store cannot be made durable: \(error). Nothing acknowledged is lost: after a restart the "
-                    + "store is as it was at its last durable point, and the log brings it up to date. Look at "
-                    + "the disk first")
-        case .rebuild(let error): onFailure("the store cannot be made anew after a failed sync: \(error)")
+                """
+                cannot flush the store to disk: \(error). No acknowledged write is lost: a restart replays \
+                the WAL from the last store flush. Check the disk before you restart the member
+                """)
+        case .rebuild(let error): onFailure("cannot rebuild the store after a failed fsync: \(error)")
         case .place(let error):
-            onFailure("the store that was made anew cannot be put in place: \(error)")
+            onFailure("cannot switch to the rebuilt store: \(error)")
         case .divergent:
             onFailure(
-                "this member's store holds something else than those of most members, so that it serves nobody and has "
-                    + "no vote: its disk or its memory cannot be relied on. Remove the member, and add it anew with an "
-                    + "empty data directory")
+                """
+                this member's store differs from the majority's, so the member cannot serve clients or vote. \
+                Its disk or memory may be faulty. Remove the member and add it again with an empty data \
+                directory
+                """)
         }
     }
 }

@@ -9,8 +9,8 @@ import WriteAheadLog
 extension ReplicaThread {
     /// Scripts of container images look for its first words.
     private static let removal =
-        "the member has been permanently removed from the cluster; to take part again it is started with an empty data directory and "
-        + "taken in as a new one"
+        "the member has been permanently removed from the cluster; to rejoin, add it as a new member "
+        + "and start it with an empty data directory and --initial-cluster-state=existing"
 
     func watch(_ input: MembershipWatch.Input) {
         var outputs: [MembershipWatch.Output] = []
@@ -31,8 +31,10 @@ extension ReplicaThread {
             report(
                 .info,
                 isFounder
-                    ? "the cluster is formed (\(hex(formation.nonce), as: "formation")), and this member takes part"
-                    : "the cluster was formed (\(hex(formation.nonce), as: "formation")) without this disk")
+                    ? "the cluster is bootstrapped (\(hex(formation.nonce), as: "formation")) with "
+                        + "this member as an initial member"
+                    : "the cluster was bootstrapped (\(hex(formation.nonce), as: "formation")) "
+                        + "without this data directory")
             tell(.formed(formation.configuration))
         case .publish(let shown, let roster):
             members = shown
@@ -54,7 +56,7 @@ extension ReplicaThread {
             try directory.record(DataDirectory.Formation(formation))
             try storeFirstConfiguration(formation)
         } catch {
-            return onFailure("how the cluster was formed cannot be made durable: \(error)")
+            return onFailure("cannot write the cluster's bootstrap state to disk: \(error)")
         }
         ownFormation.endRecording()
         watch(.recorded)
@@ -75,7 +77,8 @@ extension ReplicaThread {
     private func say(_ what: MembershipWatch.Report) {
         switch what {
         case .waitsFor(let missing):
-            var line = LogLine("the cluster forms once all its first members are there at once; waiting for ")
+            var line = LogLine(
+                "bootstrap needs all initial members to be running at the same time; waiting for ")
             for (index, member) in missing.enumerated() {
                 line = line + (index > 0 ? ", " : "") + "\(member: member, as: "waiting-for")"
             }
@@ -83,16 +86,21 @@ extension ReplicaThread {
         case .lostOwnVote:
             report(
                 .error,
-                "this member has no vote: its data directory is not the one with which it took part, so what it "
-                    + "had promised and acknowledged is lost. It follows the others and answers serializable reads "
-                    + "only. If the old directory is still there, stop the member and start it with that one, as "
-                    + "it was when the member last stopped; otherwise have it removed, and taken in again with an empty directory. See \"A "
-                    + "lost disk\" in docs/operations")
+                """
+                this member has no vote: its data directory is not the one it joined the cluster with, so \
+                its earlier votes are lost. It follows the leader and serves only serializable reads. If the \
+                original directory still exists as it was when the member last stopped, restart the member \
+                with it. Otherwise remove the member and add it again with an empty directory. See "A lost \
+                disk" in docs/operations/README.md
+                """)
         case .lostVote(let member):
             report(
                 .warning,
-                "\(member: member) has no vote any more: it came back with another data directory than the one "
-                    + "with which it took part. As long as it does, the cluster tolerates one failure less")
+                """
+                \(member: member) has no vote: it restarted with a different data directory. The cluster \
+                tolerates one failure fewer until that member is restarted with its original directory or \
+                replaced
+                """)
         }
     }
 }

@@ -16,74 +16,91 @@ extension ReplicaThread {
         switch what {
         case .leaderLost(let leader, let round):
             publishState()
-            report(.warning, "lost the leader \(member: leader) at ballot round \(round, as: "round")")
+            report(.info, "lost the leader \(member: leader) at ballot round \(round, as: "round")")
         case .leaderFound(let leader, let round, let isFirst):
             publishState()
             if !isFirst { instruments.leaderChanges.add(1) }
             report(
                 .info,
                 leader == identity.memberID
-                    ? "this member leads at ballot round \(round, as: "round")"
-                    : "\(member: leader) leads at ballot round \(round, as: "round")")
+                    ? "this member is the leader at ballot round \(round, as: "round")"
+                    : "\(member: leader) is the leader at ballot round \(round, as: "round")")
         case .waiting(let reached, let voters): sayWhoIsMissing(reached, voters)
         case .compacts(let revision):
             report(.info, "compacting the history before revision \(revision, as: "revision")")
         case .raisesNoSpace:
-            report(.warning, LogLine("raising the alarm NOSPACE").with("alarm", .text("NOSPACE")))
+            report(
+                .warning,
+                LogLine(
+                    "raising the NOSPACE alarm: the store is at its quota or a disk is full. "
+                        + "See docs/operations/quotas.md"
+                ).with("alarm", .text("NOSPACE")))
         case .disarmsNoSpace:
             report(
                 .info,
-                LogLine("there is room again: disarming NOSPACE").with("alarm", .text("NOSPACE")))
+                LogLine("space is available again: disarming the NOSPACE alarm").with(
+                    "alarm", .text("NOSPACE")))
         case .raisesCorrupt(let process, let slot):
             report(
                 .error,
-                "raising the alarm CORRUPT for \(member: process): it knows slot \(slot, as: "slot") to be chosen, "
-                    + "and this member leads and knows nothing of it. Some member has lost what it had "
-                    + "acknowledged. Stop all members and compare them before anything else is written")
+                """
+                raising the CORRUPT alarm for \(member: process): it reports slot \(slot, as: "slot") as \
+                committed, but the leader has no record of that. A member has lost acknowledged writes. Stop \
+                the clients and compare the members; see docs/operations/disaster.md
+                """)
         case .raisesDivergent(let process?):
             report(
                 .error,
-                "raising the alarm CORRUPT for \(member: process): its store holds something else than those of most "
-                    + "members. It ends, and is to be replaced")
+                "raising the CORRUPT alarm for \(member: process): its store differs from the "
+                    + "majority's. That member will exit and must be replaced")
         case .raisesDivergent(nil):
             report(
                 .error,
                 LogLine(
-                    "raising the alarm CORRUPT: the members' stores differ, and none holds what most do. Compare them by "
-                        + "etcdctl endpoint hashkv, and go on with one of them"))
+                    """
+                    raising the CORRUPT alarm: the members' stores differ and no majority agrees. Compare \
+                    them with etcdctl endpoint hashkv and force a new cluster from one of them; see \
+                    docs/operations/disaster.md
+                    """))
         case .storeFull: report(.error, "the store's disk is full: \(lackOfRoom, as: "error")")
-        case .storeHasRoom: report(.info, "the store's disk has room again")
+        case .storeHasRoom: report(.info, "the store's disk has free space again")
         case .storeSuspended(let error):
             report(
                 .error,
-                "a sync of the store failed (\(error.message)): the store is made anew from its last durable "
-                    + "point and the log; until then nothing is read or applied")
+                "an fsync of the store failed (\(error.message)): rebuilding the store from its last "
+                    + "flush and the WAL. This member serves no reads and applies no writes until then")
         case .storeMadeAnew(let took, let isWanted, let isAsked):
             let bytes = (try? store.store)?.size.total ?? 0
             report(
                 isWanted ? .info : .debug,
-                "the store was made anew in \(took, as: "took") and takes \(bytes, as: "bytes") bytes")
+                "rebuilt the store in \(took, as: "took"); its size is now \(bytes, as: "bytes") bytes")
             if isAsked { instruments.defragment.record(took) }
         case .logFull(let isFull):
             report(
                 isFull ? .error : .info,
-                isFull ? "the log's disk is full" : "the log's disk has room again")
+                isFull
+                    ? "the WAL's disk is full: writes are refused until you free disk space"
+                    : "the WAL's disk has free space again")
         case .logSpaceLow(let isLow):
             report(
                 isLow ? .warning : .info,
                 isLow
-                    ? "the log's disk has little room left" : "the log's disk has enough room again")
+                    ? "the WAL's disk is nearly full" : "the WAL's disk is no longer nearly full")
         case .logBehind(let isBehind, let bytes):
             report(
                 isBehind ? .warning : .info,
                 isBehind
-                    ? "the log's disk is slow: \(bytes, as: "bytes") bytes wait for it, and nothing more is taken"
-                    : "the log's disk has caught up, and more is taken")
+                    ? "the WAL's disk is slow: \(bytes, as: "bytes") bytes are waiting to be "
+                        + "written, so new writes are refused"
+                    : "the WAL's disk has caught up: accepting writes again")
         case .leavesToQuickerDisk(let heir):
             report(
                 .warning,
-                "the log's disk has finished nothing for more than "
-                    + "\(options.electionTimeout, as: "election-timeout"): leadership goes to \(member: heir)"
+                """
+                the WAL's disk has completed no write for more than \
+                \(options.electionTimeout, as: "election-timeout"): transferring leadership to \
+                \(member: heir)
+                """
             )
         case .proposalFailed: instruments.proposalsFailed.add(1)
         case .readsFailed(let count): instruments.readsFailed.add(count)
@@ -99,7 +116,8 @@ extension ReplicaThread {
         guard incidents.count > told.count else { return }
         report(
             .info,
-            "and \(incidents.count - told.count, as: "suppressed") more like it, which the level debug lists")
+            "\(incidents.count - told.count, as: "suppressed") similar messages suppressed; "
+                + "--log-level=debug shows them")
         for incident in incidents[told.endIndex...] { report(.debug, LogLine(incident.text)) }
     }
 

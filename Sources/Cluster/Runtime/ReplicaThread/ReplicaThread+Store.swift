@@ -95,8 +95,8 @@ extension ReplicaThread {
     func refuseCheckpoint(_ id: CheckpointID, _ refusal: CheckpointRefusal) {
         let reason =
             switch refusal {
-            case .isOvertaken: "a later one has arrived"
-            case .isOld: "it holds nothing that is not applied already"
+            case .isOvertaken: "a newer checkpoint has arrived"
+            case .isOld: "all of its entries are already applied"
             case .isStopping: "the process is stopping"
             }
         arrivals.removeValue(forKey: id)?.end(false, reason)
@@ -110,13 +110,13 @@ extension ReplicaThread {
         let configuration = try ConfigurationCodec.decode(arrival.configuration)
         do {
             guard try arrival.store.durableSlot() == arrival.slot else {
-                throw StoreError(.failed, "it is not durable")
+                throw StoreError(.failed, "the checkpoint was not flushed to disk")
             }
             try arrival.moveIntoPlace()
         } catch let error as UndecidedStore {
             throw error
         } catch {
-            arrival.end(false, "it cannot be moved into place: \(error)")
+            arrival.end(false, "cannot switch to the received store: \(error)")
             return tell(.checkpointNotInstalled)
         }
         store.replace(by: arrival.store)

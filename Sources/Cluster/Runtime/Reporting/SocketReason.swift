@@ -32,10 +32,10 @@ public func reason(of error: any Error) -> String {
             }
         }
         if error.dnsAError != nil || error.dnsAAAAError != nil { return "\(error.host) cannot be resolved" }
-        return "it has no address"
+        return "the host has no IP address"
     case let error as IOError: return String(cString: strerror(error.errnoCode))
     case ChannelError.connectTimeout(let time):
-        return "no answer within \(time.nanoseconds / 1_000_000) ms"
+        return "the connection timed out after \(time.nanoseconds / 1_000_000) ms"
     default: return "\(error)"
     }
 }

@@ -29,8 +29,8 @@ final class StoreFolders: Sendable {
             guard let number = UInt64(text) else {
                 throw ServerError(
                     .damaged,
-                    "\(directory.path(of: StoreFolders.pointer)) cannot be read: it names the store that is in use. "
-                        + "Put it back as it was")
+                    "cannot read \(directory.path(of: StoreFolders.pointer)), which names the active "
+                        + "store. Restore the file as it was when the member last stopped")
             }
             current = Folder(number: number)
             // A process that was killed between renaming the file and syncing the directory has left a name that is
@@ -39,8 +39,10 @@ final class StoreFolders: Sendable {
         } else if let orphan = Self.folders(in: directory.path).first {
             throw ServerError(
                 .damaged,
-                "\(directory.path(of: StoreFolders.pointer)) is missing beside \(orphan): it names the store that "
-                    + "is in use. Put it back as it was")
+                """
+                \(directory.path(of: StoreFolders.pointer)) is missing, although \(orphan) exists. This file \
+                names the active store. Restore the file as it was when the member last stopped
+                """)
         } else {
             try directory.replace(StoreFolders.pointer, with: Array("1\n".utf8))
         }
@@ -100,7 +102,9 @@ final class StoreFolders: Sendable {
 /// process goes on with neither.
 struct UndecidedStore: Error, CustomStringConvertible {
     let cause: String
-    var description: String { "it is not certain which store the next start finds: \(cause)" }
+    var description: String {
+        "cannot record which store is active, so the next start may use the old or the new one: \(cause)"
+    }
 }
 
 private func folderNames(in path: String) -> [String] {
@@ -118,9 +122,13 @@ private func folderNames(in path: String) -> [String] {
 
 private func synchronizeFolder(_ path: String) throws {
     let folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard folder >= 0 else { throw ServerError(.failed, "cannot open \(path): error \(errno)") }
+    guard folder >= 0 else {
+        throw ServerError(.failed, "cannot open \(path): \(String(cString: strerror(errno)))")
+    }
     defer { close(folder) }
-    guard fsync(folder) == 0 else { throw ServerError(.failed, "cannot sync \(path): error \(errno)") }
+    guard fsync(folder) == 0 else {
+        throw ServerError(.failed, "cannot fsync \(path): \(String(cString: strerror(errno)))")
+    }
 }
 
 /// Stores are folders of plain files.

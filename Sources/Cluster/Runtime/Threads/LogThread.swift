@@ -184,7 +184,7 @@ final class LogThread {
 
     private func onFailure(_ error: any Error) {
         guard !isStopping.load(ordering: .relaxed) else { return }
-        host.send(.failed("the log cannot be written: \(error)"))
+        host.send(.failed("cannot write to the WAL: \(error)"))
     }
 
     private func carryOut(_ works: [LogWork]) throws {

@@ -71,11 +71,12 @@ extension Tenure {
         let principal = table.sessions[session]?.principal ?? ""
         for (isWanted, list, verb) in [
             (rights.reads, access.read, "read"), (rights.writes, access.write, "write"),
-            (rights.changesAccess, access.change, "change the access lists of"),
+            (rights.changesAccess, access.change, "change the ACLs of"),
         ] where try isWanted && !reader.lets(principal, by: list, settings.rules) {
             throw CellRefusal(
                 .denied,
-                "\"\(principal)\" may not \(verb) \(name): the access list \"\(list)\" lacks that name")
+                "\"\(principal)\" may not \(verb) \(name): the ACL \"\(list)\" does not include that principal"
+            )
         }
     }
 

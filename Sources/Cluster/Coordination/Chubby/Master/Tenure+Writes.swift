@@ -40,7 +40,7 @@ extension Tenure {
         }
         let change: NodeWrite.Change
         if method == .setAccess {
-            try Self.need(grant.rights.changesAccess, "changing access lists")
+            try Self.need(grant.rights.changesAccess, "changing ACLs")
             change = .setAccess(request.access ?? AccessNames(), generation: request.generation)
         } else {
             try Self.need(grant.rights.writes, "writing")

@@ -44,7 +44,7 @@ extension FamilyTable {
 extension CodedMessage {
     init(stored bytes: UnsafeRawBufferPointer) throws {
         do { try self.init(decoding: Array(bytes)[...]) } catch {
-            throw StoreError(.damaged, "a \(Self.self) is not stored as it was written: \(error)")
+            throw StoreError(.damaged, "cannot decode a stored \(Self.self): \(error)")
         }
     }
 }

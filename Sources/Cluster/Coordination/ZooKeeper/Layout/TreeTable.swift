@@ -75,7 +75,7 @@ extension StoreError {
     /// Runs `body`; what it cannot read is damaged.
     static func reading<R>(_ what: String, _ body: () throws -> R) throws -> R {
         do { return try body() } catch is CommandDecodingError {
-            throw StoreError(.damaged, "\(what) is not stored as it was written")
+            throw StoreError(.damaged, "cannot decode \(what)")
         }
     }
 }
