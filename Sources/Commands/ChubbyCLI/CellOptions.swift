@@ -11,20 +11,30 @@ import SynodClientTLS
 package struct CellOptions: ParsableArguments, Sendable {
     @Option(
         help:
-            "Members of the cell /ls/local, HOST:PORT, separated by commas. Default: SYNOD_CELL, or 127.0.0.1:2390."
+            """
+            Servers of the cell /ls/local, as HOST:PORT separated by commas. Default: SYNOD_CELL, \
+            or else 127.0.0.1:2390.
+            """
     )
     var endpoints: String?
     @Option(
         help: ArgumentHelp(
-            "Members of another cell. Without it /ls/NAME is looked up in DNS, as NAME or NAME.$SYNOD_CELL_DOMAIN.",
+            """
+            Servers of the cell /ls/NAME, as NAME=HOST:PORT,... Can be repeated. Other cells are \
+            looked up in DNS, as NAME or NAME.$SYNOD_CELL_DOMAIN.
+            """,
             valueName: "name=endpoints"))
     package var cell: [String] = []
-    @Option(help: "Who the client says that it is. Default: USER.") package var principal: String?
     @Option(
-        help: "Path to the authorities that sign the members' certificates; with it the client speaks TLS.")
+        help: """
+            Principal for ACL checks. With mutual TLS, the client certificate's common name is \
+            used instead. Default: USER.
+            """) package var principal: String?
+    @Option(
+        help: "CA certificate (PEM) that verifies the servers. Enables TLS.")
     var cacert: String?
-    @Option(help: "Path to the client's certificate.") var cert: String?
-    @Option(help: "Path to its key.") var key: String?
+    @Option(help: "Client certificate (PEM) for mutual TLS. Requires --key.") var cert: String?
+    @Option(help: "Private key (PEM) of the client certificate.") var key: String?
 
     package init() {}
 
@@ -56,7 +66,12 @@ package struct CellOptions: ParsableArguments, Sendable {
         if cacert ?? cert ?? key != nil {
             settings.encryption = try .tls(authority: cacert, certificate: cert, key: key)
         }
-        return try await Cell(settings, principal: principal ?? ProcessInput.environment["USER"] ?? "")
+        do {
+            return try await Cell(settings, principal: principal ?? ProcessInput.environment["USER"] ?? "")
+        } catch let error as ClientError where error.code == .unavailable && settings.encryption != nil {
+            guard let advice: String = TLSAdvice.explain(error.message) else { throw error }
+            throw ClientError(error.code, "cannot connect to \(endpoints) over TLS: \(advice)")
+        }
     }
 
     /// Runs a command's work in a session, until it is done or a signal comes. The session is closed in any case.

@@ -7,9 +7,12 @@ import SynodClient
 /// `synod chubby`: a cell's files and locks from a shell.
 package struct ChubbyCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
-        commandName: "synod chubby", abstract: "Read, write, lock and watch the files of a cell.",
+        commandName: "synod chubby", abstract: "Read, write, lock and watch the files of a Chubby cell.",
         discussion:
-            "A path is /ls/CELL/…, and /ls/local is the cell at --endpoints. See docs/guides/chubby.md.",
+            """
+            A path has the form /ls/CELL/NAME, where /ls/local is the cell at --endpoints. A node \
+            is a file or a directory. See docs/guides/chubby.md.
+            """,
         subcommands: [
             Ls.self, Cat.self, Put.self, Mkdir.self, Rm.self, StatVerb.self, Acl.self, Lock.self, Check.self,
             WatchNode.self,
@@ -19,10 +22,13 @@ package struct ChubbyCommand: ParsableCommand {
     package init() {}
 
     struct Ls: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List a directory.")
+        static let configuration = CommandConfiguration(
+            abstract: "List a directory.",
+            usage: "synod chubby ls [<options>] [<path>]")
         @OptionGroup var options: CellOptions
-        @Flag(name: .short, help: "With each node's length and content generation.") var long = false
-        @Argument var path = "/ls/local"
+        @Flag(name: .short, help: "Also print each node's length in bytes and its content generation.")
+        var long = false
+        @Argument(help: "Directory to list.") var path = "/ls/local"
 
         func run() throws {
             try options.run("chubby ls", for: path) { [path, long] cell in
@@ -35,9 +41,11 @@ package struct ChubbyCommand: ParsableCommand {
     }
 
     struct Cat: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Print a file as it is.")
+        static let configuration = CommandConfiguration(
+            abstract: "Print the contents of a file.",
+            usage: "synod chubby cat [<options>] <path>")
         @OptionGroup var options: CellOptions
-        @Argument var path: String
+        @Argument(help: "File to print.") var path: String
 
         func run() throws {
             try options.run("chubby cat", for: path) { [path] in
@@ -47,17 +55,23 @@ package struct ChubbyCommand: ParsableCommand {
     }
 
     struct Put: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Create a file or replace its contents.")
+        static let configuration = CommandConfiguration(
+            abstract: "Create a file or replace its contents.",
+            usage: "synod chubby put [<options>] <path> [<contents>]")
         @OptionGroup var options: CellOptions
-        @Option(help: "Only if the file has this content generation; 0 if it must not be there.")
+        @Option(
+            help: """
+                Write only if the file has this content generation. With 0, write only if the file \
+                does not exist.
+                """)
         var ifGeneration: Int64?
-        @Option(help: "Only while the lock of this sequencer is held.") var sequencer: Sequencer?
-        @Argument var path: String
-        @Argument(help: "Without it, the standard input.") var contents: String?
+        @Option(help: "Write only if this sequencer is still valid.") var sequencer: Sequencer?
+        @Argument(help: "File to write. Its directory must exist.") var path: String
+        @Argument(help: "New contents of the file. Default: standard input.") var contents: String?
 
         func validate() throws {
             if ifGeneration == 0, sequencer != nil {
-                throw ValidationError("--sequencer does not go with --if-generation 0.")
+                throw ValidationError("--sequencer cannot be combined with --if-generation 0.")
             }
         }
 
@@ -75,9 +89,10 @@ package struct ChubbyCommand: ParsableCommand {
 
     struct Mkdir: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Create a directory, and those above it that are missing.")
+            abstract: "Create a directory and any missing parents.",
+            usage: "synod chubby mkdir [<options>] <path>")
         @OptionGroup var options: CellOptions
-        @Argument var path: String
+        @Argument(help: "Directory to create.") var path: String
 
         func run() throws {
             try options.run("chubby mkdir", for: path) { [path] in try await $0.makeDirectories(path) }
@@ -85,10 +100,16 @@ package struct ChubbyCommand: ParsableCommand {
     }
 
     struct Rm: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Delete a file or an empty directory.")
+        static let configuration = CommandConfiguration(
+            abstract: "Delete a file or a directory.",
+            usage: "synod chubby rm [<options>] <path>")
         @OptionGroup var options: CellOptions
-        @Flag(name: .short, help: "With all that is below it.") var recursive = false
-        @Argument var path: String
+        @Flag(
+            name: .short,
+            help: """
+                Delete a directory with all its contents. By default, a directory must be empty.
+                """) var recursive = false
+        @Argument(help: "File or directory to delete.") var path: String
 
         func run() throws {
             try options.run("chubby rm", for: path) { [path, recursive] cell in
@@ -99,9 +120,10 @@ package struct ChubbyCommand: ParsableCommand {
 
     struct StatVerb: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "stat", abstract: "Print what is known of a node.")
+            commandName: "stat", abstract: "Print the metadata of a node.",
+            usage: "synod chubby stat [<options>] <path>")
         @OptionGroup var options: CellOptions
-        @Argument var path: String
+        @Argument(help: "File or directory to describe.") var path: String
 
         func run() throws {
             try options.run("chubby stat", for: path) { [path] cell in
@@ -122,12 +144,17 @@ package struct ChubbyCommand: ParsableCommand {
 
     struct Acl: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Name a node's access lists: files in /ls/CELL/acl, or \"\" for everybody.")
+            abstract: "Set the ACL names of a node.",
+            usage: "synod chubby acl [<options>] <path>",
+            discussion: """
+                An ACL is a file in /ls/CELL/acl with one principal per line. The empty name allows \
+                everyone. An ACL name that you omit keeps its value.
+                """)
         @OptionGroup var options: CellOptions
-        @Option var read: String?
-        @Option var write: String?
-        @Option var change: String?
-        @Argument var path: String
+        @Option(help: "Name of the ACL for reading.") var read: String?
+        @Option(help: "Name of the ACL for writing, locking and deleting.") var write: String?
+        @Option(help: "Name of the ACL for changing the node's ACL names.") var change: String?
+        @Argument(help: "File or directory to change.") var path: String
 
         func run() throws {
             try options.run("chubby acl", for: path) { [self] cell in
@@ -143,20 +170,30 @@ package struct ChubbyCommand: ParsableCommand {
 
     struct Lock: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Hold a file's lock while a command runs, or until a signal comes.",
+            abstract: "Hold a file's lock, optionally while a command runs.",
+            usage: "synod chubby lock [<options>] <path> [-- <command> ...]",
             discussion:
-                "The command finds the sequencer in SYNOD_SEQUENCER and its generation in SYNOD_FENCE. "
-                + "The command and all its descendants get SIGTERM and then SIGKILL before the lock can pass "
-                + "to another client."
+                """
+                Without a command, prints the sequencer and holds the lock until the process is \
+                interrupted.
+
+                A command gets the sequencer in SYNOD_SEQUENCER and the lock generation in \
+                SYNOD_FENCE. The command and all its descendants get SIGTERM and then SIGKILL before \
+                the lock can pass to another client.
+                """
         )
         @OptionGroup var options: CellOptions
-        @Flag(help: "Together with other readers.") var shared = false
-        @Option(help: "Seconds for which nobody gets the lock if this client fails with it.") var delay:
-            UInt16 = 0
-        @Option(help: "Seconds between SIGTERM and SIGKILL when the command has to stop.") var grace: UInt16 =
+        @Flag(help: "Acquire the lock in shared (reader) mode instead of exclusive mode.") var shared = false
+        @Option(
+            help: """
+                Lock-delay: seconds for which the lock stays unavailable if this client's session \
+                expires while it holds the lock. At most 60.
+                """) var delay: UInt16 = 0
+        @Option(help: "Seconds between SIGTERM and SIGKILL when the command must stop.") var grace: UInt16 =
             LockedJob.defaultGraceSeconds
-        @Argument var path: String
-        @Argument(parsing: .postTerminator) var command: [String] = []
+        @Argument(help: "File to lock. It is created if it does not exist.") var path: String
+        @Argument(parsing: .postTerminator, help: "Command to run while the lock is held.") var command:
+            [String] = []
 
         func run() throws {
             guard command.isEmpty else { return try ChubbyJobLock().run(self) }
@@ -172,14 +209,18 @@ package struct ChubbyCommand: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "End with 0 if a sequencer's lock is still held, and with 1 if not.")
+            abstract: "Check whether a sequencer is still valid.",
+            usage: "synod chubby check [<options>] <sequencer>",
+            discussion: """
+                Exits with 0 if the lock is still held, and with 1 if it is not or the check fails.
+                """)
         @OptionGroup var options: CellOptions
-        @Argument var sequencer: Sequencer
+        @Argument(help: "Sequencer to check, as MODE:GENERATION:PATH.") var sequencer: Sequencer
 
         func run() throws {
             try options.run("chubby check", for: sequencer.path) { [sequencer] cell in
                 guard try await cell.isValid(sequencer) else {
-                    throw ClientError(.superseded, "\(sequencer) is not valid any more")
+                    throw ClientError(.superseded, "\(sequencer) is no longer valid")
                 }
             }
         }
@@ -187,9 +228,10 @@ package struct ChubbyCommand: ParsableCommand {
 
     struct WatchNode: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "watch", abstract: "Print a node's events, one on each line.")
+            commandName: "watch", abstract: "Print the events of a node, one per line.",
+            usage: "synod chubby watch [<options>] <path>")
         @OptionGroup var options: CellOptions
-        @Argument var path: String
+        @Argument(help: "File or directory to watch.") var path: String
 
         private static let names: [NodeEvent.Kinds: String] = [
             .contentsModified: "modified", .childAdded: "added", .childRemoved: "removed",
@@ -211,9 +253,11 @@ package struct ChubbyCommand: ParsableCommand {
     }
 
     struct Sessions: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the cell's sessions.")
+        static let configuration = CommandConfiguration(
+            abstract: "List the sessions of a cell.",
+            usage: "synod chubby sessions [<options>] [<path>]")
         @OptionGroup var options: CellOptions
-        @Argument var path = "/ls/local"
+        @Argument(help: "Any path in the cell.") var path = "/ls/local"
 
         func run() throws {
             try options.run("chubby sessions", for: path) { cell in

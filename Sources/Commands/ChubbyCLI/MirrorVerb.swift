@@ -6,15 +6,19 @@ import SynodClient
 /// `synod chubby mirror`: keeps a small tree the same as one in another cell, driven by events (Burrows 2006, section 2.12).
 struct MirrorVerb: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "mirror", abstract: "Keep a directory the same as one in another cell.",
+        commandName: "mirror", abstract: "Keep a copy of a directory up to date.",
+        usage: "synod chubby mirror [<options>] <source> <copy>",
         discussion:
-            "Names and contents are copied, and what the source lacks is deleted. Locks and access lists are each cell's own."
+            """
+            Copies names and contents, usually to another cell, but not locks or ACLs. Nodes that \
+            are not in the source are deleted from the copy.
+            """
     )
 
     @OptionGroup var options: CellOptions
-    @Flag(help: "End when the copy is the same for the first time.") var once = false
-    @Argument var source: String
-    @Argument var copy: String
+    @Flag(help: "Exit after the first complete pass.") var once = false
+    @Argument(help: "Directory to copy from.") var source: String
+    @Argument(help: "Directory to copy to. It is created if it does not exist.") var copy: String
 
     func run() throws {
         try CellOptions.interruptible("chubby mirror") { [self] in
@@ -23,7 +27,7 @@ struct MirrorVerb: ParsableCommand {
                 do { return try await session(hasCopied: &hasCopied) } catch let error as ClientError
                     where hasCopied && [.expired, .unavailable].contains(error.code)
                 {
-                    writeAll("synod chubby mirror: \(error.message); beginning again\n", to: 2)
+                    writeAll("synod chubby mirror: \(error.message); reconnecting\n", to: 2)
                 }
             }
         }
@@ -34,7 +38,7 @@ struct MirrorVerb: ParsableCommand {
         do {
             let tree = try TreeMirror(source, in: from, to: copy, in: to)
             try await tree.compare()
-            if !hasCopied { writeAll("\(copy) is as \(source)\n", to: 1) }
+            if !hasCopied { writeAll("\(copy) is in sync with \(source)\n", to: 1) }
             hasCopied = true
             if !once { for await _ in tree.changes { try await tree.compare() } }
             for cell in [from, to] { await cell.close() }
@@ -61,10 +65,13 @@ private actor TreeMirror {
         self.copy = try CellPath.split(copy).path.name(in: to.name)
         let (a, b) = (self.source + "/", self.copy + "/")
         guard from.name != to.name || !a.hasPrefix(b) && !b.hasPrefix(a) else {
-            throw ClientError(.invalid, "\(source) and \(copy) overlap; two cells need different names")
+            throw ClientError(
+                .invalid,
+                "\(source) and \(copy) overlap; use separate directories, or cells with different names")
         }
         guard try CellPath.split(copy).path != .root else {
-            throw ClientError(.invalid, "the copy must be a directory below \(copy)")
+            throw ClientError(
+                .invalid, "cannot mirror into the root of a cell; use a directory below \(copy)")
         }
         (changes, tell) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
@@ -128,7 +135,7 @@ extension Cell {
         for directory in sequence(first: last, next: \.parent).reversed() {
             let name = directory.name(in: cell)
             guard try await open(name, for: [], creating: .directory()).stat().isDirectory else {
-                throw ClientError(.alreadyExists, "\(name) is a file")
+                throw ClientError(.alreadyExists, "cannot create the directory \(name): it is a file")
             }
         }
     }

@@ -15,14 +15,18 @@ import SynodClient
 package struct ProxyCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "synod proxy",
-        abstract: "Serve a cell's clients in its place, and keep their renewals and reads from it.",
+        abstract: "Run a Chubby proxy that handles KeepAlives and cached reads.",
+        usage: "synod proxy [<options>]",
         discussion: """
-            Whoever reaches the address acts as the proxy's principal. The sessions of its clients end with the proxy. \
-            See docs/guides/chubby.md.
+            The proxy uses one session with the master for all its clients, and forwards their \
+            writes and lock requests. Its port has no TLS and no authentication: every client acts \
+            as the proxy's principal. The clients' sessions end when the proxy exits. See \
+            docs/guides/chubby.md.
             """)
 
     @OptionGroup var options: CellOptions
-    @Option(help: "Where clients call: HOST:PORT.") var listen: HostAddress = "127.0.0.1:2391"
+    @Option(help: "Address on which to listen for clients, as HOST:PORT.") var listen: HostAddress =
+        "127.0.0.1:2391"
     @Option(help: ArgumentHelp(ResourceLimit.connections.help)) var maxConnections: String = "0"
     @Option(help: ArgumentHelp(ResourceLimit.connectionsPerAddress.help)) var maxConnectionsPerAddress:
         String = "0"
@@ -66,7 +70,9 @@ package struct ProxyCommand: ParsableCommand {
             while true {
                 try await CellProxy(of: cell, for: desk).serve { try await server.accept() }
                 guard !Task.isCancelled else { return }
-                writeAll("synod proxy: its session has expired, and those of its clients with it\n", to: 2)
+                writeAll(
+                    "synod proxy: the session with the cell expired, which ended all client sessions; reconnecting\n",
+                    to: 2)
                 cell = try await reconnected()
             }
         }

@@ -7,11 +7,12 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Runtime
+import TextForms
 
 /// `synod agent`: what Consul's clients find on a machine that keeps no data.
 package enum AgentCommand {
     package static let abstract =
-        "Serve Consul's clients on a machine without data, by handing on what they ask."
+        "Run a Consul client agent that forwards requests to servers."
 
     /// Marks the requests that the agent sends to its own listener, which `http_config` does not restrict.
     private static let ownRequestHeader: (name: String, value: String) = (
@@ -20,15 +21,29 @@ package enum AgentCommand {
 
     private static let flags: [ServerFlag] = AgentPlan.flags + RelayLimits.agentFlags
 
+    private static let details: String = """
+        The agent serves the Consul HTTP API and DNS on this machine, registers the machine as \
+        a node, and runs the node's health checks. It stores no data. See \
+        docs/guides/consul-agents.md.
+        """
+
     private static var help: String {
-        """
-        usage: synod agent --join=HOST[:PORT],… [flags]
+        let entries: [String] = flags.map { (flag: ServerFlag) -> String in
+            let term: String = flag.kind == .bool ? "--\(flag.name)" : "--\(flag.name)=VALUE"
+            let text: String = flag.standard.isEmpty ? flag.help : "\(flag.help) Default: \(flag.standard)."
+            return "  \(term)\n" + HelpText.wrapped(text, indent: 6)
+        }
+        return """
+            usage: synod agent --join=HOST[:PORT],... [flags]
 
-        \(abstract)
-        The machine is a node of the cluster, with services and checks of its own.
+            \(abstract)
 
-        \(flags.map { "  --\($0.name)\n    \($0.help)\n" }.joined())
-        """
+            \(HelpText.wrapped(details))
+
+            Flags:
+            \(entries.joined(separator: "\n"))
+
+            """
     }
 
     package static func run(_ arguments: [String]) -> Int32 {
@@ -43,7 +58,7 @@ package enum AgentCommand {
             return 0
         } catch {
             let failure = error as? UsageError
-            writeAll("synod agent: \(failure?.message ?? "\(error)")\n", to: 2)
+            writeAll("synod agent: \(failure?.message ?? reason(of: error))\n", to: 2)
             return failure?.exitCode ?? 1
         }
     }
@@ -65,7 +80,10 @@ package enum AgentCommand {
             return try await listen(listening, choice, marks, on: loops)
         }.wait()
         guard let own = doors.clients.localAddresses.first else {
-            throw UsageError(message: "--listen names no address")
+            throw UsageError(
+                message: """
+                    no HTTP listener is configured; set --listen, or ports.http in the configuration
+                    """)
         }
         let host = own.ipAddress.map { ["0.0.0.0", "::"].contains($0) ? "127.0.0.1" : $0 } ?? "127.0.0.1"
         let address =
@@ -76,9 +94,8 @@ package enum AgentCommand {
         caller.headers.append(ownRequestHeader)
         let node = AgentNode(plan, by: caller, as: marks, notice: notice)
         node.begin()
-        print(
-            "Serving Consul's clients on \(address), by \(plan.servers.map(\.url.text).joined(separator: ", "))"
-        )
+        let servers: String = plan.servers.map(\.url.text).joined(separator: ", ")
+        print("Serving the Consul API on \(address), forwarding to \(servers)")
         fflush(nil)
         while signals.wait() == SIGHUP {
             notice("received SIGHUP and reloaded nothing; restart the agent to apply a changed configuration")

@@ -58,14 +58,16 @@ final class AgentNode: Sendable {
                 } else {
                     try register()
                     isThere = true
-                    notice("this machine is node \(plan.node) of the cluster")
+                    notice("registered this machine as node \(plan.node)")
                 }
                 complaint = ""
             } catch {
                 // It may have been removed, or be another cluster's now.
                 isThere = false
                 let reason = (error as? UsageError)?.message ?? "\(error)"
-                if reason != complaint { notice("cannot keep its place in the cluster: \(reason)") }
+                if reason != complaint {
+                    notice("cannot register node \(plan.node) or send its heartbeat; retrying: \(reason)")
+                }
                 complaint = reason
             }
             ConsulCaller.pause(seconds: Self.secondsBetweenSigns)
@@ -92,7 +94,8 @@ final class AgentNode: Sendable {
             do { _ = try caller.ask("agent/\(path)", .PUT, query, body: Array(body.utf8)) } catch let error
                 as UsageError
             {
-                notice("not registered: \(registration?.string("Name") ?? ""): \(error.message)")
+                let name: String = registration?.string("Name") ?? ""
+                notice("cannot register \"\(name)\" from the configuration: \(error.message)")
             }
         }
     }

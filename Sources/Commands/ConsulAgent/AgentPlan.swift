@@ -8,20 +8,47 @@ package struct AgentPlan: Sendable {
     package static let flags: [ServerFlag] = [
         .option(
             "join", .text,
-            "Members to hand requests to: HOST, HOST:PORT or https://HOST:PORT, separated by commas."),
-        .option("node", .text, "What this machine is called among the nodes; its host name unless given."),
+            """
+            Servers to forward requests to, separated by commas. Each is HOST, HOST:PORT or \
+            https://HOST:PORT. The default port is 8500. Required.
+            """),
+        .option("node", .text, "Name of this node in the catalog. Default: the host name."),
         .option(
             "advertise", .text,
-            "Its address, as others reach it; the one from which members are reached unless given."),
-        .option("listen", .text, "Addresses for clients; 127.0.0.1:8500 unless given."),
+            """
+            Address of this node in the catalog. Default: the local address that reaches the first \
+            server.
+            """),
+        .option(
+            "listen", .text,
+            """
+            Addresses for the HTTP API, as IP:PORT separated by commas. Default: 127.0.0.1:8500.
+            """),
         .option(
             "listen-dns", .text,
-            "Addresses for questions about names; 127.0.0.1:8600 unless given, empty for none."),
-        .option("dns-port", .unsigned, "Where members answer such questions; 8600 unless given."),
-        .option("token", .text, "By which it speaks for its node."),
-        .option("client-token", .text, "That of clients that show none."),
-        .option("ca-file", .text, "Who may vouch for members over TLS, a file of PEM."),
-        .option("script-checks", .bool, "Whether checks may run programs."),
+            """
+            Addresses for DNS, as IP:PORT separated by commas. An empty value disables DNS. \
+            Default: 127.0.0.1:8600.
+            """),
+        .option("dns-port", .unsigned, "DNS port of the servers. Default: 8600."),
+        .option(
+            "token", .text,
+            """
+            ACL token with which the agent registers its node and sends heartbeats. It needs \
+            node:write on the node.
+            """),
+        .option("client-token", .text, "ACL token for HTTP requests that have no token."),
+        .option(
+            "ca-file", .text,
+            """
+            CA certificate (PEM) that verifies HTTPS servers. Default: the system's trust store.
+            """),
+        .option(
+            "script-checks", .bool,
+            """
+            Allow script checks. Every client that may register a check can then run commands as \
+            the agent's user.
+            """),
     ]
 
     var servers: [ServerChoice.Server] = []
@@ -56,7 +83,7 @@ package struct AgentPlan: Sendable {
         clients = try Self.addresses(text("listen", "127.0.0.1:8500"), "listen")
         names = try Self.addresses(text("listen-dns", "127.0.0.1:8600"), "listen-dns")
         guard let port = UInt16(text("dns-port", "8600")) else {
-            throw UsageError(message: "--dns-port is too large")
+            throw UsageError(message: "--dns-port must be at most 65535")
         }
         namesPort = port
         token = text("token", "")
@@ -107,7 +134,11 @@ package struct AgentPlan: Sendable {
         servers texts: [String], scheme: String, port: Int, makeCaller: () throws(TLSFailure) -> TLSCaller
     ) throws(UsageError) {
         guard !texts.isEmpty else {
-            throw UsageError(message: "expected members to hand requests to, as in --join=10.0.0.1,10.0.0.2")
+            throw UsageError(
+                message: """
+                    no servers to forward requests to; set --join=10.0.0.1,10.0.0.2, or retry_join in the \
+                    configuration
+                    """)
         }
         for text in texts {
             var address = text.contains("://") ? text : "\(scheme)://\(text)"

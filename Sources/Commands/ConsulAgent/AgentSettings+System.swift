@@ -15,7 +15,9 @@ extension AgentSettings.Surroundings {
                 var template = Array("\(folder)/consul-dev-XXXXXX".utf8CString)
                 guard mkdtemp(&template) != nil else {
                     throw UsageError(
-                        message: "cannot make a directory in \(folder): \(String(cString: strerror(errno)))")
+                        message:
+                            "cannot create a temporary directory in \(folder): \(String(cString: strerror(errno)))"
+                    )
                 }
                 let path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
                 ForgottenDirectory.path = path

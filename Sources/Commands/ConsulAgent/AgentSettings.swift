@@ -69,13 +69,14 @@ package struct AgentSettings {
             && !AgentConfiguration.isSecuritySetting(name)
         {
             let hint = NearestName.hint(name, in: (Self.used.union(Self.idle)).sorted())
-            notices.append("\(Secrets.keyName(name)) has no effect here\(hint)")
+            notices.append("\(Secrets.keyName(name)) has no effect in Synod\(hint)")
         }
     }
 
     private func refuse() throws(UsageError) {
         if let domain = configuration.text("domain"), !["consul", "consul."].contains(domain) {
-            throw UsageError(message: "domain=\(domain): names are answered below consul. alone")
+            throw UsageError(
+                message: "domain=\(domain): only the DNS domain consul is supported; remove the setting")
         }
     }
 
@@ -108,8 +109,8 @@ package struct AgentSettings {
         let http = try security.listenAddresses("http", defaultPort: 8500)
         if http.first?.hasPrefix("unix://") == true, !registrations.isEmpty {
             throw UsageError(
-                message: "addresses.http: a server registers the services and checks of its files over TCP; "
-                    + "add 127.0.0.1 to the Unix socket, or register them through the API")
+                message: "addresses.http: a server registers its configured services and checks over TCP; "
+                    + "list 127.0.0.1 as well as the Unix socket, or register them through the API")
         }
         flags["listen-consul"] = http.joined(separator: ",")
         flags["listen-consul-dns"] = try security.listenAddresses("dns", defaultPort: 8600).joined(
@@ -158,6 +159,9 @@ package struct AgentSettings {
 
     // MARK: The other servers
 
+    private static let joinRemedy: String =
+        "on every server, list all servers, including itself, with the same spelling"
+
     /// As the configuration names them, without a port.
     private var servers: [String] {
         (configuration.texts("retry_join") + configuration.texts("start_join")).reduce(into: []) {
@@ -181,8 +185,8 @@ package struct AgentSettings {
         if servers.count == 1, !isOwn(servers[0]) {
             throw UsageError(
                 message:
-                    "retry_join names \(servers[0]) alone, and this server is \(node) at \(advertised): it must name every "
-                    + "server, this one as well, in the same words on each")
+                    "retry_join lists only \(servers[0]), but this server is \(node) at \(advertised); "
+                    + Self.joinRemedy)
         }
         guard servers.count > 1 || expected > 1 else {
             flags["name"] = node
@@ -196,8 +200,8 @@ package struct AgentSettings {
         guard servers.count >= expected else {
             throw UsageError(
                 message:
-                    "bootstrap_expect=\(expected), and retry_join names \(servers.count): it must name every server, this "
-                    + "one as well, in the same words on each")
+                    "bootstrap_expect is \(expected), but retry_join lists only \(servers.count); "
+                    + Self.joinRemedy)
         }
         guard
             let own = servers.first(where: {
@@ -206,8 +210,8 @@ package struct AgentSettings {
         else {
             throw UsageError(
                 message:
-                    "retry_join does not name this server, which is \(node) at \(advertised): it must name every server "
-                    + "in the same words on each")
+                    "retry_join does not list this server, which is \(node) at \(advertised); "
+                    + Self.joinRemedy)
         }
         let isEncrypted = try takePeerEncryption()
         func url(_ host: String) -> String {
@@ -222,7 +226,7 @@ package struct AgentSettings {
         flags["initial-advertise-peer-urls"] = url(own)
         flags["initial-cluster"] = servers.map { "\(name($0))=\(url($0))" }.joined(separator: ",")
         if name(own) != node {
-            notices.append("this node is called \(name(own)), as retry_join names it, and not \(node)")
+            notices.append("using the node name \(name(own)) from retry_join instead of \(node)")
         }
     }
 

@@ -246,7 +246,8 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
         guard request != nil else { return }
         guard !isAnswered else { return context?.close(promise: nil) ?? () }
         guard let repeatable, triesLeft > 0 else {
-            return fail("rpc error making call: the server has gone, and may have done what it was asked")
+            return fail(
+                "rpc error making call: lost the connection to the server; the request may have been applied")
         }
         triesLeft -= 1
         waiting = repeatable

@@ -13,44 +13,74 @@ enum AccessVerbs {
         let describe: @Sendable (JSONValue, _ isInList: Bool) -> String
     }
 
-    private static let description = ServerFlag.option("description", .text, "What it is for.")
+    private static let description = ServerFlag.option("description", .text, "Human-readable description.")
     private static let links: [ServerFlag] = [
-        .option("policy-id", .text, "Id of a policy; may be given again."),
-        .option("policy-name", .text, "Name of a policy; may be given again."),
-        .option("service-identity", .text, "SERVICE or SERVICE:DC1,DC2; may be given again."),
-        .option("node-identity", .text, "NODE:DC; may be given again."),
+        .option("policy-id", .text, "ID of a policy to attach. Can be repeated."),
+        .option("policy-name", .text, "Name of a policy to attach. Can be repeated."),
+        .option(
+            "service-identity", .text,
+            "Service identity to attach, as SERVICE or SERVICE:DC1,DC2. Can be repeated."),
+        .option("node-identity", .text, "Node identity to attach, as NODE:DATACENTER. Can be repeated."),
     ]
 
     private static let policy = Kind(
         name: "policy", list: "policies",
         flags: [
-            description, .option("name", .text, "Its name."),
-            .option("rules", .text, "Its rules, @FILE or -."),
-            .option("valid-datacenter", .text, "Where it counts; may be given again."),
+            description, .option("name", .text, "Name of the policy."),
+            .option(
+                "rules", .text,
+                """
+                Rules of the policy in HCL or JSON. Use @FILE to read a file, or - to read standard \
+                input.
+                """),
+            .option(
+                "valid-datacenter", .text,
+                """
+                Datacenter in which the policy is valid. Can be repeated. A new policy is valid in all \
+                datacenters by default.
+                """),
         ], describe: AccessForms.policy)
     private static let role = Kind(
-        name: "role", list: "roles", flags: [description, .option("name", .text, "Its name.")] + links,
+        name: "role", list: "roles",
+        flags: [description, .option("name", .text, "Name of the role.")] + links,
         describe: AccessForms.role)
     private static let token = Kind(
         name: "token", list: "tokens",
         flags: [
-            description, .option("accessor", .text, "By which id it is spoken of."),
-            .option("secret", .text, "What it is."), .option("local", .bool, "For this datacenter alone."),
-            .option("expires-ttl", .text, "For how long it counts."),
-            .option("role-id", .text, "Id of a role; may be given again."),
-            .option("role-name", .text, "Name of a role; may be given again."),
+            description,
+            .option("accessor", .text, "Accessor ID of a new token, as a UUID. Default: a random UUID."),
+            .option("secret", .text, "Secret ID of a new token, as a UUID. Default: a random UUID."),
+            .option("local", .bool, "Mark a new token as local to this datacenter."),
+            .option(
+                "expires-ttl", .text,
+                """
+                Time after which a new token expires, from 1m to 24h. By default, it does not expire.
+                """),
+            .option("role-id", .text, "ID of a role to attach. Can be repeated."),
+            .option("role-name", .text, "Name of a role to attach. Can be repeated."),
         ] + links, describe: AccessForms.token)
 
     static let all: [ConsulVerb] =
         [
-            ConsulVerb(name: "acl bootstrap", abstract: "Make the first token, which may do everything.") {
+            ConsulVerb(
+                name: "acl bootstrap", abstract: "Create the initial management token.",
+                details: """
+                    The token has unlimited permissions. The ACL system can be bootstrapped only once, so \
+                    store the SecretID that this command prints.
+                    """
+            ) {
                 _, caller in
                 let reply = try caller.ask("acl/bootstrap", .PUT, doing: "Failed ACL bootstrapping")
                 writeAll(AccessForms.token(try ConsulCaller.json(reply.body), false), to: 1)
             },
             ConsulVerb(
-                name: "acl set-agent-token", form: "KIND TOKEN",
-                abstract: "Say by which token a server acts itself: default, agent, master or replication."
+                name: "acl set-agent-token", form: "TYPE TOKEN",
+                abstract: "Set one of a server's own ACL tokens.",
+                details: """
+                    TYPE is default, agent, master or replication. Synod uses only the default token, for \
+                    DNS queries and for HTTP requests without a token. The change applies to one server \
+                    and lasts until that server restarts.
+                    """
             ) { line, caller in
                 guard line.words.count == 2 else {
                     throw UsageError(message: "Missing arguments <token type> <token>")
@@ -65,8 +95,11 @@ enum AccessVerbs {
                 writeAll("ACL token \"\(line.words[0])\" set successfully\n", to: 1)
             },
             ConsulVerb(
-                name: "acl token clone", abstract: "Make a token with the rights of another.",
-                flags: [description, .option("id", .text, "Accessor id of that, or how it begins.")]
+                name: "acl token clone", abstract: "Create a token with the permissions of another token.",
+                flags: [
+                    description,
+                    .option("id", .text, "Accessor ID of the token to clone, or a unique prefix of that ID."),
+                ]
             ) { line, caller in
                 let id = try id(of: token, line, caller)
                 let wanted = JSONValue.object(["Description": .text(line.text("description") ?? "")])
@@ -77,21 +110,34 @@ enum AccessVerbs {
         ] + [policy, role, token].flatMap(verbs)
 
     private static func verbs(_ kind: Kind) -> [ConsulVerb] {
+        let idName: String = kind.name == "token" ? "Accessor ID" : "ID"
+        let idFlag: ServerFlag = .option(
+            "id", .text, "\(idName) of the \(kind.name), or a unique prefix of that ID.")
         let selection: [ServerFlag] =
-            [.option("id", .text, "Its id, or how that begins.")]
-            + (kind.name == "token" ? [] : [.option("name", .text, "Its name.")])
+            [idFlag]
+            + (kind.name == "token" ? [] : [.option("name", .text, "Name of the \(kind.name).")])
         let own =
-            kind.name == "token" ? [ServerFlag.option("self", .bool, "The one by which this is asked.")] : []
-        let merges: [ServerFlag] =
-            (kind.name == "policy"
-            ? []
-            : ["merge-policies", "merge-service-identities", "merge-node-identities"]
-                + (kind.name == "token" ? ["merge-roles"] : []))
-            .map { .option($0, .bool, "Beside those that it has, and not in their place.") }
+            kind.name == "token"
+            ? [ServerFlag.option("self", .bool, "Read the token that this request uses.")] : []
+        let roles: [String] = kind.name == "token" ? ["roles"] : []
+        let merged: [String] =
+            kind.name == "policy" ? [] : ["policies", "service-identities", "node-identities"] + roles
+        let merges: [ServerFlag] = merged.map { (name: String) -> ServerFlag in
+            let words: String = name.replacing("-", with: " ")
+            return .option(
+                "merge-\(name)", .bool, "Keep the \(kind.name)'s current \(words) and add the given ones.")
+        }
+        let updateDetails: String =
+            kind.name == "policy"
+            ? "Select the policy with -id or -name. Fields that you omit keep their values."
+            : """
+            Select the \(kind.name) with -id. Everything that is attached to it is replaced by what \
+            you specify, even if you specify nothing. Use the merge options to keep it.
+            """
         @Sendable func show(_ value: JSONValue) { writeAll(kind.describe(value, false), to: 1) }
         let base = "acl \(kind.name)"
         return [
-            ConsulVerb(name: "\(base) create", abstract: "Make a \(kind.name).", flags: kind.flags) {
+            ConsulVerb(name: "\(base) create", abstract: "Create an ACL \(kind.name).", flags: kind.flags) {
                 line, caller in
                 if kind.name != "token", line.text("name") ?? "" == "" {
                     throw UsageError(message: "Missing require '-name' flag")
@@ -102,19 +148,20 @@ enum AccessVerbs {
                     doing: "Failed to create new \(kind.name)")
                 show(try ConsulCaller.json(reply.body))
             },
-            ConsulVerb(name: "\(base) list", abstract: "List what there is.") { _, caller in
+            ConsulVerb(name: "\(base) list", abstract: "List the ACL \(kind.list).") { _, caller in
                 let found = try caller.json(
                     "acl/\(kind.list)", doing: "Failed to retrieve the \(kind.name) list")
                 for each in found.elements { writeAll(kind.describe(each, true), to: 1) }
                 if kind.name != "token" { writeAll("\n", to: 1) }
             },
-            ConsulVerb(name: "\(base) read", abstract: "Print one.", flags: selection + own) { line, caller in
+            ConsulVerb(name: "\(base) read", abstract: "Print an ACL \(kind.name).", flags: selection + own) {
+                line, caller in
                 let id = line.has("self") ? "self" : try id(of: kind, line, caller)
                 show(try caller.json("acl/\(kind.name)/\(id)", doing: "Error reading \(kind.name) \"\(id)\""))
             },
             ConsulVerb(
-                name: "\(base) update", abstract: "Change one.",
-                flags: [.option("id", .text, "Its id, or how that begins.")] + kind.flags + merges
+                name: "\(base) update", abstract: "Update an ACL \(kind.name).", details: updateDetails,
+                flags: [idFlag] + kind.flags + merges
             ) { line, caller in
                 guard line.text("id") ?? "" != "" || kind.name == "policy" else {
                     throw UsageError(
@@ -128,7 +175,8 @@ enum AccessVerbs {
                     doing: "Error updating \(kind.name) \(id)")
                 show(try ConsulCaller.json(reply.body))
             },
-            ConsulVerb(name: "\(base) delete", abstract: "Remove one.", flags: selection) { line, caller in
+            ConsulVerb(name: "\(base) delete", abstract: "Delete an ACL \(kind.name).", flags: selection) {
+                line, caller in
                 let id = try id(of: kind, line, caller)
                 _ = try caller.ask(
                     "acl/\(kind.name)/\(id)", .DELETE, doing: "Error deleting \(kind.name) \"\(id)\"")
@@ -159,7 +207,8 @@ enum AccessVerbs {
             )
         }
         guard found.count == 1 else {
-            throw UsageError(message: "\(failure): \(found.count) begin with \(start)")
+            throw UsageError(
+                message: "\(failure): \(found.count) IDs start with \(start); use a longer prefix")
         }
         return first.string(field)
     }

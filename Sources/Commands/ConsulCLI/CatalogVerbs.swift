@@ -7,10 +7,10 @@ enum CatalogVerbs {
         ConsulVerb(
             name: "members", abstract: "List the members of the cluster.",
             flags: [
-                .option("detailed", .bool, "Show what members say of themselves."),
-                .option("status", .text, "Only those whose status matches this expression."),
-                .option("wan", .bool, "With the names that other datacenters know."),
-                .option("segment", .text, "Taken without effect: there is one."),
+                .option("detailed", .bool, "Show each member's tags."),
+                .option("status", .text, "List only members whose status matches this regular expression."),
+                .option("wan", .bool, "List the WAN members, whose names have the form NODE.DATACENTER."),
+                .option("segment", .text, "Ignored, because Synod has no network segments."),
             ], body: members),
         ConsulVerb(name: "catalog datacenters", abstract: "List the datacenters.") { _, caller in
             for name in try caller.json("catalog/datacenters").elements { writeAll(name.word + "\n", to: 1) }
@@ -18,28 +18,47 @@ enum CatalogVerbs {
         ConsulVerb(
             name: "catalog nodes", abstract: "List the nodes.",
             flags: [
-                .option("detailed", .bool, "Show addresses and metadata as well."),
-                .option("filter", .text, "Only those for which this expression is true."),
-                .option("near", .text, "Those that are near this node first."),
-                .option("node-meta", .text, "Only those with this NAME=VALUE; may be given again."),
-                .option("service", .text, "Only those with this service."),
+                .option("detailed", .bool, "Also show full node IDs, tagged addresses and metadata."),
+                .option("filter", .text, "List only nodes that match this filter expression."),
+                .option(
+                    "near", .text,
+                    """
+                    Sort by estimated round-trip time from this node, or from the agent's node for _agent. \
+                    Synod uses only the coordinates that clients have stored.
+                    """),
+                .option(
+                    "node-meta", .text, "List only nodes with this metadata, as KEY=VALUE. Can be repeated."),
+                .option("service", .text, "List only nodes that provide the service with this name."),
             ], body: nodes),
         ConsulVerb(
             name: "catalog services", abstract: "List the services.",
             flags: [
-                .option("node", .text, "Only those of this node."),
-                .option("node-meta", .text, "Only those of nodes with this NAME=VALUE; may be given again."),
-                .option("tags", .bool, "Show their tags as well."),
+                .option("node", .text, "List only the services of the node with this name."),
+                .option(
+                    "node-meta", .text,
+                    """
+                    List only the services of nodes with this metadata, as KEY=VALUE. Can be repeated.
+                    """),
+                .option("tags", .bool, "Also show each service's tags."),
             ], body: services),
         ConsulVerb(
-            name: "event", form: "[PAYLOAD]", abstract: "Tell everybody of an event.",
+            name: "event", form: "[PAYLOAD]", abstract: "Fire a user event.",
             flags: [
-                .option("name", .text, "What it is called."),
-                .option("node", .text, "For nodes that match this."),
-                .option("service", .text, "For those with a service that matches this."),
-                .option("tag", .text, "And with a tag that matches this."),
+                .option("name", .text, "Name of the event. Required."),
+                .option("node", .text, "Deliver only to nodes whose name matches this regular expression."),
+                .option(
+                    "service", .text,
+                    """
+                    Deliver only to nodes with a service whose name matches this regular expression.
+                    """),
+                .option(
+                    "tag", .text,
+                    """
+                    Deliver only to nodes where the service has a tag that matches this regular \
+                    expression. Requires -service.
+                    """),
             ], body: event),
-        ConsulVerb(name: "info", abstract: "Print what a server tells of its state.") { _, caller in
+        ConsulVerb(name: "info", abstract: "Print the agent's runtime statistics.") { _, caller in
             for part in try caller.json("agent/self")["Stats"]?.fields.sorted(by: { $0.name < $1.name }) ?? []
             {
                 let values = part.value.fields.sorted { $0.name < $1.name }

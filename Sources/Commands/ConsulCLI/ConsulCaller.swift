@@ -17,15 +17,37 @@ package struct ConsulCaller: Sendable {
 
     /// Those of each verb that asks a server.
     package static let flags: [ServerFlag] = [
-        .option("http-addr", .text, "Whom to ask: HOST:PORT, a URL or unix://PATH (CONSUL_HTTP_ADDR)."),
-        .option("token", .text, "By which token (CONSUL_HTTP_TOKEN)."),
-        .option("token-file", .text, "A file with the token (CONSUL_HTTP_TOKEN_FILE)."),
-        .option("datacenter", .text, "Of which datacenter."),
-        .option("stale", .bool, "Take what any server knows, which may be old."),
-        .option("ca-file", .text, "Who may vouch for the server over TLS, a file of PEM (CONSUL_CACERT)."),
-        .option("client-cert", .text, "Certificate to show to the server (CONSUL_CLIENT_CERT)."),
-        .option("client-key", .text, "Its private key (CONSUL_CLIENT_KEY)."),
-        .option("tls-server-name", .text, "Whose certificate it shows (CONSUL_TLS_SERVER_NAME)."),
+        .option(
+            "http-addr", .text,
+            """
+            Address of the agent's HTTP API: HOST:PORT, a URL or unix://PATH. Default: \
+            CONSUL_HTTP_ADDR, or else 127.0.0.1:8500.
+            """),
+        .option("token", .text, "ACL token for the requests. Default: CONSUL_HTTP_TOKEN."),
+        .option(
+            "token-file", .text,
+            """
+            File that contains the ACL token. It takes precedence over -token and \
+            CONSUL_HTTP_TOKEN. Default: CONSUL_HTTP_TOKEN_FILE.
+            """),
+        .option("datacenter", .text, "Datacenter to query. Default: the agent's datacenter."),
+        .option("stale", .bool, "Let any server respond from its local data, which may be stale."),
+        .option(
+            "ca-file", .text,
+            """
+            CA certificate (PEM) that verifies the agent over HTTPS. Default: CONSUL_CACERT, or \
+            else the system's trust store.
+            """),
+        .option(
+            "client-cert", .text, "Client certificate (PEM) for mutual TLS. Default: CONSUL_CLIENT_CERT."),
+        .option(
+            "client-key", .text, "Private key (PEM) of the client certificate. Default: CONSUL_CLIENT_KEY."),
+        .option(
+            "tls-server-name", .text,
+            """
+            Host name that the agent's certificate must contain. Default: CONSUL_TLS_SERVER_NAME, \
+            or else the host in the agent's address.
+            """),
     ]
 
     /// For a read that waits, beyond the time for which the server is to hold it.
@@ -105,7 +127,9 @@ package struct ConsulCaller: Sendable {
 
     static func json(_ bytes: [UInt8]) throws(UsageError) -> JSONValue {
         do { return try JSONReader.value(in: bytes) } catch {
-            throw UsageError(message: "the server does not answer as a Consul does: \(error)")
+            throw UsageError(
+                message: "Error decoding the response: invalid JSON (\(error)); "
+                    + "check that the address is that of a Consul HTTP API")
         }
     }
 

@@ -8,16 +8,19 @@ package struct ConsulVerb: Sendable {
     /// What stands behind the flags.
     var form = ""
     package let abstract: String
+    /// Further paragraphs for the command's own help.
+    var details: String = ""
     package var flags: [ServerFlag] = []
     package let body: @Sendable (_ line: VerbLine, _ caller: ConsulCaller) throws -> Void
 
     package init(
-        name: String, form: String = "", abstract: String, flags: [ServerFlag] = [],
+        name: String, form: String = "", abstract: String, details: String = "", flags: [ServerFlag] = [],
         body: @escaping @Sendable (_ line: VerbLine, _ caller: ConsulCaller) throws -> Void
     ) {
         self.name = name
         self.form = form
         self.abstract = abstract
+        self.details = details
         self.flags = flags
         self.body = body
     }
@@ -41,17 +44,14 @@ package struct ConsulVerb: Sendable {
         let start = name.joined(separator: " ")
         let others = all.filter { !name.isEmpty && $0.name.hasPrefix(start + " ") }
         guard !others.isEmpty else { return nil }
-        writeAll("Usage: consul \(start) <subcommand> [options] [args]\n\n\(list(others))", to: 2)
-        return 1
-    }
-
-    package static func list(_ verbs: [ConsulVerb]) -> String {
-        columns(verbs.map { ["  " + $0.name, $0.abstract] }, gap: 4)
+        let asksForHelp: Bool = arguments.dropFirst(name.count).contains(where: ConsulHelp.flags.contains)
+        writeAll(ConsulHelp.group(start), to: asksForHelp ? 1 : 2)
+        return asksForHelp ? 0 : 1
     }
 
     private func run(_ arguments: [String]) -> Int32 {
         signal(SIGPIPE, SIG_IGN)
-        if let first = arguments.first, ["-h", "-help", "--help"].contains(first) {
+        if let first = arguments.first, ConsulHelp.flags.contains(first) {
             print(usage)
             return 0
         }
@@ -73,11 +73,9 @@ package struct ConsulVerb: Sendable {
     }
 
     private var usage: String {
-        func lines(_ flags: [ServerFlag]) -> String {
-            flags.map { "  -\($0.name)\($0.kind == .bool ? "" : "=<value>")\n     \($0.help)\n" }.joined()
-        }
-        let line = ["Usage: consul \(name) [options]", form].filter { !$0.isEmpty }.joined(separator: " ")
-        return "\(line)\n\n  \(abstract)\n\n\(flags.isEmpty ? "" : "Command Options\n\n\(lines(flags))\n")"
-            + "HTTP API Options\n\n\(lines(ConsulCaller.flags))"
+        ConsulHelp.page(
+            usage: form.isEmpty ? "\(name) [options]" : "\(name) [options] \(form)",
+            text: details.isEmpty ? abstract : "\(abstract)\n\n\(details)",
+            sections: [("Command Options", flags), ("HTTP API Options", ConsulCaller.flags)])
     }
 }

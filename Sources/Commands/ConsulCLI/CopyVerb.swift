@@ -7,14 +7,20 @@ enum CopyVerb {
     static let verb = ConsulVerb(
         name: "copy",
         abstract:
-            "Copy keys, catalog, prepared queries and access lists from another cluster, a Consul or a Synod.",
+            "Copy data from another Consul or Synod cluster.",
+        details: """
+            Copies keys, external nodes with their services and checks, prepared queries, and ACL \
+            policies, roles and tokens into the cluster at -http-addr. It overwrites keys of the \
+            same name and deletes nothing. Sessions, expiring tokens and nodes that run an agent \
+            are skipped. See docs/migrating/consul.md.
+            """,
         flags: [
-            .option("from", .text, "Whom to copy from: HOST:PORT or a URL."),
-            .option("from-token", .text, "The token by which that is read."),
+            .option("from", .text, "Address of the source cluster's HTTP API: HOST:PORT or a URL. Required."),
+            .option("from-token", .text, "ACL token for reading from the source cluster."),
         ]
     ) { line, target in
         guard let address = line.text("from"), !address.isEmpty else {
-            throw UsageError(message: "Whom to copy from is missing: -from=HOST:PORT")
+            throw UsageError(message: "Missing source cluster: specify -from=HOST:PORT")
         }
         let trust = line.given.filter { ["ca-file", "client-cert", "client-key"].contains($0.flag) }
         let token = line.text("from-token").map { [(flag: "token", value: $0)] } ?? []
@@ -114,7 +120,7 @@ private struct Copy {
             }
             copied += 1
         }
-        say("\(copied) nodes; \(left) have an agent, whose services register where it goes")
+        say("\(copied) nodes; skipped \(left) that run an agent, which registers its own services")
     }
 
     // MARK: Queries
@@ -140,7 +146,7 @@ private struct Copy {
         let tokens: [JSONValue]
         do { tokens = try source.json("acl/tokens").elements } catch let error as UsageError {
             guard error.message.contains("ACL support disabled") else { throw error }
-            return say("no access lists")
+            return say("no ACLs to copy: they are disabled in the source cluster")
         }
         var count = 0
         for (kind, list) in [("policy", "policies"), ("role", "roles")] {

@@ -5,38 +5,57 @@ import TextForms
 /// `consul kv`.
 enum KeyVerbs {
     private static let conditions: [ServerFlag] = [
-        .option("cas", .bool, "Only if the key has not been changed since -modify-index."),
-        .option("modify-index", .unsigned, "Index of the key's last change, for -cas."),
+        .option("cas", .bool, "Check-and-set: fail unless the key's ModifyIndex equals -modify-index."),
+        .option("modify-index", .unsigned, "ModifyIndex that the key must have for -cas. It must not be 0."),
     ]
 
     static let all: [ConsulVerb] = [
         ConsulVerb(
             name: "kv get", form: "KEY_OR_PREFIX",
-            abstract: "Print the value of a key, or the keys below a prefix.",
+            abstract: "Print the value of a key, or the keys with a prefix.",
             flags: [
                 .option("base64", .bool, "Print values in base64."),
-                .option("detailed", .bool, "Print flags, indexes and session as well."),
-                .option("keys", .bool, "Print only the names of the keys below the prefix."),
-                .option("recurse", .bool, "Print all keys below the prefix."),
-                .option("separator", .text, "With -keys: names end at this; / unless given."),
+                .option("detailed", .bool, "Also print the flags, indexes and session of each key."),
+                .option("keys", .bool, "Print only the names of the keys that start with the prefix."),
+                .option("recurse", .bool, "Print every key that starts with the prefix, with its value."),
+                .option(
+                    "separator", .text,
+                    """
+                    With -keys, list names only up to the first separator after the prefix. An empty value \
+                    lists all names. Default: /.
+                    """),
             ], body: get),
         ConsulVerb(
             name: "kv put", form: "KEY [DATA]",
-            abstract: "Write DATA, the file @DATA, or for - the standard input, to a key.",
+            abstract: "Set the value of a key.",
+            details: """
+                DATA is the value itself, @FILE to read a file, or - to read standard input. Without \
+                DATA, the value is empty.
+                """,
             flags: conditions + [
-                .option("acquire", .bool, "Take the lock of the key for -session."),
-                .option("release", .bool, "Give it back."), .option("session", .text, "Whose lock it is."),
-                .option("flags", .unsigned, "A number that is kept with the value."),
-                .option("base64", .bool, "DATA is in base64."),
+                .option("acquire", .bool, "Acquire the lock on the key. Requires -session."),
+                .option("release", .bool, "Release the lock on the key. Requires -session."),
+                .option("session", .text, "ID of the session that acquires or releases the lock."),
+                .option(
+                    "flags", .unsigned, "Unsigned integer to store with the key, for use by applications."),
+                .option("base64", .bool, "Decode DATA from base64 before writing it."),
             ], body: put),
         ConsulVerb(
-            name: "kv delete", form: "KEY_OR_PREFIX", abstract: "Remove a key, or all below a prefix.",
-            flags: conditions + [.option("recurse", .bool, "Remove all keys that begin so.")], body: delete),
+            name: "kv delete", form: "KEY_OR_PREFIX", abstract: "Delete a key, or all keys with a prefix.",
+            flags: conditions + [.option("recurse", .bool, "Delete every key that starts with the prefix.")],
+            body: delete),
         ConsulVerb(
-            name: "kv export", form: "[PREFIX]", abstract: "Print the keys below a prefix as JSON.",
+            name: "kv export", form: "[PREFIX]", abstract: "Export the keys with a prefix as JSON.",
+            details: """
+                Without PREFIX, all keys are exported. Use consul kv import to load the output.
+                """,
             body: export),
         ConsulVerb(
-            name: "kv import", form: "[DATA]", abstract: "Write what export has printed: DATA, @FILE or -.",
+            name: "kv import", form: "DATA", abstract: "Import keys from the JSON that kv export prints.",
+            details: """
+                DATA is the JSON itself, @FILE to read a file, or - to read standard input. Existing \
+                keys are overwritten.
+                """,
             body: take),
     ]
 
@@ -180,13 +199,15 @@ enum KeyVerbs {
             throw UsageError(message: "Error! Failed to read file: \(error.message)")
         } catch { throw UsageError(message: "Cannot unmarshal data: \(error)") }
         guard case .list(let pairs) = rows else {
-            throw UsageError(message: "Cannot unmarshal data: expected a list of keys, and not \(rows.kind)")
+            throw UsageError(message: "Cannot unmarshal data: expected a list of keys, found \(rows.kind)")
         }
         for pair in pairs {
             let key = pair.string("key")
             guard !key.isEmpty, let value = try? Base64.decode(pair.string("value")) else {
                 throw UsageError(
-                    message: "Error! \(key.isEmpty ? "A row has no key" : "No base64 at key \(key)")")
+                    message: key.isEmpty
+                        ? "Error! An entry to import has no key"
+                        : "Error! The value of key \(key) is not valid base64")
             }
             let flags = pair.string("flags")
             _ = try caller.ask(

@@ -8,21 +8,46 @@ import TextForms
 /// `consul lock`: runs a program while a lock is held.
 enum LockVerb {
     static let verb = ConsulVerb(
-        name: "lock", form: "PREFIX CHILD…",
+        name: "lock", form: "PREFIX CHILD...",
         abstract:
-            "Run CHILD as soon as, and as long as, the lock below PREFIX is held. It finds CONSUL_LOCK_HELD=true.",
+            "Run a command while holding a lock.",
+        details: """
+            Waits for the lock PREFIX/.lock, runs the command CHILD with CONSUL_LOCK_HELD=true in \
+            its environment, and releases the lock when the command exits. If the lock is lost, \
+            the command and its descendants get SIGTERM and then SIGKILL. See \
+            docs/guides/consul-locks.md.
+            """,
         flags: [
-            .option("child-exit-code", .bool, "Exit with 2 where the child failed."),
-            .option("grace", .duration, "Time between SIGTERM and SIGKILL when the child has to stop; 5s."),
+            .option(
+                "child-exit-code", .bool,
+                """
+                Exit with code 2 if the command fails. By default, its failure does not change the \
+                exit code.
+                """),
+            .option(
+                "grace", .duration,
+                "Time between SIGTERM and SIGKILL when the command must stop. Default: 5s."),
             .option(
                 "monitor-retry", .unsigned,
-                "How often the server may fail to answer before the lock counts as lost; 3."),
-            .option("n", .unsigned, "How many may hold it at once; 1."),
-            .option("name", .text, "What the session is called."),
-            .option("pass-stdin", .bool, "The child reads the standard input."),
-            .option("shell", .bool, "Whether a shell reads CHILD; it does unless this is false."),
-            .option("timeout", .duration, "For how long to wait for the lock."),
-            .option("try", .duration, "As -timeout."), .option("verbose", .bool, "Say what is done."),
+                """
+                Number of retries after a failed check of the lock, before the lock is considered \
+                lost. Default: 3.
+                """),
+            .option(
+                "n", .unsigned,
+                """
+                Maximum number of holders. More than 1 makes the lock a semaphore, and all holders \
+                must use the same number. Default: 1.
+                """),
+            .option("name", .text, "Name of the session. By default, it is derived from CHILD and PREFIX."),
+            .option("pass-stdin", .bool, "Pass standard input to the command."),
+            .option(
+                "shell", .bool,
+                "Run CHILD through a shell. Use -shell=false to run it directly. Default: true."),
+            .option(
+                "timeout", .duration, "Maximum time to wait for the lock, such as 30s. Default: no limit."),
+            .option("try", .duration, "Alias of -timeout."),
+            .option("verbose", .bool, "Print each step of acquiring and releasing the lock."),
         ], body: run)
 
     fileprivate static let timeToLive = 15

@@ -5,27 +5,41 @@ import ConsulDialect
 enum RegistrationVerbs {
     static let all: [ConsulVerb] = [
         ConsulVerb(
-            name: "services register", form: "[FILE…]",
-            abstract: "Register a service by flags, or those in files, HCL or JSON.",
+            name: "services register", form: "[FILE...]",
+            abstract: "Register services with the agent.",
+            details: """
+                Describe one service with the options, or pass files with service definitions in HCL \
+                or JSON. The FILE - is standard input.
+                """,
             flags: [
-                .option("name", .text, "What it is called."),
-                .option("id", .text, "Its own id; the name unless given."),
-                .option("address", .text, "Where it is; the node's address unless given."),
-                .option("port", .unsigned, "On which port."),
-                .option("tag", .text, "A tag; may be given again."),
-                .option("meta", .text, "NAME=VALUE; may be given again."),
-                .option("tagged-address", .text, "NAME=HOST:PORT; may be given again."),
+                .option("name", .text, "Name of the service. Required unless you pass files."),
+                .option("id", .text, "ID of this service instance. Default: the service name."),
+                .option("address", .text, "Address of the service. Default: the node's address."),
+                .option("port", .unsigned, "Port of the service."),
+                .option("tag", .text, "Tag of the service. Can be repeated."),
+                .option("meta", .text, "Metadata of the service, as KEY=VALUE. Can be repeated."),
+                .option(
+                    "tagged-address", .text,
+                    "Tagged address of the service, as NAME=HOST:PORT. Can be repeated."),
             ], body: register),
         ConsulVerb(
-            name: "services deregister", form: "[FILE…]", abstract: "Remove a service, or those in files.",
-            flags: [.option("id", .text, "Its id.")], body: deregister),
+            name: "services deregister", form: "[FILE...]", abstract: "Deregister services from the agent.",
+            details: """
+                Select a service with -id, or pass files with service definitions in HCL or JSON.
+                """,
+            flags: [.option("id", .text, "ID of the service instance to deregister.")], body: deregister),
         ConsulVerb(
-            name: "maint", abstract: "Say that node or service are in maintenance, or show who is.",
+            name: "maint", abstract: "Control the maintenance mode of a node or service.",
+            details: """
+                A node or service in maintenance mode has a critical health check, so DNS does not \
+                return it. Without options, the command lists what is in maintenance mode on the \
+                agent's node.
+                """,
             flags: [
-                .option("enable", .bool, "Maintenance begins."),
-                .option("disable", .bool, "Maintenance ends."),
-                .option("reason", .text, "Why."),
-                .option("service", .text, "Id of the service; the node unless given."),
+                .option("enable", .bool, "Enable maintenance mode."),
+                .option("disable", .bool, "Disable maintenance mode."),
+                .option("reason", .text, "Reason to record when maintenance mode is enabled."),
+                .option("service", .text, "ID of the service instance to change. Default: the whole node."),
             ], body: maintain),
     ]
 
@@ -38,7 +52,7 @@ enum RegistrationVerbs {
             throw UsageError(message: "Error parsing \(path): \(error.description)")
         }
         let found = ["service", "services"].flatMap(RequestFields(document).all)
-        guard !found.isEmpty else { throw UsageError(message: "\(path) has no service") }
+        guard !found.isEmpty else { throw UsageError(message: "\(path) contains no service definition") }
         return found
     }
 
@@ -46,7 +60,7 @@ enum RegistrationVerbs {
         var all = try line.words.flatMap(services)
         if let name = line.text("name"), !name.isEmpty {
             guard all.isEmpty else {
-                throw UsageError(message: "A service is registered by flags or by files, not both.")
+                throw UsageError(message: "Service registration takes either -name or files, not both.")
             }
             var fields: [JSONValue.Member] = [.init(name: "Name", value: .text(name))]
             for (flag, field) in [("id", "ID"), ("address", "Address")] {
@@ -120,7 +134,7 @@ enum RegistrationVerbs {
         guard begins || ends else {
             guard service == nil, line.text("reason") == nil else {
                 throw UsageError(
-                    message: "Unable to determine if maintenance is to begin or to end: -enable or -disable")
+                    message: "-service and -reason require either -enable or -disable")
             }
             return try show(caller)
         }

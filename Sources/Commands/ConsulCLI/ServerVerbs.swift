@@ -5,27 +5,57 @@ import TextForms
 /// What operators do with a server, and with the members of its cluster.
 enum ServerVerbs {
     /// The settings of `autopilot`, with the flag that sets each.
-    private static let settings: [(field: String, flag: String, kind: ServerFlag.Kind)] = [
-        ("CleanupDeadServers", "cleanup-dead-servers", .bool),
-        ("LastContactThreshold", "last-contact-threshold", .duration),
-        ("MaxTrailingLogs", "max-trailing-logs", .unsigned),
-        ("MinQuorum", "min-quorum", .unsigned),
-        ("ServerStabilizationTime", "server-stabilization-time", .duration),
-        ("RedundancyZoneTag", "redundancy-zone-tag", .text),
-        ("DisableUpgradeMigration", "disable-upgrade-migration", .bool),
-        ("UpgradeVersionTag", "upgrade-version-tag", .text),
+    private static let settings: [(field: String, flag: String, kind: ServerFlag.Kind, help: String)] = [
+        (
+            "CleanupDeadServers", "cleanup-dead-servers", .bool,
+            "Whether to remove failed servers automatically."
+        ),
+        (
+            "LastContactThreshold", "last-contact-threshold", .duration,
+            "Longest time that a healthy server may go without contact with the leader."
+        ),
+        (
+            "MaxTrailingLogs", "max-trailing-logs", .unsigned,
+            "Most log entries by which a healthy server may trail the leader."
+        ),
+        ("MinQuorum", "min-quorum", .unsigned, "Fewest servers to keep when failed servers are removed."),
+        (
+            "ServerStabilizationTime", "server-stabilization-time", .duration,
+            "Time for which a new server must be healthy before it becomes a voter."
+        ),
+        (
+            "RedundancyZoneTag", "redundancy-zone-tag", .text,
+            "Node metadata key that names a server's redundancy zone."
+        ),
+        (
+            "DisableUpgradeMigration", "disable-upgrade-migration", .bool,
+            "Whether to turn off automated upgrade migrations."
+        ),
+        (
+            "UpgradeVersionTag", "upgrade-version-tag", .text,
+            "Node metadata key that overrides a server's version in upgrade migrations."
+        ),
     ]
 
     static let all: [ConsulVerb] = [
         ConsulVerb(
-            name: "operator raft list-peers", abstract: "List the servers that agree on the log.",
+            name: "operator raft list-peers", abstract: "List the servers and their roles in consensus.",
             body: listPeers),
         ConsulVerb(
-            name: "operator raft remove-peer", abstract: "Remove a server from those that agree.",
-            flags: [.option("address", .text, "Its HOST:PORT."), .option("id", .text, "Its id.")],
+            name: "operator raft remove-peer", abstract: "Remove a server from the cluster.",
+            details: """
+                Select the server with either -address or -id, as consul operator raft list-peers \
+                prints them.
+                """,
+            flags: [
+                .option("address", .text, "Peer address of the server to remove, as HOST:PORT."),
+                .option("id", .text, "ID of the server to remove."),
+            ],
             body: removePeer),
-        ConsulVerb(name: "operator autopilot get-config", abstract: "Print how dead servers are dealt with.")
-        { _, caller in
+        ConsulVerb(
+            name: "operator autopilot get-config", abstract: "Print the Autopilot configuration.",
+            details: "Synod stores this configuration for compatibility, but it has no effect."
+        ) { _, caller in
             let found = try caller.json("operator/autopilot/configuration")
             for setting in settings {
                 let text = found.string(setting.field)
@@ -33,19 +63,37 @@ enum ServerVerbs {
             }
         },
         ConsulVerb(
-            name: "operator autopilot set-config", abstract: "Change it.",
-            flags: settings.map { .option($0.flag, $0.kind, "\($0.field).") }, body: setConfiguration),
-        ConsulVerb(name: "leave", abstract: "End a server as its operator would.") { _, caller in
+            name: "operator autopilot set-config", abstract: "Change the Autopilot configuration.",
+            details: "Synod stores this configuration for compatibility, but it has no effect.",
+            flags: settings.map { .option($0.flag, $0.kind, $0.help) }, body: setConfiguration),
+        ConsulVerb(
+            name: "leave", abstract: "Shut down the agent gracefully.",
+            details: """
+                A Synod server remains a member of the cluster. To remove it, use consul operator raft \
+                remove-peer.
+                """
+        ) { _, caller in
             _ = try caller.ask("agent/leave", .PUT, doing: "Error leaving")
             writeAll("Graceful leave complete\n", to: 1)
         },
-        ConsulVerb(name: "reload", abstract: "Let a server read its files again.") { _, caller in
+        ConsulVerb(
+            name: "reload", abstract: "Request a configuration reload (no effect in Synod).",
+            details: """
+                Synod accepts the request but reloads nothing. Restart the agent to apply a changed \
+                configuration.
+                """
+        ) { _, caller in
             _ = try caller.ask("agent/reload", .PUT, doing: "Error reloading")
             writeAll("Configuration reload triggered\n", to: 1)
         },
         ConsulVerb(
-            name: "force-leave", form: "NODE", abstract: "Say that a member that has failed is gone.",
-            flags: [.option("prune", .bool, "Forget it altogether.")]
+            name: "force-leave", form: "NODE",
+            abstract: "Mark a failed member as left (not supported by Synod).",
+            details: """
+                Synod rejects this request. Remove a server with consul operator raft remove-peer, and \
+                deregister any other node from the catalog.
+                """,
+            flags: [.option("prune", .bool, "Also remove the member from the member list.")]
         ) { line, caller in
             guard line.words.count == 1 else {
                 throw UsageError(message: "A single node name must be specified.")

@@ -8,10 +8,15 @@ enum SnapshotVerbs {
     static let all: [ConsulVerb] = [
         ConsulVerb(
             name: "snapshot save", form: "FILE",
-            abstract: "Write everything that Consul's clients see to a file.",
+            abstract: "Save a snapshot of the Consul state to a file.",
+            details: """
+                The snapshot contains only the data of the Consul API. Synod and HashiCorp's Consul \
+                cannot restore each other's snapshots; use consul copy to move data between them.
+                """,
             body: save),
         ConsulVerb(
-            name: "snapshot restore", form: "FILE", abstract: "Put what a file holds in place of all that."
+            name: "snapshot restore", form: "FILE", abstract: "Replace the Consul state with a snapshot.",
+            details: "Changes made through the Consul API since the snapshot was saved are lost."
         ) {
             line, caller in
             let bytes = try content(line)
@@ -20,7 +25,7 @@ enum SnapshotVerbs {
         },
         ConsulVerb(
             name: "snapshot inspect", form: "FILE",
-            abstract: "Say what a file holds, after a look at its sums."
+            abstract: "Verify a snapshot's checksums and print its metadata."
         ) {
             line, _ in
             let summary = try verified(try content(line))

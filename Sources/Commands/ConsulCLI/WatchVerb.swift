@@ -5,17 +5,42 @@ import Glibc
 /// `consul watch`: prints what there is, or runs a program with it now and after each change.
 enum WatchVerb {
     static let verb = ConsulVerb(
-        name: "watch", form: "[CHILD…]",
+        name: "watch", form: "[CHILD...]",
         abstract:
-            "Print what there is to see, or run CHILD with it on its standard input, now and after each change.",
+            "Watch data and run a command when it changes.",
+        details: """
+            Runs the command CHILD once at the start and again after each change. It gets the data \
+            as JSON on standard input, and the index in CONSUL_INDEX. Without CHILD, the current \
+            data is printed once.
+            """,
         flags: [
-            .option("type", .text, "key, keyprefix, services, nodes, service, checks or event."),
-            .option("key", .text, "Which key."), .option("prefix", .text, "Below which prefix."),
-            .option("service", .text, "Which service."),
-            .option("tag", .text, "With this tag; may be given again."),
-            .option("passingonly", .bool, "Only instances whose checks all pass."),
-            .option("state", .text, "Checks in this state."), .option("name", .text, "Events of this name."),
-            .option("shell", .bool, "Whether a shell reads CHILD; it does unless this is false."),
+            .option(
+                "type", .text,
+                """
+                Type of data to watch: key, keyprefix, services, nodes, service, checks or event. \
+                Required.
+                """),
+            .option("key", .text, "Key to watch. Required for the type key."),
+            .option("prefix", .text, "Key prefix to watch. Required for the type keyprefix."),
+            .option(
+                "service", .text,
+                """
+                Name of the service to watch. Required for the type service, and optional for the type \
+                checks.
+                """),
+            .option(
+                "tag", .text, "For the type service, watch only instances with this tag. Can be repeated."),
+            .option(
+                "passingonly", .bool, "For the type service, watch only instances whose checks all pass."),
+            .option(
+                "state", .text,
+                """
+                For the type checks, watch only checks in this state: passing, warning, critical or \
+                any. Default: any.
+                """), .option("name", .text, "For the type event, watch only events with this name."),
+            .option(
+                "shell", .bool,
+                "Run CHILD through a shell. Use -shell=false to run it directly. Default: true."),
         ]
     ) { line, caller in
         let (path, query) = try question(line)
@@ -109,7 +134,7 @@ enum WatchVerb {
     private static func run(_ line: VerbLine, _ seen: (value: JSONValue, index: String)) throws(UsageError) {
         var ends: [Int32] = [0, 0]
         guard pipe(&ends) == 0 else {
-            throw UsageError(message: BackupFile.failure("make", "a pipe"))
+            throw UsageError(message: BackupFile.failure("create", "a pipe"))
         }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         let child: ChildProcess

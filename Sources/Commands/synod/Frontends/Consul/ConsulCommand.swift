@@ -3,17 +3,26 @@ import ConsulAgent
 import ConsulCLI
 import FoundationEssentials
 import Glibc
+import Runtime
 
 /// What a link named `consul` on this program does, and `synod consul`: `agent` starts a server from what a Consul's is started
 /// with, and the other verbs ask one.
 enum ConsulCommand {
-    static let abstract = "Ask a server, or start one, as HashiCorp's consul does."
+    static let abstract = "Run the Consul-compatible CLI, or start a Consul agent."
+    private static let versionAbstract: String = "Print the Consul API version and the Synod version."
 
     /// Returns only what a server does not: the exit code where nothing was started.
     static func run(_ arguments: [String]) -> Int32 {
         let rest = Array(arguments.dropFirst())
+        let wantsCommandHelp: Bool = rest.contains { ConsulHelp.flags.contains($0) }
         switch arguments.first {
+        case "agent" where wantsCommandHelp:
+            print(AgentHelp.page)
+            return 0
         case "agent": return start(rest)
+        case "version" where wantsCommandHelp:
+            print(ConsulHelp.page(usage: "version", text: versionAbstract, sections: []))
+            return 0
         case "version", "--version", "-version", "-v":
             print("Consul v\(Versions.consul)\n\(Versions.line)")
             return 0
@@ -26,9 +35,17 @@ enum ConsulCommand {
     }
 
     private static var help: String {
-        let agent = ConsulVerb(name: "agent", abstract: "Start a server.") { _, _ in }
-        let verbs = ConsulVerb.list([agent] + ConsulVerb.all)
-        return "Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n\(verbs)"
+        let commands: String = ConsulHelp.list(
+            below: "", adding: ["agent": AgentHelp.abstract, "version": versionAbstract])
+        return """
+            Usage: consul [--version] [--help] <command> [<args>]
+
+            Available commands are:
+            \(commands)
+
+            Run a command with --help for its subcommands and options.
+
+            """
     }
 
     /// An unreadable directory is an error, because the agent would start without the settings in it.
@@ -55,7 +72,7 @@ enum ConsulCommand {
             guard configuration.isTrue("dev") || configuration.isTrue("server") else {
                 let plan = try AgentPlan(configuration, hostName: AgentSettings.Surroundings.system.hostName)
                 do { try AgentCommand.run(plan) } catch {
-                    throw error as? UsageError ?? UsageError(message: "\(error)")
+                    throw error as? UsageError ?? UsageError(message: reason(of: error))
                 }
                 return 0
             }
