@@ -60,7 +60,7 @@ package enum AgentHelp {
         """,
         "data-dir": """
         Data directory of a server, which stores its files in the subdirectory synod. \
-            Required for a server unless you use -dev.
+        Required for a server unless you use -dev.
         """,
         "datacenter": "Name of the datacenter. Default: dc1.",
         "dev": """
