@@ -31,7 +31,8 @@ final class AnsweredCall<Request: Message>: GRPCReceiver, CallResponses {
         // A second message of such a call is the caller's mistake; the first is answered.
         guard task == nil else { return }
         guard let request = try? Request(serializedBytes: [UInt8](message)) else {
-            return finish(GRPCStatus(.invalidArgument, "the request is no \(Request.protoMessageName)"))
+            return finish(
+                GRPCStatus(.invalidArgument, "cannot decode the request as \(Request.protoMessageName)"))
         }
         let responses = Responses(self, on: loop)
         task = Task(executorPreference: LoopExecutor(loop)) { [answer] in
@@ -45,7 +46,7 @@ final class AnsweredCall<Request: Message>: GRPCReceiver, CallResponses {
     }
 
     func halfClosed() {
-        if task == nil { finish(GRPCStatus(.invalidArgument, "the call ends without a request")) }
+        if task == nil { finish(GRPCStatus(.invalidArgument, "the call ended without a request")) }
     }
 
     func cancelled() {

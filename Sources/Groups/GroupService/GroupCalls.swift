@@ -68,7 +68,7 @@ struct GroupCalls: Sendable {
     func goOn(_ request: WireGoOnRequest, _ response: Responses) async throws {
         let memberships = table.all.filter { $0.stay.group == request.group && !$0.stay.isLeaving }
         guard !memberships.isEmpty else {
-            throw GRPCStatus(.notFound, "this synod group has no member of \"\(request.group)\"")
+            throw GRPCStatus(.notFound, "this sidecar has no member in group \"\(request.group)\"")
         }
         do { for membership in memberships { try await membership.goOn() } } catch {
             throw GRPCStatus(.unavailable, "\(error)")
@@ -107,7 +107,7 @@ extension HostSettings {
         case .older: mergeRule = .older
         case .larger: mergeRule = .larger
         case .UNRECOGNIZED(let number):
-            throw GRPCStatus(.invalidArgument, "merge_rule: there is no rule \(number)")
+            throw GRPCStatus(.invalidArgument, "merge_rule: unknown value \(number)")
         }
     }
 }
@@ -121,7 +121,7 @@ extension GroupMember.Settings {
             case .sequencer: .sequencer
             case .agreed: .agreed
             case .UNRECOGNIZED(let number):
-                throw GRPCStatus(.invalidArgument, "order: there is no order \(number)")
+                throw GRPCStatus(.invalidArgument, "order: unknown value \(number)")
             }
         self.init(order: order, guarantee: request.uniform ? .uniform : .reliable)
     }
@@ -129,6 +129,6 @@ extension GroupMember.Settings {
 
 extension GRPCStatus {
     static func unasked(_ question: UInt64) -> GRPCStatus {
-        GRPCStatus(.notFound, "nobody waits for an answer to question \(question)")
+        GRPCStatus(.notFound, "question \(question) is unknown or no longer pending")
     }
 }

@@ -55,7 +55,8 @@ final class GroupMembership: Membership {
         try state.withLock { state throws(GRPCStatus) in
             guard state.waitingBytes < Self.waitingLimit else {
                 throw GRPCStatus(
-                    .resourceExhausted, "too many multicasts wait: go on when earlier ones were answered")
+                    .resourceExhausted,
+                    "too many multicasts are pending; retry when earlier calls have returned")
             }
             state.waitingBytes += bytes
         }
@@ -101,8 +102,8 @@ final class GroupMembership: Membership {
     private func tell(_ state: Payload, to caller: Responses) async -> Bool {
         let room = maxMessageBytes - Self.eventBytes
         guard state.count <= room || takesPieces else {
-            let reason = "the group's state has \(state.count) bytes, and an event at most \(maxMessageBytes)"
-            stay.fail(GRPCStatus(.resourceExhausted, "\(reason): join with state_in_pieces"))
+            let reason = "the group's state of \(state.count) bytes exceeds the limit of \(maxMessageBytes)"
+            stay.fail(GRPCStatus(.resourceExhausted, "\(reason); join with state_in_pieces"))
             return false
         }
         // Pieces are small enough for a library that was told nothing, whatever the flag allows.
@@ -191,8 +192,8 @@ final class GroupMembership: Membership {
             guard state.lack == nil else { return }
             state.lack = Task { [stay] in
                 try await Task.sleep(for: Self.statePatience)
-                let reason = "one that is larger than --max-message-bytes is to be given in pieces"
-                stay.fail(GRPCStatus(.failedPrecondition, "no member gives the group's state: \(reason)"))
+                let reason = "a state larger than --max-message-bytes must be sent in chunks"
+                stay.fail(GRPCStatus(.failedPrecondition, "no member provided the group's state; \(reason)"))
             }
         }
     }

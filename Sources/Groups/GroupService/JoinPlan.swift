@@ -44,9 +44,9 @@ struct JoinPlan: Sendable {
     init(
         _ request: some JoiningRequest, to group: String, _ notice: @escaping @Sendable (String) -> Void
     ) throws(GRPCStatus) {
-        guard !group.isEmpty else { throw Self.refusal("what is to be joined has no name") }
+        guard !group.isEmpty else { throw Self.refusal("the name of the group or program is empty") }
         for name in [group, request.name] where name.utf8.count > Self.nameLimit {
-            throw Self.refusal("a name has at most \(Self.nameLimit) bytes")
+            throw Self.refusal("a name must not be longer than \(Self.nameLimit) bytes")
         }
         settings = HostSettings(cluster: group, listening: try Self.address(request.address, "address"))
         settings.name = request.name
@@ -61,7 +61,7 @@ struct JoinPlan: Sendable {
         if request.silenceLimitMilliseconds > 0 {
             guard Self.silenceLimits.contains(request.silenceLimitMilliseconds) else {
                 throw Self.refusal(
-                    "silence_limit_milliseconds: \(request.silenceLimitMilliseconds) is not from "
+                    "silence_limit_milliseconds: \(request.silenceLimitMilliseconds) is outside the range "
                         + "\(Self.silenceLimits.lowerBound) to \(Self.silenceLimits.upperBound)")
             }
             monitoring.timeout = .milliseconds(UInt64(request.silenceLimitMilliseconds))
@@ -91,10 +91,10 @@ struct JoinPlan: Sendable {
         } catch let error as GroupError {
             throw Self.refusal("\(error)")
         } catch let error as IOError where error.errnoCode == EADDRINUSE {
-            throw GRPCStatus(.alreadyExists, "something listens at \(settings.listening) already")
+            throw GRPCStatus(.alreadyExists, "cannot listen on \(settings.listening): address already in use")
         } catch {
             let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error)"
-            throw Self.refusal("address: cannot listen at \(settings.listening): \(reason)")
+            throw Self.refusal("address: cannot listen on \(settings.listening): \(reason)")
         }
     }
 }

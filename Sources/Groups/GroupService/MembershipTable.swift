@@ -66,6 +66,6 @@ final class MembershipTable: Sendable {
 
 extension GRPCStatus {
     static func ended(_ membership: String) -> GRPCStatus {
-        GRPCStatus(.notFound, "there is no membership \"\(membership)\", or it has ended")
+        GRPCStatus(.notFound, "membership \"\(membership)\" is unknown or has ended")
     }
 }

@@ -37,7 +37,7 @@ struct ProgramCalls: Sendable {
     func giveState(_ request: WireGiveStateRequest, _ response: Responses) async throws {
         let membership: ProgramMembership = try table.find(request.membership)
         guard !request.more else {
-            throw GRPCStatus(.invalidArgument, "more: a program's state comes in one piece")
+            throw GRPCStatus(.invalidArgument, "more: a program's state cannot be sent in chunks")
         }
         try membership.answer(request.question, with: Payload([UInt8](request.state)))
         await response.send(WireGiveStateResponse())

@@ -38,14 +38,14 @@ final class ProgramMembership: Membership {
     func send(_ payload: Payload, to receiver: ProcessID, heard: UInt64) throws(GRPCStatus) {
         let peer = try state.withLock { state throws(GRPCStatus) in
             guard heard >= state.lastReturn else {
-                throw GRPCStatus(.aborted, "the program has gone back since event \(heard)")
+                throw GRPCStatus(.aborted, "the program was rolled back after event \(heard)")
             }
             guard let peer = state.peers.first(where: { $0.id == receiver }) else {
-                throw GRPCStatus(.notFound, "there is no process \(receiver.rawValue), or it is gone")
+                throw GRPCStatus(.notFound, "process \(receiver.rawValue) is unknown or has left")
             }
             guard state.full.insert(receiver).inserted else {
                 throw GRPCStatus(
-                    .resourceExhausted, "too much is on its way to \(peer.name): try again later")
+                    .resourceExhausted, "too much data is in flight to \(peer.name); try again later")
             }
             return peer
         }

@@ -29,7 +29,9 @@ final class Stay: Sendable {
     var isLeaving: Bool { leaving.withLock { $0 != nil } }
 
     /// The status that ends the call of `Join`.
-    var ending: GRPCStatus { failure.withLock { $0 } ?? GRPCStatus(.unavailable, "this synod group stops") }
+    var ending: GRPCStatus {
+        failure.withLock { $0 } ?? GRPCStatus(.unavailable, "the synod group sidecar is shutting down")
+    }
 
     /// The member leaves, as it cannot serve its caller.
     func fail(_ status: GRPCStatus) {

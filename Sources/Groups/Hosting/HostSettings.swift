@@ -51,7 +51,7 @@ public struct HostSettings: Sendable {
         let bytes = tags.reduce(role.utf8.count) { $0 + $1.key.utf8.count + $1.value.utf8.count }
         guard bytes <= Self.aboutLimit else {
             throw GroupError(
-                .invalidSettings, "role and tags have \(bytes) bytes, and may have \(Self.aboutLimit)")
+                .invalidSettings, "role and tags have \(bytes) bytes; the limit is \(Self.aboutLimit)")
         }
     }
 
@@ -84,14 +84,14 @@ public enum HostError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .nobodyAnswers(let seeds):
-            "nobody answers at \(HostAddress.list(seeds)); this process waits for an answer there"
-        case .refused(let address, let reason): "\(address) and this process do not go together: \(reason)"
+            "cannot find or create the group: no response from \(HostAddress.list(seeds))"
+        case .refused(let address, let reason): "cannot join through \(address): \(reason)"
         case .unusableFile(let reason): reason
         case .tooLarge(let count, let limit):
-            "\(count) bytes are more than the \(limit) that may be sent at once"
-        case .notTakenIn: "the group has not taken this process in: it may have no majority"
-        case .hasStopped: "this process takes part no more"
-        case .excluded: "the others went on without this process"
+            "a payload of \(count) bytes exceeds the limit of \(limit) bytes"
+        case .notTakenIn: "the group did not admit this process in time; it may have lost its majority"
+        case .hasStopped: "this process is no longer a member"
+        case .excluded: "the other members excluded this process"
         }
     }
 }

@@ -103,7 +103,7 @@ final class SocketHost: LinkHost {
             .bind(host: settings.listening.host, port: settings.listening.port)
             .flatMapErrorThrowing { [address = settings.listening] error in
                 throw (error as? IOError).map {
-                    IOError(errnoCode: $0.errnoCode, reason: "cannot listen at \(address)")
+                    IOError(errnoCode: $0.errnoCode, reason: "cannot listen on \(address)")
                 }
                     ?? error
             }
@@ -287,11 +287,11 @@ final class SocketHost: LinkHost {
 
     func onHello(_ hello: HostHello) -> HostWelcome {
         guard hello.cluster == settings.cluster else {
-            return .refused("this is \"\(settings.cluster)\", not \"\(hello.cluster)\"")
+            return .refused("the peer belongs to \"\(settings.cluster)\", not \"\(hello.cluster)\"")
         }
         guard hello.protocolVersion == protocolVersion else {
             return .refused(
-                "it speaks version \(hello.protocolVersion), and this process \(protocolVersion)")
+                "the peer uses protocol version \(protocolVersion), not \(hello.protocolVersion)")
         }
         guard hello.terms == terms else {
             return .refused("\"\(settings.cluster)\" has \(terms), not \(hello.terms)")

@@ -36,7 +36,7 @@ package enum SystemFile {
         guard file >= 0 else { throw Failure("create", path) }
         defer { close(file) }
         try write(bytes, to: file, path)
-        guard fsync(file) == 0 else { throw Failure("sync", path) }
+        guard fsync(file) == 0 else { throw Failure("fsync", path) }
     }
 
     /// As `write`, and there are the old bytes or the new ones at any time.
@@ -58,7 +58,7 @@ package enum SystemFile {
         let file = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard file >= 0 else { throw Failure("open", directory) }
         defer { close(file) }
-        guard fsync(file) == 0 else { throw Failure("sync", directory) }
+        guard fsync(file) == 0 else { throw Failure("fsync", directory) }
     }
 
     /// Holds the path for one user at a time, until `unlock` or the end of the process. Throws where there is another.

@@ -61,7 +61,7 @@ final class CertifiedLinks: LinkEncryption {
                 self.files = files
                 context = try Self.context(files, paths)
             }
-        } catch { notice("\(error); new connections go on with the certificate of before") }
+        } catch { notice("cannot reload the TLS files, so the previous ones remain in use: \(error)") }
         return context
     }
 
@@ -69,7 +69,7 @@ final class CertifiedLinks: LinkEncryption {
         func use<Value>(_ path: String, _ body: () throws -> Value) throws -> Value {
             do { return try body() } catch {
                 throw HostError.unusableFile(
-                    "\(path) does not hold what it should: \(reason(of: error))")
+                    "cannot use \(path) for TLS: \(reason(of: error))")
             }
         }
         let chain = try use(paths.certificate) { try NIOSSLCertificate.fromPEMBytes(files.certificate) }
@@ -110,17 +110,17 @@ final class CertifiedLinks: LinkEncryption {
             return nil
         }
         let reason = Self.reason(of: cause)
-        if reason == "wrong version number" { return "its connections are not encrypted" }
+        if reason == "wrong version number" { return "the peer does not use TLS" }
         // What the other says, such as "sslv3 alert certificate expired".
         if let alert = reason.firstRange(of: "alert ") {
-            return "it does not take this process's certificate: \(reason[alert.upperBound...])"
+            return "the peer rejected this process's certificate: \(reason[alert.upperBound...])"
         }
-        guard reason.hasSuffix("certificate verify failed") else { return "no encryption: \(reason)" }
+        guard reason.hasSuffix("certificate verify failed") else { return "TLS error: \(reason)" }
         let certificate = try? channel.pipeline.syncOperations.handler(type: NIOSSLHandler.self)
             .peerCertificate
         let hasExpired = certificate.map { $0.notValidAfter < time(nil) } ?? false
         return hasExpired
-            ? "its certificate has expired" : "its certificate is not of this process's authority"
+            ? "the peer's certificate has expired" : "the peer's certificate is not signed by a trusted CA"
     }
 
     /// Of `error:100000c0:SSL routines:OPENSSL_internal:PEER_DID_NOT_RETURN_A_CERTIFICATE at FILE:LINE` what people want to know.

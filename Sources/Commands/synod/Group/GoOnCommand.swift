@@ -9,26 +9,27 @@ import Runtime
 struct GoOnCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "synod group go-on",
-        abstract: "Have a group that waits go on with the members that are left.",
+        abstract: "Make a blocked group continue without its unreachable members.",
         discussion: """
-            Of those who answer, the one with the latest state founds the group again. If the others are only cut off there are two \
-            groups then, and one of them yields when they meet.
+            Of the members that respond, the one with the latest state re-creates the group. Use this only \
+            if the others are down. If they are running behind a network partition, there are then two \
+            groups, and one loses its state when the partition heals.
             """)
 
-    @Argument(help: "The name of the group, or of the program.") var group: String
-    @Option(help: "Where the synod group of a survivor serves: HOST:PORT.")
+    @Argument(help: "Name of the group or program.") var group: String
+    @Option(help: "gRPC address (HOST:PORT) of the synod group sidecar of a surviving member.")
     var at: HostAddress = "127.0.0.1:7100"
 
     func run() throws {
         let status: GRPCStatus
         do { status = try GroupServer.tellToGoOn(group, at: at) } catch {
-            writeAll("synod group go-on: no synod group answers at \(at)\n", to: 2)
+            writeAll("synod group go-on: no response from a synod group sidecar at \(at)\n", to: 2)
             throw ExitCode(1)
         }
         guard status.code == .ok else {
             writeAll("synod group go-on: \(at): \(status.message)\n", to: 2)
             throw ExitCode(1)
         }
-        print("\(group) goes on")
+        print("\(group) continues with the members that respond")
     }
 }

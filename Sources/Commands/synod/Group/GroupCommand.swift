@@ -10,26 +10,39 @@ import Runtime
 struct GroupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "synod group",
-        abstract: "Make programs in any language members of groups.",
+        abstract: "Run a gRPC sidecar that joins process groups for programs.",
+        usage: """
+            synod group [<options>]
+            synod group go-on <group> [--at <at>]
+            """,
         discussion: """
-            It runs beside the programs, which say over gRPC what they want to join. Whoever reaches the address can. The interface
-            is group.proto and program.proto: see docs/guides/groups.md. synod group go-on NAME has a group that waits go on with those
-            who are left.
+            Programs in any language call the sidecar to join a group, multicast and take snapshots. The API \
+            is defined in group.proto and program.proto; see docs/guides/groups.md. The gRPC port has no TLS \
+            and no authentication, so use it only for programs on the same machine.
+
+            SUBCOMMANDS:
+              go-on  Make a blocked group continue without its unreachable members.
             """)
 
     /// Members cut off whoever sends them much more.
     private static let messageLimits = 1 << 10...32 << 20
 
-    @Option(help: "Where programs call: HOST:PORT.") var listen: HostAddress = "127.0.0.1:7100"
-    @Option(help: "The largest request. Programs have to allow their library more than the default as well.")
+    @Option(help: "Address (HOST:PORT) on which to serve the gRPC API.") var listen: HostAddress =
+        "127.0.0.1:7100"
+    @Option(
+        help: """
+            Maximum size of a gRPC message in bytes, from 1024 to 33554432. If you raise it, also raise the \
+            limit in the programs' gRPC libraries.
+            """)
     var maxMessageBytes = GroupServer.Options().maxMessageBytes
 
-    @Option(help: "Where Prometheus reads /metrics: HOST:PORT.") var listenMetrics: HostAddress?
+    @Option(help: "Address (HOST:PORT) on which to serve Prometheus metrics at /metrics. Off by default.")
+    var listenMetrics: HostAddress?
 
     func validate() throws {
         guard Self.messageLimits.contains(maxMessageBytes) else {
             let (low, high) = (Self.messageLimits.lowerBound, Self.messageLimits.upperBound)
-            throw ValidationError("--max-message-bytes must be from \(low) to \(high)")
+            throw ValidationError("--max-message-bytes must be from \(low) to \(high).")
         }
     }
 
@@ -47,13 +60,14 @@ struct GroupCommand: ParsableCommand {
                 try await GroupServer.listen(at: listen, options: options)
             }.wait()
         } catch {
-            writeAll("synod group: cannot listen on \(listen): \(reason(of: error))\n", to: 2)
+            writeAll("synod group: cannot listen for gRPC on \(listen): \(reason(of: error))\n", to: 2)
             throw ExitCode(1)
         }
         var metrics: HostAddress?
         do { metrics = try listenMetrics.map { try GroupMetrics.serve(server, at: $0) } } catch {
             writeAll(
-                "synod group: cannot listen on \(listenMetrics ?? listen): \(reason(of: error))\n", to: 2)
+                "synod group: cannot listen for metrics on \(listenMetrics ?? listen): \(reason(of: error))\n",
+                to: 2)
             throw ExitCode(1)
         }
         print("Serving groups on \(server.address)")

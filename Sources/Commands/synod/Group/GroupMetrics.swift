@@ -30,7 +30,7 @@ enum GroupMetrics {
 
     private static func page(_ uri: String, _ server: GroupServer) async -> Page {
         guard uri.prefix(while: { $0 != "?" }) == "/metrics" else {
-            return Page(.notFound, text: "The numbers are at /metrics.\n")
+            return Page(.notFound, text: "Not found. Metrics are served at /metrics.\n")
         }
         let rows = await server.numbers().flatMap { group, member, numbers in
             numbers.samples.map { (sample: $0, labels: [("group", group), ("member", member)]) }

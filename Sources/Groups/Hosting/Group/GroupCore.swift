@@ -101,9 +101,9 @@ final class GroupCore {
             counts.yields += 1
             tell(
                 .yielded(GroupMerge(state: state, outgoing: outgoing)),
-                "has yielded to another group of its name")
-        case .lost(let numbers): tell(lost: numbers, "are lost with the group that has yielded")
-        case .lacksState: tell(.lacksState, "has asked every member for the state, and none gives it")
+                "has yielded to another group of the same name, whose state replaces its own")
+        case .lost(let numbers): tell(lost: numbers, "were lost in a merge with another group")
+        case .lacksState: tell(.lacksState, "has requested the state from every member, but none provided it")
         case .received(let letter, let sender): onLetter(letter, from: sender)
         case .arrived(let ticket): post.end(ticket, .success(Payload([])))
         }
@@ -182,7 +182,7 @@ final class GroupCore {
         counts.lost += UInt64(numbers.count)
         tell(
             .lost(numbers),
-            "learns that its multicasts \(numbers.lowerBound) to \(numbers.upperBound) \(fate)")
+            "has detected that its multicasts \(numbers.lowerBound) to \(numbers.upperBound) \(fate)")
     }
 
     private func add(_ news: QueuedNews) {
@@ -212,7 +212,9 @@ final class GroupCore {
         outgoing.end()
         let numbers = numbers
         if isLeaving, numbers.settled < numbers.accepted {
-            tell(lost: numbers.settled + 1...numbers.accepted, "may be lost: it could not leave in order")
+            tell(
+                lost: numbers.settled + 1...numbers.accepted,
+                "may be lost, because it could not leave the group gracefully")
         }
         left?.succeed()
         post.keepOnly([])

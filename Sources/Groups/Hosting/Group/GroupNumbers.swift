@@ -46,27 +46,49 @@ public struct GroupNumbers: Hashable, Sendable {
             Sample(name: "synod_group_" + name, help: help, value: Double(value))
         }
         return [
-            sample("members", members, "Members of the last view."),
-            sample("waiting", isWaiting ? 1 : 0, "1 while the member is in no group that goes on."),
-            sample("views_total", views, "Views installed."),
-            sample("exclusions_total", exclusions, "Times that the others went on without the member."),
-            sample("departures_total", departures, "Members that left a view, or were left out."),
-            sample("yields_total", yields, "Times that another group's state replaced the member's."),
+            sample("members", members, "Number of members in the latest view that this member installed."),
             sample(
-                "foundings_total", foundings, "Times that the member founded the group, or founded it again."),
-            sample("multicasts_total", accepted, "Multicasts that the application handed in."),
-            sample("multicasts_unsettled", accepted - settled, "Own multicasts that some member may lack."),
-            sample("multicasts_lost_total", lost, "Own multicasts that were reported lost."),
-            sample("deliveries_total", delivered, "Multicasts delivered."),
-            sample("queued_bytes", queuedBytes, "Bytes of multicasts that wait to go out."),
+                "waiting", isWaiting ? 1 : 0,
+                "1 while this member is joining or its group is blocked, otherwise 0."),
+            sample("views_total", views, "Total number of views that this member has installed."),
             sample(
-                "kept_bytes", keptBytes, "Bytes of multicasts kept until every member has delivered them."),
-            sample("unread_bytes", unreadBytes, "Bytes of events that the application has not read."),
-            sample("held_batches", held, "Batches that wait for their turn, or are held for other members."),
+                "exclusions_total", exclusions,
+                "Total number of times that this member was excluded from the group."),
+            sample(
+                "departures_total", departures,
+                "Total number of other members that left or were excluded from this member's views."),
+            sample(
+                "yields_total", yields,
+                "Total number of merges in which another group's state replaced this member's state."),
+            sample(
+                "foundings_total", foundings,
+                "Total number of times that this member created or re-created the group."),
+            sample(
+                "multicasts_total", accepted,
+                "Total number of multicasts that the application submitted to this member."),
+            sample(
+                "multicasts_unsettled", accepted - settled,
+                "Number of this member's multicasts that not all members are known to have delivered."),
+            sample(
+                "multicasts_lost_total", lost,
+                "Total number of this member's multicasts that were reported to the application as lost."),
+            sample(
+                "deliveries_total", delivered,
+                "Total number of multicasts that this member has delivered, including its own."),
+            sample("queued_bytes", queuedBytes, "Bytes of multicasts in this member's send queue."),
+            sample(
+                "kept_bytes", keptBytes,
+                "Bytes of this member's multicasts that it retains until all members have delivered them."),
+            sample(
+                "unread_bytes", unreadBytes, "Bytes of queued events that the application has not read yet."),
+            sample(
+                "held_batches", held,
+                "Number of multicast batches held back for ordering or retained for other members."),
         ]
             + lags.map { lag in
                 var one = sample(
-                    "peer_lag", lag.multicasts, "Own multicasts that the peer may not have delivered.")
+                    "peer_lag", lag.multicasts,
+                    "Number of this member's multicasts that the peer is not known to have delivered.")
                 one.peer = lag.member
                 return one
             }

@@ -28,15 +28,15 @@ final class PostDesk {
         guard let member = process.process else { return loop.makeFailedFuture(HostError.hasStopped) }
         guard member.view?.contains(receiver) == true else {
             return loop.makeFailedFuture(
-                GroupError(.gone, "\(name) and this process are in no view together"))
+                GroupError(.gone, "\(name) is not in this process's current view"))
         }
         guard member.letterBytes < Self.limit else {
             return loop.makeFailedFuture(
-                GroupError(.busy, "more than \(Self.limit >> 20) MiB are on their way to single members"))
+                GroupError(.busy, "more than \(Self.limit >> 20) MiB of direct messages are in flight"))
         }
         let promise = loop.makePromise(of: Payload.self)
         let timer = loop.assumeIsolated().scheduleTask(in: TimeAmount(limit)) { [weak self] () -> Void in
-            self?.end(ticket, .failure(GroupError(.timedOut, "\(name) has not answered within \(limit)")))
+            self?.end(ticket, .failure(GroupError(.timedOut, "\(name) did not respond within \(limit)")))
         }
         awaited[ticket] = Awaited(receiver: receiver, name: name, promise: promise, timer: timer)
         process.step(.requested(.post(letter, to: receiver)))
@@ -52,7 +52,7 @@ final class PostDesk {
     /// An answer, or a refusal.
     func onReply(_ letter: Letter, from sender: ProcessID) {
         guard let one = awaited[letter.ticket], one.receiver == sender else { return }
-        let refusal = GroupError(.unanswered, "\(one.name) does not answer the call")
+        let refusal = GroupError(.unanswered, "\(one.name) declined the call")
         end(letter.ticket, letter.kind == .answer ? .success(letter.payload) : .failure(refusal))
     }
 
@@ -60,7 +60,7 @@ final class PostDesk {
         for (ticket, one) in awaited where !members.contains(one.receiver) {
             end(
                 ticket,
-                .failure(GroupError(.gone, "\(one.name) and this process are in no view together any more")))
+                .failure(GroupError(.gone, "\(one.name) is no longer in this process's view")))
         }
     }
 }

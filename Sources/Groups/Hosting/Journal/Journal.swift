@@ -96,7 +96,7 @@ final class Journal {
         written.assumeIsolated().whenComplete { [self] result in
             bytesUnderWay -= bytes.count
             guard case .failure(let error) = result else { return }
-            host.settings.notice("the journal has a gap: \(error)")
+            host.settings.notice("cannot write the journal, so events will be missing from it: \(error)")
             written = loop.makeSucceededVoidFuture()
         }
         return written

@@ -46,9 +46,9 @@ final class AcceptedHandler: ChannelInboundHandler {
         context.close(promise: nil)
         if host.encryption?.isFarewell(error) == true { return }
         let other =
-            hello.map { "\($0.sender.name)" } ?? context.remoteAddress.map { "\($0)" } ?? "somebody"
+            hello.map { "\($0.sender.name)" } ?? context.remoteAddress.map { "\($0)" } ?? "an unknown address"
         let reason = host.encryption?.refusal(in: error, of: context.channel) ?? "\(error)"
-        host.settings.notice("\(other) is cut off: \(reason)")
+        host.settings.notice("closed the connection from \(other): \(reason)")
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -84,12 +84,13 @@ final class AcceptedDoor: ChannelInboundHandler, RemovableChannelHandler {
 
     private func refuse(_ context: ChannelHandlerContext, _ isEncrypted: Bool) {
         hasRefused = true
-        let other = context.remoteAddress.map { "\($0)" } ?? "somebody"
+        let other = context.remoteAddress.map { "\($0)" } ?? "an unknown address"
         host.settings.notice(
             isEncrypted
-                ? "\(other) is cut off: it encrypts, and this process does not"
-                : "\(other) is cut off: it does not encrypt, and this process does")
-        context.close(after: .refused("its connections are\(isEncrypted ? " not" : "") encrypted"))
+                ? "rejected a connection from \(other): the peer uses TLS, but this process does not"
+                : "rejected a connection from \(other): the peer does not use TLS, which this process requires"
+        )
+        context.close(after: .refused(isEncrypted ? "the peer does not use TLS" : "the peer requires TLS"))
     }
 }
 

@@ -68,7 +68,7 @@ final class FrameReader: ChannelInboundHandler {
 struct FrameTooLong: Error, CustomStringConvertible {
     let length: Int
     let limit: Int
-    var description: String { "a frame of \(length) bytes where at most \(limit) are allowed" }
+    var description: String { "a frame of \(length) bytes exceeds the limit of \(limit) bytes" }
 }
 
 extension ByteBuffer {

@@ -91,7 +91,7 @@ final class HostLink {
             flush()
         case .gone: close()
         case .refused(let reason):
-            host.settings.notice("\(receiver) and this process do not go together: \(reason)")
+            host.settings.notice("cannot connect to process \(receiver): \(reason)")
             onClosed()
         case .stands: channel.close(promise: nil)
         case nil: onClosed()

@@ -152,7 +152,7 @@ final class HostedMember {
         let (waited, awaited) = (host.now.since(since), reunion.awaited + round.unresolved)
         if waited >= Self.quietPatience, !awaited.isEmpty, awaited != apart?.said {
             apart?.said = awaited
-            host.settings.notice("this process waits for \(HostAddress.list(awaited))")
+            host.settings.notice("this process is waiting for a response from \(HostAddress.list(awaited))")
         }
         if waited >= Self.seekingLimit, reunion.own.stage == .seeking, !round.hasFoundMember,
             !round.absentSeeds.isEmpty
@@ -168,7 +168,7 @@ final class HostedMember {
         case .stay: break
         case .withdraw: rename(isLeftBehind: false)
         case .giveUp(let address):
-            let reason = "both are called \"\(host.settings.name)\", and a name is for one member"
+            let reason = "the member name \"\(host.settings.name)\" is already in use"
             failJoining(HostError.refused(address, reason))
         case .join(let contacts, let lineage):
             rename(isLeftBehind: wasMember)
@@ -176,7 +176,7 @@ final class HostedMember {
             resident?.join(contacts, lineage)
         case .found(let lineage, let view):
             if reunion.own.kept != nil {
-                host.settings.notice("this process founds its group again, with its state")
+                host.settings.notice("this process is re-creating the group from its own state")
             }
             rename(isLeftBehind: false)
             reunion.joins([], lineage, as: host.me, at: host.now)

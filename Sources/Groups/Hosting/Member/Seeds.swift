@@ -43,7 +43,7 @@ final class Seeds {
         latest = given.map { seed in
             seed.isNumeric
                 ? Resolved(given: seed, addresses: [seed])
-                : Resolved(given: seed.remarking("its name server does not answer"), addresses: [])
+                : Resolved(given: seed.remarking("the DNS server has not responded"), addresses: [])
         }
     }
 

@@ -37,7 +37,8 @@ final class ParticipantCore<Process: Participant> {
             return promise.futureResult
         }
         guard let path else {
-            promise.fail(HostError.unusableFile("\(Process.self) keeps something and has no file for it"))
+            promise.fail(
+                HostError.unusableFile("\(Process.self) has durable state, but no state file was given"))
             return promise.futureResult
         }
         let file = ParticipantFile(path, of: host)
@@ -105,7 +106,7 @@ final class ParticipantCore<Process: Participant> {
         var new = make(place)
         if let kept = memory.kept {
             guard let state = kept.read({ try Process.Kept(from: &$0) }) else {
-                return found.fail(HostError.unusableFile("\(Process.self) cannot read what it kept"))
+                return found.fail(HostError.unusableFile("\(Process.self) cannot decode its state file"))
             }
             new.recover(state)
         }

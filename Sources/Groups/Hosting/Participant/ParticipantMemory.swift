@@ -74,7 +74,7 @@ final class ParticipantFile {
         let check = CRC32C.check(Array(bytes.dropLast(8)))
         guard bytes.count > 8, bytes.suffix(8).reduce(0, { $0 << 8 | UInt64($1) }) == UInt64(check),
             let memory = Payload(bytes).read({ try ParticipantMemory(from: &$0) })
-        else { throw HostError.unusableFile("\(path) is damaged, or no file of a participant") }
+        else { throw HostError.unusableFile("\(path) is damaged or is not a participant's state file") }
         return memory
     }
 
@@ -89,7 +89,7 @@ final class ParticipantFile {
         }
         work.assumeIsolated().whenComplete { [self] result in
             guard case .failure(let error) = result, !host.hasStopped else { return done() }
-            host.settings.notice("what is to be kept cannot be written, and is tried again: \(error)")
+            host.settings.notice("cannot write the state file, will retry: \(error)")
             host.loop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in write(memory, then: done) }
         }
     }

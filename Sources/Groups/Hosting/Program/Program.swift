@@ -184,9 +184,10 @@ public struct ProgramError: Error, Hashable, Sendable, CustomStringConvertible {
 
     init(_ failure: RecoverableProcess.ReturnFailure) {
         switch failure {
-        case .otherProcesses: self.init(.otherProcesses, "the snapshot is of other processes than take part")
-        case .viewChanged: self.init(.viewChanged, "somebody came or went meanwhile")
-        case .underWay: self.init(.underWay, "this process is already taking the program back")
+        case .otherProcesses:
+            self.init(.otherProcesses, "the snapshot's processes differ from the running ones")
+        case .viewChanged: self.init(.viewChanged, "a process joined or left during the rollback")
+        case .underWay: self.init(.underWay, "this process is already rolling back the program")
         }
     }
 }

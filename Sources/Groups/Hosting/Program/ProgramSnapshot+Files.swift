@@ -15,14 +15,15 @@ extension ProgramSnapshot {
         let directory = Self.named(directory)
         let isThere = SystemFile.exists(directory)
         if isThere, let other = try Self.names(in: directory).first(where: { !Self.isOurs($0) }) {
-            throw ProgramError(.unreadable, "\(directory) holds \(other), which is no part of a snapshot")
+            throw ProgramError(.unreadable, "\(directory) contains \(other), which is not part of a snapshot")
         }
         let new = directory + ".new"
         Self.remove(new)
         guard mkdir(new, 0o755) == 0 else { throw Self.failure("create", new) }
         for process in processes {
             guard !process.name.isEmpty, !process.name.contains("/"), !process.name.hasPrefix(".") else {
-                throw ProgramError(.unreadable, "\"\(process.name)\" cannot be the name of a file")
+                throw ProgramError(
+                    .unreadable, "the process name \"\(process.name)\" is not a valid file name")
             }
             var form = ByteForm()
             form.append(process.messages) {
@@ -60,11 +61,13 @@ extension ProgramSnapshot {
                 try reader.end()
                 return messages
             }
-            guard let read else { throw ProgramError(.unreadable, "\(messages) holds no messages") }
+            guard let read else { throw ProgramError(.unreadable, "\(messages) is not a valid message file") }
             processes.append(
                 Process(name: name, state: Payload(try Self.read("\(found)/\(file)")), messages: read))
         }
-        guard !processes.isEmpty else { throw ProgramError(.unreadable, "\(found) holds no snapshot") }
+        guard !processes.isEmpty else {
+            throw ProgramError(.unreadable, "\(found) does not contain a snapshot")
+        }
         self.init(processes: processes)
         try checkSenders()
     }

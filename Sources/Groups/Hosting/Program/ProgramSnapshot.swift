@@ -38,7 +38,7 @@ public struct ProgramSnapshot: Hashable, Sendable {
         let ids = snapshot.states.map(\.process)
         func name(_ process: ProcessID) -> String { ids.firstIndex(of: process).map { names[$0] } ?? "" }
         if let twice = names.first(where: { name in names.count { $0 == name } > 1 }) {
-            throw ProgramError(.ambiguousName, "two processes call themselves \"\(twice)\"")
+            throw ProgramError(.ambiguousName, "two processes are named \"\(twice)\"")
         }
         processes = snapshot.states.map { state in
             let messages = snapshot.messages.filter { $0.channel.to == state.process }
@@ -55,7 +55,8 @@ public struct ProgramSnapshot: Hashable, Sendable {
         guard names.sorted() == processes.map(\.name) else {
             throw ProgramError(
                 .otherProcesses,
-                "the snapshot is of \(processes.map(\.name).joined(separator: ", ")), and there are "
+                "the snapshot contains \(processes.map(\.name).joined(separator: ", ")), "
+                    + "but the running processes are "
                     + names.sorted().joined(separator: ", "))
         }
         try checkSenders()
@@ -68,7 +69,8 @@ public struct ProgramSnapshot: Hashable, Sendable {
             guard let stray = process.messages.first(where: { self[$0.sender] == nil }) else { continue }
             throw ProgramError(
                 .unreadable,
-                "the snapshot has a message from \(stray.sender) to \(process.name), and no state of \(stray.sender)"
+                "the snapshot has a message from \(stray.sender) to \(process.name), "
+                    + "but no state for \(stray.sender)"
             )
         }
     }
