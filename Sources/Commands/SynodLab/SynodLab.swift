@@ -7,9 +7,7 @@ import StudyCommands
     static func main() {
         let arguments = CommandLine.arguments.dropFirst()
         guard let name = arguments.first, !["--help", "-h", "help"].contains(name) else {
-            let text =
-                ["usage: synod-lab COMMAND …", ""] + StudyCommand.all.map { "  \($0.name)\t\($0.abstract)" }
-            for line in text { puts(line) }
+            puts(StudyCommand.help(program: "synod-lab"))
             exit(arguments.isEmpty ? 2 : 0)
         }
         guard let command = StudyCommand.named(name) else {

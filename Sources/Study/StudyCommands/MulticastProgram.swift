@@ -4,12 +4,23 @@ import TextForms
 
 /// `simulate multicast`: seeds of each kind of multicast.
 struct MulticastProgram {
-    static let usage = """
-        usage: simulate multicast [--kind \(MulticastKind.allCases.map(\.name).joined(separator: "|"))] \
-        [--runs COUNT --from N | --seed N [--trace]]
-               simulate multicast [--kind …] --soak MULTICASTS [--seed N]
-               simulate multicast --kind KIND --judge FILE,FILE…    what members of a real group have written down
+    static var usage: String {
         """
+        usage: simulate multicast [--kind KIND] [--runs COUNT --from N | --seed N]
+                                  [--trace]
+               simulate multicast [--kind KIND] --soak N [--seed N]
+               simulate multicast --kind KIND --judge FILE,FILE…
+
+        Simulate the multicast and group membership protocols and check their
+        guarantees, or check the records that the members of a real group wrote.
+
+        options:
+        \(table.help)
+
+        Exit codes: 0 all guarantees hold, 1 a guarantee is violated, 2 invalid command
+        line or unreadable file.
+        """
+    }
 
     private let say: (String) -> Void
     private let complain: (String) -> Void
@@ -32,14 +43,21 @@ struct MulticastProgram {
 
     private static var table: OptionTable<Settings> {
         let count = OptionValue<Int>.number(1...999_999_999)
+        let kinds: OptionValue<MulticastKind> = .choice(MulticastKind.allCases) { $0.name }
+        let names: String = kinds.words.joined(separator: ", ")
         return OptionTable([
-            .value("--kind", .choice(MulticastKind.allCases) { $0.name }) { $0.kinds = [$1] },
-            .value("--runs", count) { $0.runs = $1 },
-            .value("--from", .seed) { $0.first = $1 },
-            .value("--seed", .seed) { ($0.first, $0.runs) = ($1, 1) },
-            .flag("--trace") { $0.printsTrace = true },
-            .value("--soak", count) { $0.soak = $1 },
-            .value("--judge", .text("FILE,FILE")) { $0.judged = $1.split(separator: ",").map(String.init) },
+            .value("--kind", kinds, "Protocol to run (default: all): \(names).") { $0.kinds = [$1] },
+            .value("--runs", count, "Number of runs for each protocol (default 100).") { $0.runs = $1 },
+            .value("--from", .seed, "Seed of the first run (default 1).") { $0.first = $1 },
+            .value("--seed", .seed, "Run only this seed.") { ($0.first, $0.runs) = ($1, 1) },
+            .flag("--trace", "Print the full trace of each run.") { $0.printsTrace = true },
+            .value("--soak", count, "Do one long run of N multicasts, and check that buffers stay bounded.") {
+                $0.soak = $1
+            },
+            .value("--judge", .text("FILE,FILE"), "Check the records of a real group instead of simulating.")
+            {
+                $0.judged = $1.split(separator: ",").map(String.init)
+            },
         ])
     }
 
@@ -69,7 +87,8 @@ struct MulticastProgram {
 
     private func judge(_ paths: [String], _ kinds: [MulticastKind]) throws(OptionError) -> Int32 {
         guard kinds.count == 1, case .views(let kind) = kinds[0] else {
-            throw OptionError("--judge needs the --kind of a group with views")
+            let names: String = GroupKind.allCases.map(\.rawValue).joined(separator: ", ")
+            throw OptionError("--judge requires --kind with one of \(names)")
         }
         do {
             let recorded = try RecordedGroup(

@@ -7,16 +7,21 @@ enum SimulateMembers {
 
     static var usage: String {
         """
-        usage: simulate members [--seed N [--trace] | --seeds COUNT --from N] [options]
+        usage: simulate members [--seed N | --seeds COUNT --from N] [options]
 
-        Clusters of one to five production members and some learners in simulated time, with the stress on clients
-        and stores. Clients put, read, watch, compact and hold leases. Stores get full and go back to their last
-        durable point. Members stop, join, leave, lose their disks and find their logs damaged. Machines sleep,
-        clocks run wrong or leap, and disks are slow. Each run is judged by what its clients were told.
+        Run clusters of one to five voting members, plus learners, in simulated time,
+        with an emphasis on clients and storage. Clients put, read, watch, compact and
+        hold leases. Stores fill up and revert to their last flush. Members stop, join,
+        leave, lose their disks and find their WAL damaged. Machines are suspended,
+        clocks drift or jump, and disks are slow. Each run is checked against the
+        responses that its clients received.
 
+        options:
         \(table.help)
 
-        A sweep of \(MemberSweep.seedsThatSeeAll) seeds or more also fails when no run came by some kind of fault or point.
+        A sweep of \(MemberSweep.seedsThatSeeAll) seeds or more also fails if some kind of fault or some
+        coverage point occurs in none of its runs.
+
         \(SimulateSweep.closingHelp)
         """
     }

@@ -6,11 +6,11 @@ import TextForms
 struct SimulateProgram {
     private static var table: OptionTable<SimulateSweep> {
         let own: [OptionRow<SimulateSweep>] = [
-            .value("--processes", .number(2...15), "voters of each cluster, from 2 to 15 (default 3)") {
+            .value("--processes", .number(2...15), "Voting members per cluster, from 2 to 15 (default 3).") {
                 $0.options.processes = $1
             },
             .flag(
-                "--restless", "leaders change all the time, and little else goes wrong",
+                "--restless", "Force frequent leader changes, with few other faults.",
                 set: { $0.options.isRestless = true }),
         ]
         return OptionTable(
@@ -20,14 +20,25 @@ struct SimulateProgram {
     static var usage: String {
         """
         usage: simulate [--seed N | --seeds COUNT --from N] [options]
-               simulate members [--seed N [--trace] | --seeds COUNT --from N]
-               simulate snapshots [--seed N [--trace] | --runs COUNT --from N]
-               simulate programs [--seed N [--trace] | --runs COUNT --from N] [--interruption N|every]
-               simulate multicast [--kind reliable|uniform|causal] [--seed N [--trace] | --runs COUNT --from N]
+               simulate members [--seed N | --seeds COUNT --from N] [options]
+               simulate snapshots [--seed N | --runs COUNT --from N] [--trace]
+               simulate programs [--seed N | --runs COUNT --from N] [--trace]
+                                 [--interruption N|every]
+               simulate multicast [--kind KIND] [--seed N | --runs COUNT --from N]
+                                  [--trace]
 
-        Clusters of production members in simulated time, with the stress on the protocol: crashes, partitions, lost
-        and reordered messages, torn writes, slow links and quorums of every kind, each drawn from its seed.
+        Run clusters of Synod's production code in simulated time. Without a command,
+        the runs stress the consensus protocol with crashes, network partitions, lost
+        and reordered messages, torn writes, slow links and different quorum systems.
+        The seed determines the whole run.
 
+        commands:
+          members    Simulate clusters with an emphasis on clients and storage.
+          snapshots  Simulate the Chandy-Lamport and Lai-Yang snapshot algorithms.
+          programs   Simulate snapshots and rollbacks while processes join and leave.
+          multicast  Simulate the multicast and group membership protocols.
+
+        options:
         \(table.help)
 
         \(SimulateSweep.closingHelp)

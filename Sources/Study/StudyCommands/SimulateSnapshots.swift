@@ -19,24 +19,39 @@ enum SimulateSnapshots: String, CaseIterable {
 
     private var table: OptionTable<Settings> {
         var rows: [OptionRow<Settings>] = [
-            .value("--runs", .number(1...999_999_999), "so many runs (default 1)") { $0.runs = $1 },
-            .value("--from", .seed, "the seed of the first run (default 1)") { $0.first = $1 }.or("--seed"),
-            .flag("--trace", "print the whole trace of the first run") { $0.printsTrace = true },
+            .value("--runs", .number(1...999_999_999), "Number of runs (default 1).") { $0.runs = $1 },
+            .value("--from", .seed, "Seed of the first run (default 1). Alias: --seed.") { $0.first = $1 }.or(
+                "--seed"),
+            .flag("--trace", "Print the full trace of the first run.") { $0.printsTrace = true },
         ]
         guard self == .programs else { return OptionTable(rows) }
-        let step = OptionValue<ProgramSweep.Interruptions>("N", is: "a number or every", words: ["every"]) {
+        let step = OptionValue<ProgramSweep.Interruptions>("N", is: "a number or \"every\"", words: ["every"])
+        {
             $0 == "every" ? .every : OptionValue<Int>.number(0...999_999_999).read($0).map { .one($0) }
         }
         rows.append(
-            .value("--interruption", step, "crash a process at this step of a return, or at every step") {
+            .value(
+                "--interruption", step,
+                "Crash a process at step N of a rollback. With \"every\", try each step in turn."
+            ) {
                 $0.interruptions = $1
             })
         return OptionTable(rows)
     }
 
     private var usage: String {
-        "usage: simulate \(rawValue) [--runs COUNT --from N | --seed N] [--trace]"
-            + (self == .programs ? " [--interruption N | --interruption every]" : "") + "\n\n\(table.help)"
+        let subject: String =
+            self == .programs
+            ? "snapshots and rollbacks while processes join and leave"
+            : "the Chandy-Lamport and Lai-Yang snapshot algorithms"
+        return """
+            usage: simulate \(rawValue) [--runs COUNT --from N | --seed N] [options]
+
+            Simulate \(subject).
+
+            options:
+            \(table.help)
+            """
     }
 
     /// Returns the exit code.

@@ -11,64 +11,77 @@ struct SimulateSweep {
 
     static var rows: [OptionRow<SimulateSweep>] {
         let kinds = OptionValue(
-            "KINDS", is: "none, or kinds of faults with commas", words: MemberFault.all.map(\.name),
+            "KINDS", is: "none or a comma-separated list of fault kinds", words: MemberFault.all.map(\.name),
             read: MemberReduction.faults)
         let flaws = MemberFlaw.allCases.map(\.rawValue)
         return [
-            .value("--seed", .seed, "this seed alone") { ($0.options.firstSeed, $0.options.seeds) = ($1, 1) },
-            .value("--seeds", .number(1...1_000_000_000), "so many seeds (default 100)") {
+            .value("--seed", .seed, "Run only this seed.") {
+                ($0.options.firstSeed, $0.options.seeds) = ($1, 1)
+            },
+            .value("--seeds", .number(1...1_000_000_000), "Number of seeds to run (default 100).") {
                 $0.options.seeds = $1
             },
-            .value("--from", .seed, "the first of the seeds (default 1)") { $0.options.firstSeed = $1 },
-            .flag("--trace", "print the whole trace of each run", set: { $0.options.printsTrace = true }),
+            .value("--from", .seed, "First seed to run (default 1).") { $0.options.firstSeed = $1 },
+            .flag("--trace", "Print the full trace of each run.", set: { $0.options.printsTrace = true }),
             .value(
                 "--lines", .number(0...999_999_999),
-                "print so many lines of a failing run's trace (default 60)"
+                "Number of trace lines to print for a failing run (default 60)."
             ) {
                 $0.options.lastLines = $1
             },
-            .flag("--keep-going", "go on after a failure", set: { $0.options.stopsAtFailure = false }),
             .flag(
-                "--json", "print the findings as one JSON object, and nothing else",
+                "--keep-going", "Continue after a failing run.", set: { $0.options.stopsAtFailure = false }),
+            .flag(
+                "--json", "Print only the results, as one JSON object.",
                 set: { $0.printsJSON = true }),
-            .value("--without", kinds, "without these kinds of faults:\(list(kinds.words))") {
+            .value(
+                "--without", kinds, "Disable these kinds of faults (comma-separated): \(list(kinds.words))."
+            ) {
                 sweep, faults in
                 for fault in faults { sweep.options.reduction.leaveOut(fault) }
             },
-            .value("--faults", kinds, "with these kinds of faults alone, or none") { sweep, faults in
+            .value("--faults", kinds, "Inject only these kinds of faults (comma-separated), or none.") {
+                sweep, faults in
                 for fault in MemberFault.all where !faults.contains(fault) {
                     sweep.options.reduction.leaveOut(fault)
                 }
             },
-            .value("--operations", .number(from: 0), "clients ask for at most N things while faults strike") {
+            .value(
+                "--operations", .number(from: 0), "Maximum number of client operations in the fault phase."
+            ) {
                 $0.options.reduction.operations = $1
             },
-            .value("--strikes", .number(from: 0), "at most N faults strike") {
+            .value("--strikes", .number(from: 0), "Maximum number of faults to inject.") {
                 $0.options.reduction.strikes = $1
             },
-            .value("--milliseconds", .number(0...1_000_000), "faults strike for at most N ms") {
+            .value(
+                "--milliseconds", .number(0...1_000_000),
+                "Maximum length of the fault phase, in simulated milliseconds."
+            ) {
                 $0.options.reduction.milliseconds = $1
             },
-            .value("--flaw", .choice(of: MemberFlaw.self), "with a deliberate error to catch:\(list(flaws))")
-            {
+            .value(
+                "--flaw", .choice(of: MemberFlaw.self),
+                "Add a deliberate bug for the checks to find: \(list(flaws))."
+            ) {
                 $0.options.flaw = $1
             },
         ]
     }
 
-    /// The names with commas, five to a line, beginning on a new line.
-    private static func list(_ names: [String]) -> String {
-        names.enumerated().map { ($0.offset % 5 == 0 ? "\n" : " ") + $0.element }.joined(separator: ",")
-    }
+    private static func list(_ names: [String]) -> String { names.joined(separator: ", ") }
 
     static let closingHelp = """
-        A failing run is made smaller in at most \(MemberSweep.shrinkingRuns) further runs: without kinds of faults, with fewer
-        faults and operations, and shorter. The line "smaller:" is a command, as the line "replay:" is.
+        A failing run is shrunk in at most \(MemberSweep.shrinkingRuns) further runs, which remove faults and
+        operations and shorten it. The output lines "replay:" and "smaller:" give the
+        commands that repeat the original run and the shrunk run.
 
-        The output ends with the simulated time, the faults by kind, and the points that runs came by. A long sweep
-        says on standard error how far it is. Ctrl-C ends it with its findings so far.
+        The output ends with the simulated time, the number of faults of each kind, and
+        the coverage points that the runs reached. A long sweep shows its progress on
+        standard error. Press Ctrl-C to stop it and print the results so far.
 
-        Exit code 0: every promise was kept, 1: one was broken, 2: wrong command line, 130: interrupted.
+        Exit codes: 0 all properties hold, 1 a property is violated, 2 invalid command
+        line, 130 interrupted.
         """
 
     /// Returns the exit code.

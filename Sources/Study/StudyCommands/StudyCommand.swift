@@ -13,29 +13,42 @@ public struct StudyCommand: Sendable {
     public static let all = [
         StudyCommand(
             name: "check",
-            abstract: "Look at every reachable state of a model; see check --help for the models.",
+            abstract: "Model-check a protocol by exploring all reachable states.",
             run: {
                 Interrupt.watch()
                 return CheckProgram(say: Console.say) { Interrupt.isAsked }.run($0)
             }),
         StudyCommand(
             name: "simulate",
-            abstract: "Run clusters in simulated time with faults drawn from seeds; see simulate --help.",
+            abstract: "Run deterministic simulations with fault injection.",
             run: { SimulateProgram(say: Console.say).run($0) }),
         StudyCommand(
             name: "lab",
-            abstract: "Watch protocols run; see lab --help.",
+            abstract: "Run, steer and visualize protocol scenarios.",
             run: { LabCommand(say: Console.say, complain: Console.complain).run($0) }),
         StudyCommand(
             name: "linearizable",
-            abstract: "Say whether a recorded history is linearizable; see linearizable --help.",
+            abstract: "Check whether a recorded history is linearizable.",
             run: { LinearizableProgram(say: Console.say, complain: Console.complain).run($0) }),
     ]
+
+    /// The help of a program that has only these commands.
+    package static func help(program: String) -> String {
+        let commands: [String] = all.map { HelpText.entry($0.name, $0.abstract, column: 16) }
+        return """
+            usage: \(program) COMMAND …
+
+            commands:
+            \(commands.joined(separator: "\n"))
+
+            Run \(program) COMMAND --help for the options of a command.
+            """
+    }
 
     /// Says in one line that there is no such command, and which one was probably meant. Returns the exit code.
     public static func refuse(_ name: String, program: String, others: [String]) -> Int32 {
         let hint = NearestName.hint(name, in: all.map(\.name) + others)
-        Console.complain("\(program): there is no command \"\(name)\"\(hint); see \(program) help")
+        Console.complain("\(program): unknown command \"\(name)\"\(hint); see \(program) help")
         return 2
     }
 

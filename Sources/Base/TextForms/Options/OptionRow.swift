@@ -13,7 +13,7 @@ package struct OptionRow<Settings> {
         _ name: String, _ help: String = "", set: @escaping (inout Settings) -> Void
     ) -> Self {
         Self(names: [name], placeholder: nil, help: help) { settings, text throws(OptionError) in
-            guard text == nil else { throw OptionError("\(name) has no value") }
+            guard text == nil else { throw OptionError("\(name) does not take a value") }
             set(&settings)
         }
     }

@@ -23,17 +23,13 @@ package struct OptionTable<Settings> {
         self.commands = commands
     }
 
-    /// One line for each option that has help, in two columns.
+    /// One entry for each option that has help, in two columns and wrapped.
     package var help: String {
         let lines = rows.filter { !$0.help.isEmpty }.map { row in
             (form: row.names[0] + (row.placeholder.map { " \($0)" } ?? ""), help: row.help)
         }
-        let width = (lines.map(\.form.count).max() ?? 0) + 2
-        return lines.map { line in
-            let help = line.help.split(separator: "\n")
-                .joined(separator: "\n" + String(repeating: " ", count: width + 2))
-            return "  \(line.form)\(String(repeating: " ", count: width - line.form.count))\(help)"
-        }.joined(separator: "\n")
+        let column: Int = min((lines.map(\.form.count).max() ?? 0) + 4, 26)
+        return lines.map { HelpText.entry($0.form, $0.help, column: column) }.joined(separator: "\n")
     }
 
     /// Applies the options to `settings`, and returns the operands in their order.
@@ -52,7 +48,9 @@ package struct OptionTable<Settings> {
                 operands.append(argument)
             } else {
                 let hint = NearestName.hint(name, in: rows.flatMap(\.names) + ["--help"] + commands)
-                throw OptionError("\"\(name.hasPrefix("-") ? name : argument)\" is no option\(hint)")
+                let problem: String =
+                    name.hasPrefix("-") ? "unknown option \"\(name)\"" : "unexpected argument \"\(argument)\""
+                throw OptionError(problem + hint)
             }
         }
         return operands

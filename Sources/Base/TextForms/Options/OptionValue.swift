@@ -2,7 +2,7 @@
 package struct OptionValue<Value> {
     /// Stands for the value in help, such as `N` or `FILE`.
     package let placeholder: String
-    /// Completes the sentence "--name is …", such as `a number from 2 to 15`.
+    /// Completes the sentence "--name must be …", such as `a number from 2 to 15`.
     package let expectation: String
     /// The words that a refusal may suggest for a misspelt one.
     package let words: [String]
@@ -22,7 +22,8 @@ package struct OptionValue<Value> {
     /// Reads the value of `option`, or throws the sentence that refuses it.
     package func value(_ text: String, of option: String) throws(OptionError) -> Value {
         if let value = read(text) { return value }
-        throw OptionError("\(option) is \(expectation), not \"\(text)\"\(NearestName.hint(text, in: words))")
+        throw OptionError(
+            "\(option) must be \(expectation), not \"\(text)\"\(NearestName.hint(text, in: words))")
     }
 
     /// One of `values`, by its name.
@@ -41,13 +42,15 @@ extension OptionValue where Value: CaseIterable & RawRepresentable<String> {
 
 extension OptionValue<String> {
     /// Any text.
-    package static func text(_ placeholder: String) -> Self { Self(placeholder, is: "a text") { $0 } }
+    package static func text(_ placeholder: String) -> Self { Self(placeholder, is: "a string") { $0 } }
 }
 
 extension OptionValue<Int> {
     package static func number(_ range: ClosedRange<Int>) -> Self {
-        let end = range.upperBound == .max ? "on" : "to \(range.upperBound)"
-        return Self("N", is: "a number from \(range.lowerBound) \(end)") { text in
+        let bounds: String =
+            range.upperBound == .max
+            ? "of at least \(range.lowerBound)" : "from \(range.lowerBound) to \(range.upperBound)"
+        return Self("N", is: "a number \(bounds)") { text in
             Int(text).flatMap { range.contains($0) ? $0 : nil }
         }
     }
@@ -71,7 +74,7 @@ extension OptionValue<Int> {
 extension OptionValue<[Int]> {
     /// One number or more, with commas between them.
     package static func numbers(_ range: ClosedRange<Int>) -> Self {
-        Self("N,N", is: "numbers from \(range.lowerBound) to \(range.upperBound) with commas") { text in
+        Self("N,N", is: "comma-separated numbers from \(range.lowerBound) to \(range.upperBound)") { text in
             let parts = text.split(separator: ",", omittingEmptySubsequences: false)
             let numbers = parts.compactMap { Int($0) }.filter(range.contains)
             return numbers.count == parts.count ? numbers : nil

@@ -42,58 +42,73 @@ struct CheckArguments {
     private static var rows: [OptionRow<Self>] {
         let count = OptionValue<Int>.number(from: 0)
         return [
-            .value("--workers", .number(1...256), "threads; all cores unless given") {
+            .value("--workers", .number(1...256), "Number of threads (default: one for each core).") {
                 $0.search.workers = $1
             },
             .value(
-                "--memory", .bytes, "where the search gives up, such as 512M; 3/4 of the machine unless given"
+                "--memory", .bytes, "Memory limit, such as 512M (default: 3/4 of physical memory)."
             ) {
                 $0.search.memoryBytes = $1
             },
-            .value("--max-states", count, "distinct states after which it gives up") {
+            .value("--max-states", count, "Stop after N distinct states.") {
                 $0.search.statesLimit = $1
             },
-            .value("--max-depth", count, "states on a path after which it is not followed further") {
+            .value("--max-depth", count, "Do not follow a path beyond N states.") {
                 $0.search.depthLimit = $1
             },
-            .flag("--exact-states", "keep whole states beside their fingerprints") {
+            .flag("--exact-states", "Store full states, to rule out fingerprint collisions.") {
                 $0.search.keepsStates = true
             },
-            .flag("--depth-first", "one path at a time, with one worker") {
+            .flag("--depth-first", "Search depth-first, with one thread.") {
                 $0.search.strategy = .depthFirst
             },
-            .flag("--random-walks", "walks drawn from --seed N: --walks N of at most --walk-length N steps") {
+            .flag("--random-walks", "Sample random paths instead of exploring all states.") {
                 $0.walks.isAskedFor = true
             },
-            .value("--walks", count) { $0.walks.count = $1 },
-            .value("--walk-length", count) { $0.walks.length = $1 },
-            .value("--seed", .seed) { $0.walks.seed = $1 },
-            .flag("--json", "print the result as JSON") { $0.printsJSON = true },
-            .flag("--trace-json", "the same, with what each step of a counterexample changes") {
+            .value("--walks", count, "Number of random walks (default 1000).") { $0.walks.count = $1 },
+            .value("--walk-length", count, "Maximum steps in a random walk (default 1000).") {
+                $0.walks.length = $1
+            },
+            .value("--seed", .seed, "Seed for the random walks (default 1).") { $0.walks.seed = $1 },
+            .flag("--json", "Print the result as JSON.") { $0.printsJSON = true },
+            .flag("--trace-json", "Print JSON that includes the changes in each counterexample step.") {
                 ($0.printsJSON, $0.printsSteps) = (true, true)
             },
-            .flag("--quiet", "show no progress") { $0.showsProgress = false },
+            .flag("--quiet", "Do not show progress.") { $0.showsProgress = false },
         ]
     }
 
     static var usage: String {
-        var lines = [
-            "usage: check MODEL [--PARAMETER N …] [OPTION …]", "       check counts [OPTION …]", "",
-            "Looks at every reachable state of a model and at what must hold there.", "", "models:",
-        ]
-        for entry in ModelCatalogue.entries {
-            lines.append("  \(entry.name): \(entry.summary)")
-            for parameter in entry.parameters {
-                let standard = parameter.standard.map { ", \($0.text) unless given" } ?? ""
-                lines.append("      \(parameter.form)  \(parameter.meaning)\(standard)")
-            }
+        let models: [String] = ModelCatalogue.entries.flatMap { (entry: ModelCatalogue.Entry) -> [String] in
+            [HelpText.entry(entry.name, entry.summary, column: 26)] + entry.parameters.map(help(of:))
         }
-        lines += [
-            "  counts: every model whose number of states is published, compared with it", "", "options:",
-            OptionTable(rows).help, "",
-            "Exit code 0: everything holds; 1: something is violated; 2: wrong command line; "
-                + "3: a bound was reached.",
-        ]
-        return lines.joined(separator: "\n")
+        return """
+            usage: check MODEL [--PARAMETER VALUE …] [options]
+                   check counts [options]
+
+            Explore every reachable state of a model and check its properties.
+
+            models and their parameters:
+            \(models.joined(separator: "\n"))
+              counts                  check every model that has a published state count,
+                                      and compare the counts
+
+            options:
+            \(OptionTable(rows).help)
+
+            Exit codes: 0 all properties hold, 1 a property is violated, 2 invalid command
+            line, 3 a bound was reached, 130 interrupted.
+            """
+    }
+
+    private static func help(of parameter: ModelCatalogue.Parameter) -> String {
+        var form: String = parameter.form
+        var text: String = parameter.meaning
+        if case .choice(let words) = parameter.kind {
+            form = "--\(parameter.name) NAME"
+            text += ": " + words.joined(separator: ", ")
+        }
+        if let standard: ParameterValue = parameter.standard { text += " (default \(standard.text))" }
+        return HelpText.entry("  " + form, text, column: 28)
     }
 }

@@ -40,7 +40,8 @@ struct CheckProgram {
 
     private func check(_ arguments: ArraySlice<String>) throws -> Int32 {
         guard let name = arguments.first, !name.hasPrefix("-") else {
-            throw OptionError("name a model: \(ModelCatalogue.entries.map(\.name).joined(separator: ", "))")
+            throw OptionError(
+                "expected a model: \(ModelCatalogue.entries.map(\.name).joined(separator: ", "))")
         }
         let entry = name == "counts" ? nil : try ModelCatalogue.check(name: name)
         var parsed = CheckArguments(workers: Machine.cores, memoryBytes: Machine.memoryBytes / 4 * 3)

@@ -16,12 +16,18 @@ struct Cos418Program {
     }
 
     static let usage = """
-        usage: cos418 --topology F.top --events F.events [--delays F.txt] [--snapshot N]
+        usage: lab cos418 --topology F.top --events F.events [options]
 
-        Carries out the events on the production core of Chandy and Lamport's algorithm and prints every
-        snapshot that was taken, or only the one with that number, counted from 0.
-        A packet takes one tick more than the next number of the delays; without a file these are the
-        numbers that the assignment's own tests draw.
+        Run a test case from the snapshot assignment of Princeton's COS 418 on Synod's
+        Chandy-Lamport implementation, and print the snapshots in the .snap format.
+
+        options:
+          --topology F.top   File that describes the processes and channels.
+          --events F.events  File that lists the events to run.
+          --delays F.txt     File of packet delays. Each packet takes the next number of
+                             ticks, plus one (default: the delays of the assignment's
+                             own tests).
+          --snapshot N       Print only snapshot N, counted from 0.
         """
 
     private struct Settings {
@@ -43,8 +49,8 @@ struct Cos418Program {
     /// `arguments` without the name of the program. The result is the exit code.
     func run(_ arguments: [String]) -> Int32 {
         Self.table.run("lab cos418", usage: Self.usage, arguments, Settings(), say, complain) { files, _ in
-            guard !files.topology.isEmpty else { throw OptionError("--topology is missing") }
-            guard !files.events.isEmpty else { throw OptionError("--events is missing") }
+            guard !files.topology.isEmpty else { throw OptionError("--topology is required") }
+            guard !files.events.isEmpty else { throw OptionError("--events is required") }
             return carryOut(files)
         }
     }
@@ -63,7 +69,8 @@ struct Cos418Program {
 
     private func print(_ snapshots: [String], _ only: Int?) -> Int32 {
         if let only, !snapshots.indices.contains(only) {
-            complain("cos418: there is no snapshot \(only) among \(snapshots.count)")
+            complain(
+                "cos418: snapshot \(only) does not exist; the run took \(snapshots.count), numbered from 0")
             return ExitCode.impossible
         }
         let wanted = only.map { [snapshots[$0]] } ?? snapshots

@@ -7,17 +7,47 @@ import TextForms
 /// configurations than allowed, 130 the user interrupted the run.
 struct ImpossibilityProgram {
     static let usage = """
-        usage: flp valence --protocol wait-for-all|wait-for-all-but-one|paxos|ben-or [--processes N]
-                           [--ballots N,N] [--rounds N] [--max-configurations N]
-               flp adversary [--processes N] [--deliveries N] [--seed N] [--omega]
-               flp ben-or [--processes N] [--crashes N] [--seeds N] [--from N]
+        usage: lab flp valence [--protocol NAME] [--processes N] [--ballots N,N]
+                               [--rounds N] [--max-configurations N]
+               lab flp adversary [--processes N] [--deliveries N] [--seed N] [--omega]
+               lab flp ben-or [--processes N] [--crashes N] [--seeds N] [--from N]
 
-        valence    every configuration of a small protocol, and which decisions can still be reached from it
-        adversary  a scheduler that keeps Paxos undecided although every message arrives; --omega then names a leader
-        ben-or     the randomised protocol under a hostile scheduler, with crashes
+        Explore the FLP impossibility result and two ways around it.
 
-        --json gives one line for machines. Exit code 0: seen, 1: not seen, 2: wrong command line, 3: more configurations
-        than allowed, 130: interrupted, and what was found so far was told.
+        commands:
+          valence    Enumerate the configurations of a small protocol, and find the
+                     decisions that are reachable from each.
+          adversary  Run a scheduler that keeps Paxos undecided although it delivers
+                     every message.
+          ben-or     Run Ben-Or's randomized protocol with crashes and an adversarial
+                     scheduler.
+
+        options:
+          --processes N           Number of processes (default 3, or 5 for ben-or).
+          --json                  Print the result as one line of JSON.
+
+        options of valence:
+          --protocol NAME         Protocol to analyze: wait-for-all,
+                                  wait-for-all-but-one, paxos (the default) or ben-or.
+          --ballots N,N           Number of ballots that each process may start, for
+                                  paxos (default 1,1).
+          --rounds N              Number of rounds, for ben-or (default 1).
+          --max-configurations N  Stop after N configurations (default 2000000).
+
+        options of adversary:
+          --deliveries N          Number of messages to deliver (default 100000).
+          --seed N                Seed of the run (default 1).
+          --omega                 Afterwards, let the failure detector Ω name a leader.
+
+        options of ben-or:
+          --crashes N             Number of processes that crash (default: the largest
+                                  minority).
+          --seeds N               Number of seeds to run (default 1000).
+          --from N                First seed to run (default 1).
+
+        Exit codes: 0 the run shows the expected result, 1 it does not, 2 invalid
+        command line, 3 the limit on configurations was reached, 130 interrupted (the
+        results so far are printed).
         """
 
     private let say: (String) -> Void
@@ -42,10 +72,10 @@ struct ImpossibilityProgram {
                 return 0
             }
             guard let name = arguments.first else {
-                throw OptionError("name a task: valence, adversary or ben-or")
+                throw OptionError("expected a command: valence, adversary or ben-or")
             }
             let task = try OptionValue.choice(of: ImpossibilityArguments.Task.self).value(
-                name, of: "the task")
+                name, of: "the command")
             let options = try ImpossibilityArguments(task, arguments.dropFirst())
             switch task {
             case .valence: return try valence(options)
@@ -60,13 +90,13 @@ struct ImpossibilityProgram {
     private func valence(_ options: ImpossibilityArguments) throws(OptionError) -> Int32 {
         let ballots = options.ballots ?? [1, 1]
         guard options.ballots == nil || options.studied == .paxos else {
-            throw OptionError("--ballots goes with --protocol paxos")
+            throw OptionError("--ballots requires --protocol paxos")
         }
         guard options.rounds == nil || options.studied == .benOr else {
-            throw OptionError("--rounds goes with --protocol ben-or")
+            throw OptionError("--rounds requires --protocol ben-or")
         }
         guard ballots.count <= options.processes else {
-            throw OptionError("--ballots names more processes than there are")
+            throw OptionError("--ballots has more entries than there are processes")
         }
         let progress = ProgressLine()
         let report = options.studied.valences(

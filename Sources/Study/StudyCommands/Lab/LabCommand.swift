@@ -3,14 +3,26 @@ import TextForms
 /// `synod lab …`: protocols to watch.
 struct LabCommand {
     static let usage = """
-        \(ScenarioProgram.usage)
+        usage: lab list [--json]
+               lab run SCENARIO [--PARAMETER VALUE …] \(RunOutput.usage)
                lab steer MODEL [--PARAMETER VALUE …] [--steps N.N…]
-                                                     take the scheduler's place, step by step
-               lab serve [--listen HOST:PORT]        the same in a browser, and every scenario
+               lab serve [--listen HOST:PORT] [--states N]
                \(ViewProgram.usage)
-               lab flp valence|adversary|ben-or …    why consensus is impossible, and what helps
+               lab flp valence|adversary|ben-or [options]
                lab cos418 --topology F.top --events F.events [--delays F.txt]
-                                                     snapshots of the runs of a Princeton course, in its format
+
+        Run, steer and visualize protocol scenarios.
+
+        commands:
+          list    List the scenarios and their parameters.
+          run     Run a scenario and print or draw its events.
+          steer   Step through a model, choosing each step yourself.
+          serve   Serve the scenarios and models as web pages.
+          view    Print or draw a recorded run from journals or ShiViz logs.
+          flp     Explore the FLP impossibility result and two ways around it.
+          cos418  Run a test case from Princeton's COS 418 snapshot assignment.
+
+        Run lab COMMAND --help for the options of a command.
         """
 
     private static let names = ["list", "run", "steer", "serve", "view", "flp", "cos418"]
@@ -36,10 +48,10 @@ struct LabCommand {
             return 0
         case let name?:
             let hint = NearestName.hint(name, in: Self.names + ["help"])
-            complain("lab: there is no \"\(name)\"\(hint); see lab --help")
+            complain("lab: unknown command \"\(name)\"\(hint); see lab --help")
             return 2
         case nil:
-            complain("lab: name what to watch: \(Self.names.joined(separator: ", ")); see lab --help")
+            complain("lab: expected a command: \(Self.names.joined(separator: ", ")); see lab --help")
             return 2
         }
     }

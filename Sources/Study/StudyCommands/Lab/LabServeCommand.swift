@@ -11,9 +11,9 @@ struct LabServeCommand {
     }
 
     private static var table: OptionTable<Settings> {
-        let states = "how many the checker looks at, to say what can still happen (\(Settings().states))"
+        let states = "Maximum states to search for possible outcomes (default \(Settings().states))."
         return OptionTable([
-            .value("--listen", .text("HOST:PORT"), "where browsers reach it (\(Settings().address))") {
+            .value("--listen", .text("HOST:PORT"), "Address to listen on (default \(Settings().address)).") {
                 $0.address = $1
             },
             .value("--states", .number(from: 1), states) { $0.states = $1 },
@@ -23,8 +23,11 @@ struct LabServeCommand {
     private static var usage: String {
         """
         usage: lab serve [--listen HOST:PORT] [--states N]
-        Opens the lab in a browser. Every client that reaches the address can look. The lab stores nothing:
-        the address of a page holds its run.
+
+        Serve the scenarios and models as web pages. There is no authentication. The
+        server stores nothing: the URL of a page describes its run.
+
+        options:
         \(table.help)
         """
     }

@@ -4,13 +4,14 @@ import TextForms
 
 /// How a run is written, and where to.
 struct RunOutput {
-    static let usage = "[--format \(RunForm.words(separator: "|"))] [--out FILE]"
+    static let usage = "[--format FORMAT] [--out FILE]"
 
     /// The lines that these two options have in a command's help.
-    static let help = [
-        "--format \(RunForm.words(separator: "|")) (text): how the run is written",
-        "--out FILE: where to; its end is said here",
-    ]
+    static let help: String = [
+        HelpText.entry(
+            "--format FORMAT", "Output format: \(RunForm.words(separator: ", ")) (default text).", column: 22),
+        HelpText.entry("--out FILE", "Write the run to FILE, and print only its summary.", column: 22),
+    ].joined(separator: "\n")
 
     /// Nil unless the user names one; the run is then written as text.
     var form: RunForm?

@@ -6,9 +6,21 @@ import TextForms
 /// Exit codes: 0 the scenario's promise was kept, 1 it was not, 2 wrong command line.
 struct ScenarioProgram {
     static let usage = """
-        usage: lab list
+        usage: lab list [--json]
                lab run SCENARIO [--PARAMETER VALUE …] \(RunOutput.usage)
-               lab run SCENARIO --help
+
+        List the scenarios, or run one. Run lab run SCENARIO --help for the parameters
+        of a scenario.
+
+        options of list:
+          --json              Print one line of JSON for each scenario.
+
+        options of run:
+        \(RunOutput.help)
+
+        Exit codes: 0 the scenario's property holds, 1 it does not, 2 invalid command
+        line.
+
         """
 
     private let say: (String) -> Void
@@ -24,7 +36,8 @@ struct ScenarioProgram {
             let rest = arguments.dropFirst()
             if ["--help", "-h", "help"].contains(rest.first) {
                 say(Self.usage)
-                say("scenarios: \(ScenarioCatalogue.scenarios.map(\.name).joined(separator: ", "))")
+                let names: String = ScenarioCatalogue.scenarios.map(\.name).joined(separator: ", ")
+                say(HelpText.wrapped("Scenarios: \(names)."))
                 return 0
             }
             switch arguments.first {
@@ -34,7 +47,7 @@ struct ScenarioProgram {
                 list(json: printsJSON)
                 return 0
             case "run"?: return try runScenario(Array(rest))
-            default: throw OptionError("lab runs a scenario or lists them")
+            default: throw OptionError("expected list or run")
             }
         } catch {
             return OptionError.refuse(error, command: "lab", complain: complain)
@@ -51,11 +64,31 @@ struct ScenarioProgram {
         ["\(scenario.name)  \(scenario.abstract)"] + scenario.parameters.map { "    \($0.text)" }
     }
 
+    private static func help(of scenario: Scenario) -> String {
+        // A parameter's text is its form, a colon and its meaning.
+        let parameters: [String] = scenario.parameters.map { parameter -> String in
+            let form: String = String(parameter.text.dropLast(parameter.meaning.count + 2))
+            let lines: String = HelpText.wrapped(form.replacing("|", with: " | "), indent: 2)
+            return lines + "\n" + HelpText.wrapped(parameter.meaning, indent: 6)
+        }
+        return """
+            usage: lab run \(scenario.name) [--PARAMETER VALUE …] [options]
+
+            \(HelpText.wrapped(scenario.abstract))
+
+            parameters (with their defaults and ranges):
+            \(parameters.joined(separator: "\n"))
+
+            options:
+            \(RunOutput.help)
+            """
+    }
+
     private func runScenario(_ arguments: [String]) throws -> Int32 {
-        guard let name = arguments.first else { throw OptionError("name a scenario") }
+        guard let name = arguments.first else { throw OptionError("expected the name of a scenario") }
         let scenario = try ScenarioCatalogue.scenario(name)
         let table = RunArguments.table(scenario.parameters.map { ($0.name, $0.value == .flag) })
-        let usage = (Self.lines(of: scenario) + RunOutput.help.map { "    \($0)" }).joined(separator: "\n")
+        let usage: String = Self.help(of: scenario)
         return table.run(
             "lab run \(name)", usage: usage, arguments.dropFirst(), RunArguments(), say, complain
         ) { options, _ in

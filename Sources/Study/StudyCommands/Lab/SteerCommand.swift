@@ -6,8 +6,16 @@ import TextForms
 /// `synod lab steer`: a model in which the user takes the scheduler's place.
 struct SteerCommand {
     static let usage = """
-        usage: lab steer MODEL [--PARAMETER VALUE …] [--steps N.N…] [--format …] [--out FILE]
-               The models and their parameters are those of check.
+        usage: lab steer MODEL [--PARAMETER VALUE …] [--steps N.N…] [options]
+
+        Step through a model, choosing each step yourself. The command prints the run so
+        far, the steps that are possible next, and the outcomes that can still occur.
+        For the parameters of the models, see check --help.
+
+        options:
+          --steps N.N…        Numbers of the steps to take, separated by dots.
+        \(RunOutput.help)
+
         """
 
     /// States that are looked at for what can still happen.
@@ -21,7 +29,8 @@ struct SteerCommand {
     func run(_ arguments: [String]) -> Int32 {
         guard let name = arguments.first, !arguments.asksForHelp else {
             say(Self.usage)
-            say("models: \(ModelCatalogue.entries.map(\.name).joined(separator: ", "))")
+            let names: String = ModelCatalogue.entries.map(\.name).joined(separator: ", ")
+            say(HelpText.wrapped("Models: \(names)."))
             return 0
         }
         do {

@@ -9,13 +9,21 @@ struct ViewProgram {
     static let usage = "lab view FILE … \(RunOutput.usage)"
 
     private static let help = """
-        Each file is the journal of a process, a log for ShiViz, or a run as lab run --format json writes it.
-        For logs:
-          --expression REGEX   what an event is, with the groups host, clock and event, as ShiViz takes it;
-                               otherwise the first line of a file says it, or its layout shows it
-          --delimiter REGEX    the line between two executions, whose group trace names the next; otherwise
-                               the second line of a file says it, or it is === NAME ===
-          --execution N|NAME   which of several is shown (the first)
+
+        Print or draw a recorded run. Each FILE is the journal of a process, a ShiViz
+        log, or the output of lab run --format json.
+
+        options:
+        \(RunOutput.help)
+
+        options for ShiViz logs:
+          --expression REGEX  Pattern of an event, with the named groups host, clock and
+                              event. By default, it is read from the first line of the
+                              file or inferred from the layout.
+          --delimiter REGEX   Pattern of the line between two executions. Its named
+                              group trace names the next execution. By default, it is
+                              read from the second line of the file, or is === NAME ===.
+          --execution N|NAME  Execution to show (default: the first).
         """
 
     private let say: (String) -> Void
@@ -32,7 +40,7 @@ struct ViewProgram {
         let usage = "usage: \(Self.usage)\n\(Self.help)"
         return table.run("lab view", usage: usage, arguments, RunArguments(), say, complain) {
             options, paths in
-            guard !paths.isEmpty else { throw OptionError("name the files of a run") }
+            guard !paths.isEmpty else { throw OptionError("expected at least one FILE") }
             let output = options.output
             let reader = RunReader(
                 expression: options.values["expression"], delimiter: options.values["delimiter"],

@@ -49,27 +49,30 @@ struct LinearizableArguments {
     /// - Parameter others: models that `--model` can name beside those of the library.
     func model(for files: [String], others: [HistoryModel] = []) throws -> Model {
         guard !(isKeyed && hasNoKeys) else {
-            throw OptionError("--keyed and --no-keys contradict each other")
+            throw OptionError("--keyed and --no-keys cannot be used together")
         }
         let chosen: Model
         switch (named, program) {
         case (let named?, nil): chosen = .named(try model(named, others))
         case (nil, let program?):
             guard initial == nil else {
-                throw OptionError("a program says itself what its model begins with, not --initial")
+                throw OptionError(
+                    "--initial cannot be used with --model-program, which sets its own initial state")
             }
             chosen = .program(program)
-        case (nil, nil): throw OptionError("--model is missing")
-        case (_?, _?): throw OptionError("--model and --model-program contradict each other")
+        case (nil, nil): throw OptionError("--model or --model-program is required")
+        case (_?, _?): throw OptionError("--model and --model-program cannot be used together")
         }
-        guard !files.isEmpty else { throw OptionError("name a file") }
-        guard picture == nil || files.count == 1 else { throw OptionError("--svg goes with one file") }
+        guard !files.isEmpty else { throw OptionError("expected at least one history FILE") }
+        guard picture == nil || files.count == 1 else {
+            throw OptionError("--svg requires exactly one history FILE")
+        }
         return chosen
     }
 
     private func model(_ name: String, _ others: [HistoryModel]) throws -> HistoryModel {
         if let other = others.first(where: { $0.name == name }) {
-            guard initial == nil else { throw OptionError("\(name) takes no --initial") }
+            guard initial == nil else { throw OptionError("model \(name) does not support --initial") }
             return other
         }
         do {
@@ -79,6 +82,6 @@ struct LinearizableArguments {
             }
         } catch { throw OptionError("--initial: \(error)") }
         let names = (Self.modelNames + others.map(\.name)).joined(separator: ", ")
-        throw OptionError("there is no model \"\(name)\"; there are \(names)")
+        throw OptionError("unknown model \"\(name)\"; expected one of \(names)")
     }
 }

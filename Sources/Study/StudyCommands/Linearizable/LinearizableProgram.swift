@@ -7,25 +7,35 @@ import TextForms
 /// Exit codes: 0 all are, 1 one is not, 2 wrong command line or malformed history, 3 a search reached its bound.
 struct LinearizableProgram {
     static let usage = """
-        usage: linearizable --model \(LinearizableArguments.modelNames.joined(separator: "|")) [options] FILE…
+        usage: linearizable --model MODEL [options] FILE…
                linearizable --model-program COMMAND [options] FILE…
 
-          --model M       what the operations are held against: \
-        read, write, cas; get, put, append; enqueue, dequeue; acquire, release; txn
-          --initial V     what registers and keys begin with, such as 0; a map such as '{:x 1 :y 2}' gives each its own
-          --model-program COMMAND
-                          a model of your own, in any language: a program that answers lines of JSON (docs/guides/histories.md)
-          --model-timeout S
-                          seconds that such a program may take for an answer (default 30)
-          --keyed         each operation is about one of several objects: the value is [KEY VALUE], or KEY stands before it
-          --no-keys       all are about one object, and a value of two is one value
-          --json          one line of JSON for each history
-          --svg FILE      also a picture of the one history
-          --memory MIB    for what a search remembers (default 2048)
-          --cut-down S    seconds, once the verdict is printed, for showing why it is not (default 0.3)
+        Check whether recorded histories are linearizable. Use - as FILE to read from
+        standard input. docs/guides/histories.md describes the formats.
 
-        A file that is named - is standard input. Exit code 0: linearizable, 1: not, 2: wrong command line or
-        malformed history, 3: the bound on memory was reached.
+        options:
+          --model MODEL      Sequential specification to check against: register (read,
+                             write), cas-register (read, write, cas), kv (get, put,
+                             append), queue (enqueue, dequeue), lock (acquire, release)
+                             or \(MultiRegister.name) (txn).
+          --initial VALUE    Initial value of all registers and keys, such as 0. A map
+                             such as '{:x 1 :y 2}' sets a value for each key.
+          --model-program COMMAND
+                             Use your own model: a program in any language that
+                             exchanges lines of JSON with the checker.
+          --model-timeout S  Seconds to wait for each response from the model program
+                             (default 30).
+          --keyed            Each operation names one of several objects: its value is
+                             [KEY VALUE], or KEY precedes the value.
+          --no-keys          All operations act on one object, and a pair is one value.
+          --json             Print one line of JSON for each history.
+          --svg FILE         Also write a diagram to FILE. Requires a single history.
+          --memory MIB       Memory limit of the search, in MiB (default 2048).
+          --cut-down S       Seconds to spend on reducing a history that is not
+                             linearizable, after printing the verdict (default 0.3).
+
+        Exit codes: 0 linearizable, 1 not linearizable, 2 invalid command line or
+        malformed history, 3 the memory limit was reached.
         """
 
     private let say: (String) -> Void
@@ -66,8 +76,8 @@ struct LinearizableProgram {
                 let history = try HistoryReader(keys: request.keys ?? model.keys).read(try contents(of: file))
                 if let pair = history.doubtfulPair {
                     complain(
-                        "\(file): values such as \(pair) are taken for one value each, as reads name no key; "
-                            + "--keyed takes them for a key and a value")
+                        "\(file): values such as \(pair) are treated as single values, because reads "
+                            + "name no key; pass --keyed to treat them as a key and a value")
                 }
                 let limits = HistoryLimits(bytes: request.memoryBytes, cutDownTime: request.cutDownTime)
                 verdict = try model.check(history, limits: limits) { verdict in
@@ -77,7 +87,7 @@ struct LinearizableProgram {
                 try vouch()
             } catch let error as HistoryError {
                 complain(
-                    "\(file): \(error)" + (error.isAboutKeys ? "; --keyed or --no-keys says which it is" : "")
+                    "\(file): \(error)" + (error.isAboutKeys ? "; pass --keyed or --no-keys to choose" : "")
                 )
                 codes.append(2)
                 continue
