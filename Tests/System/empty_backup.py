@@ -1,10 +1,17 @@
 #!/usr/bin/env python3
-"""`synod backup` of a member that never joined fails and keeps the existing file, which `snapshot status` verifies."""
+"""`synod backup` of a member that is frozen or never joined fails and keeps the existing file.
 
+`synod snapshot status` verifies that file, and tells a damaged backup from a file that is not a backup.
+"""
+
+import gzip
 import json
 import shutil
+import signal
 import subprocess
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import places
@@ -13,7 +20,7 @@ from harness.servers import Cluster, until
 
 
 def synod(*words: object) -> subprocess.CompletedProcess[bytes]:
-    return subprocess.run([places.synod(), *map(str, words)], capture_output=True, timeout=60)
+    return subprocess.run([places.synod(), *map(str, words)], capture_output=True, timeout=120)
 
 
 def status(cluster: Cluster, path: Path) -> None:
@@ -23,9 +30,45 @@ def status(cluster: Cluster, path: Path) -> None:
     expect(done.returncode == 0, f"{done}")
     summary = json.loads(done.stdout)
     expect(summary["revision"] == revision and summary["totalSize"] == path.stat().st_size, f"{summary}")
-    torn = path.with_name("torn")
-    torn.write_bytes(path.read_bytes()[:-1])
-    expect(synod("snapshot", "status", torn).returncode == 1, "a truncated backup is accepted")
+
+
+def status_of_bad_files(path: Path) -> None:
+    good, bad = path.read_bytes(), path.with_name("bad")
+
+    def changed(position: int) -> bytes:
+        return good[:position] + bytes([good[position] ^ 1]) + good[position + 1:]
+
+    foreign, damaged = "is not a Synod backup or an etcd snapshot", "is a damaged Synod backup"
+    for content, words in (
+            (b"", foreign), (b"short", foreign), (b"some other file\n" * 1000, foreign),
+            (gzip.compress(good), "synod consul snapshot inspect"),
+            (good[:13], f"{damaged}: it is truncated"), (good[:-1], f"{damaged}: it is truncated"),
+            (changed(13), damaged), (changed(len(good) - 1), damaged), (good + b"x", damaged),
+            (bytes(16) + bytes.fromhex("edda0ced") + bytes(8192), "is a damaged")):
+        bad.write_bytes(content)
+        done = synod("snapshot", "status", bad)
+        expect(done.returncode == 1 and words.encode() in done.stderr, f"{content[:20]!r}: {done}")
+    done = synod("snapshot", "status", path.with_name("absent"))
+    expect(done.returncode == 1 and b"status: cannot open" in done.stderr, f"{done}")
+
+
+def frozen(cluster: Cluster, path: Path) -> None:
+    good, member = path.read_bytes(), cluster.members[0]
+    # More commands than the backlog of the member's socket holds: some wait for data, the others to connect.
+    count = 12
+    member.signal(signal.SIGSTOP)
+    try:
+        until(10, lambda: "stopped" in Path(f"/proc/{member.process.pid}/status").read_text(), "the member still runs")
+        start = time.monotonic()
+        with ThreadPoolExecutor(count) as pool:
+            results = list(pool.map(lambda _: synod("backup", path, f"--data-dir={member.directory}"), range(count)))
+        expect(time.monotonic() - start > 59, "the command gave up early")
+    finally:
+        member.signal(signal.SIGCONT)
+    for done in results:
+        expect(done.returncode == 1 and b"sent nothing for 60 s" in done.stderr and not done.stdout, f"{done}")
+    expect(path.read_bytes() == good, "the good backup was overwritten")
+    expect(list(path.parent.glob("nightly*")) == [path], "a temporary file remains")
 
 
 def never_joined(cluster: Cluster, path: Path) -> None:
@@ -54,6 +97,8 @@ def main() -> int:
     with Cluster("synod", 2) as cluster:
         path = Path(cluster.directory, "nightly")
         report.check("snapshot status verifies a backup", status, cluster, path)
+        report.check("snapshot status tells damaged files from foreign ones", status_of_bad_files, path)
+        report.check("a backup of a frozen member times out", frozen, cluster, path)
         report.check("a member that never joined gives no backup", never_joined, cluster, path)
     return report.close()
 

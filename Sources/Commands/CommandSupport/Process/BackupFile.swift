@@ -54,7 +54,7 @@ package final class BackupFile {
         try stream.expectEnd()
         if let draft {
             guard fsync(descriptor) == 0, close(descriptor) == 0 else {
-                throw UsageError(message: Self.failure("sync", draft))
+                throw UsageError(message: Self.failure("fsync", draft))
             }
             try SystemFiles.shared.rename(draft, to: path)
             let slash = path.lastIndex(of: "/")

@@ -31,7 +31,8 @@ struct BackupConnection {
         } catch let failure as MemberCall.Failure {
             let reason =
                 failure.status == 404
-                ? "it gives no backups: it is an etcd, or an earlier version of synod" : failure.reason
+                ? "the server has no backup endpoint, so it is etcd or an older version of Synod"
+                : failure.reason
             throw UsageError(message: "cannot take a backup from \(call.url.text): \(reason)")
         }
     }
@@ -51,7 +52,7 @@ struct BackupConnection {
             throw MemberCall.Failure(status: failure.status, reason: message)
         }
         guard let token = Self.field("token", of: String(decoding: answer, as: UTF8.self)) else {
-            throw MemberCall.Failure(reason: "it does not answer as a member does")
+            throw MemberCall.Failure(reason: "the response to the authentication request has no token")
         }
         return token
     }
@@ -90,7 +91,7 @@ extension BackupConnection.User {
         if let password = password ?? (parts.count > 1 ? String(parts[1]) : nil) {
             self.password = password
         } else {
-            self.password = getpass("Password of \(name): ").map { String(cString: $0) } ?? ""
+            self.password = getpass("Password for \(name): ").map { String(cString: $0) } ?? ""
         }
     }
 }

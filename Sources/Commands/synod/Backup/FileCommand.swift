@@ -4,6 +4,7 @@ import EtcdDialect
 import Glibc
 import Runtime
 import StudyCommands
+import TextForms
 
 /// A command about one file, with flags as those of `synod serve` before or behind it.
 struct FileCommand: Sendable {
@@ -48,30 +49,37 @@ struct FileCommand: Sendable {
         let rest = try GoSyntax.parse(arguments, flags: flags).rest
         files += rest
         guard let file = files.first, files.count == 1 else {
-            let found = files.isEmpty ? "none is given" : files.joined(separator: ", ") + " are given"
-            throw UsageError(message: "expected one FILE, \(found). See synod \(name) --help.", exitCode: 2)
+            let found = files.isEmpty ? "none" : files.joined(separator: ", ")
+            throw UsageError(
+                message: "expected one FILE, got \(found); see synod \(name) --help", exitCode: 2)
         }
         let values = try FlagValues(
             arguments: arguments.dropLast(rest.count),
             environment: environmentPrefix == nil ? [:] : ProcessInput.environment,
             prefix: environmentPrefix ?? "", flags: flags
-        ) { path throws(UsageError) in throw UsageError(message: "\(path) is not read") }
+        ) { path throws(UsageError) in
+            throw UsageError(message: "cannot use \(path): this command takes no configuration file")
+        }
         return (file, values)
     }
 }
 
 extension FileCommand {
     static let backup = FileCommand(
-        name: "backup", abstract: "Write everything that a cluster holds to a file, while it serves.",
-        discussion: """
-            Keys with their revisions, leases and the history that is not compacted, as one member had applied them
-            when it was asked. FILE appears when it is whole and durable; - is the standard output.
+        name: "backup", abstract: "Save the data of all APIs to a backup file.",
+        discussion: HelpText.wrapped(
+            """
+            The backup contains the state of one member at one moment, including leases, sessions and the \
+            history that has not been compacted. The cluster keeps serving meanwhile.
 
-            """, flags: backupFlags
+            FILE is created or replaced only when the backup is complete and on disk. Use - to write to \
+            standard output. The command fails if a running member sends nothing for 60 seconds.
+
+            """), flags: backupFlags
     ) { file, values in
         guard !(values.isGiven("endpoint") && values.isGiven("data-dir")) else {
             throw UsageError(
-                message: "--endpoint and --data-dir are two places to take a backup from", exitCode: 2)
+                message: "--endpoint and --data-dir cannot be used together", exitCode: 2)
         }
         let endSlot = values.isGiven("before-slot") ? UInt64(values["before-slot"]) : nil
         guard !values.isGiven("before-slot") || endSlot != nil && values.isGiven("data-dir") else {
@@ -92,7 +100,7 @@ extension FileCommand {
             try sink.finish()
         } catch let error as CheckpointError {
             sink.discard()
-            throw UsageError(message: "what was to be the backup is \(error)")
+            throw UsageError(message: "the backup failed verification: the data is \(error)")
         } catch {
             sink.discard()
             throw error
@@ -102,16 +110,19 @@ extension FileCommand {
     /// Where no directory is named it makes the one that a server of this personality starts with.
     static func restore(as personality: Personality) -> FileCommand {
         FileCommand(
-            name: "restore", abstract: "Make the data directory of a member of a new cluster from a backup.",
-            discussion: """
-                FILE is what synod backup has written, or etcdctl snapshot save, from a Synod or an etcd, or the dataDir of an
-                Apache ZooKeeper; - is the standard input, for a backup.
+            name: "restore", abstract: "Restore a backup into the data directory of a new member.",
+            discussion: HelpText.wrapped(
+                """
+                FILE is a backup from synod backup, a snapshot from etcdctl snapshot save (taken from Synod \
+                or etcd), or the dataDir of an Apache ZooKeeper server. Use - to read a Synod backup from \
+                standard input.
 
-                Run it for each first member of the cluster, with the same FILE, then start the members
-                with the same flags of \(personality.command). Members and alarms of the cluster that it is of are not taken
-                over. Without --data-dir the directory is NAME.\(personality.directorySuffix).
+                A restore creates a new cluster. Run the command with the same FILE for each initial member, \
+                then start each member with \(personality.command) and the name, data directory and cluster \
+                flags that you used here. The old cluster's member list and alarms are not restored. The \
+                default data directory is NAME.\(personality.directorySuffix).
 
-                """, flags: restoreFlags,
+                """), flags: restoreFlags,
             // As etcd's tool, which is told the same in scripts by flags and variables at once.
             environmentPrefix: personality == .etcd ? nil : personality.environmentPrefix
         ) { file, values in try restore(file, values, personality) }
@@ -137,16 +148,16 @@ extension FileCommand {
             restored = try restoreFile(file, values, options)
         }
         print(
-            "\(options.dataDirectory) is the data directory of \"\(options.name)\", member "
-                + "\(String(restored.memberID, radix: 16)) of a new cluster "
-                + "\(String(restored.clusterID, radix: 16)): revision \(restored.contents.revision), "
+            "restored member \"\(options.name)\" into \(options.dataDirectory): member ID "
+                + "\(String(restored.memberID, radix: 16)), cluster ID "
+                + "\(String(restored.clusterID, radix: 16)), revision \(restored.contents.revision), "
                 + "\(restored.contents.entries) entries")
     }
 
     private static func refuseSnapshotFlags(_ values: FlagValues, for file: String) throws {
         guard let flag = ["skip-hash-check", "bump-revision", "mark-compacted"].first(where: values.isGiven)
         else { return }
-        throw UsageError(message: "--\(flag) is for snapshots of etcd, and \(file) is none")
+        throw UsageError(message: "--\(flag) applies only to etcd snapshots, and \(file) is not one")
     }
 
     private static func restoreFile(_ file: String, _ values: FlagValues, _ options: ServerOptions) throws
@@ -163,7 +174,7 @@ extension FileCommand {
                 return try next ?? source.read()
             }
         } catch let error as CheckpointError {
-            throw UsageError(message: "\(file == "-" ? "the standard input" : file) is \(error)")
+            throw UsageError(message: "\(file == "-" ? "standard input" : file) is \(error)")
         } catch let error as EtcdSnapshotError {
             throw UsageError(message: "\(file) is \(error)")
         }
@@ -174,10 +185,11 @@ extension FileCommand {
     ) throws -> Restoration {
         func isSet(_ flag: String) -> Bool { values.given[flag].flatMap(GoSyntax.bool) == true }
         guard file != "-" else {
-            throw UsageError(message: "a snapshot of etcd is read from a file, not from the standard input")
+            throw UsageError(
+                message: "cannot restore an etcd snapshot from standard input; name a file instead")
         }
         guard let bump = Int64(values.given["bump-revision"] ?? "0"), bump < 1 << 60 else {
-            throw UsageError(message: "--bump-revision is too large")
+            throw UsageError(message: "--bump-revision must be less than 2^60")
         }
         let marks = isSet("mark-compacted")
         let snapshot = try EtcdSnapshot(file, checksHash: !isSet("skip-hash-check"))

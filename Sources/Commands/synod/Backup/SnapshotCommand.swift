@@ -6,7 +6,7 @@ import TextForms
 
 /// `synod snapshot`, and what a link named `etcdutl` does: the same commands and flags as etcd's tool has for snapshots.
 enum SnapshotCommand {
-    static let abstract = "Look at a snapshot, or make a member of a new cluster from one, as etcdutl does."
+    static let abstract = "Verify or restore a backup or an etcd snapshot, like etcdutl."
 
     private static let help = """
         usage: synod snapshot restore FILE [flags]
@@ -14,8 +14,17 @@ enum SnapshotCommand {
 
         \(abstract)
 
-        restore is `synod restore`, whose --help says more; status tells hash, revision, entries and size. FILE is what
-        etcdctl snapshot save has written, from a Synod or an etcd, or what synod backup has written.
+        FILE is a backup from synod backup, or a snapshot from etcdctl snapshot save
+        (taken from Synod or etcd).
+
+        commands:
+          restore  Restore FILE into the data directory of a new member. For the flags,
+                   see synod restore --help.
+          status   Verify FILE and print its hash, revision, number of keys and size.
+
+        flags of status:
+          --write-out FORMAT  Output format: simple (the default), json or table. The
+                              short form is -w.
         """
 
     /// The exit code. `personality`: of the server that is started next.
@@ -34,7 +43,7 @@ enum SnapshotCommand {
             print(help)
             return 0
         case let other?:
-            writeAll("synod snapshot: \"\(other)\" is neither restore nor status\n", to: 2)
+            writeAll("synod snapshot: unknown command \"\(other)\"; expected restore or status\n", to: 2)
             return 2
         }
     }
@@ -47,7 +56,7 @@ enum SnapshotCommand {
             print("etcdutl version: \(Versions.etcd)\nAPI version: \(Versions.etcdAPI)")
             return 0
         default:
-            writeAll("etcdutl: here it knows snapshot and version\n", to: 2)
+            writeAll("etcdutl: Synod supports only the commands snapshot and version\n", to: 2)
             return 2
         }
     }
@@ -63,10 +72,14 @@ enum SnapshotCommand {
             throw UsageError(message: error.description, exitCode: 2)
         }
         guard let file = files.first, files.count == 1, !file.hasPrefix("-") else {
-            throw UsageError(message: "expected one FILE, and -w simple, json or table", exitCode: 2)
+            throw UsageError(message: "expected one FILE; see synod snapshot --help", exitCode: 2)
         }
         let found: Summary
-        do { found = try summary(ofBackup: file) ?? summary(ofSnapshot: file) } catch {
+        do {
+            found = try summary(ofBackup: file) ?? summary(ofSnapshot: file)
+        } catch let error as UsageError {
+            throw error
+        } catch {
             throw UsageError(message: "\(file) is \(error)")
         }
         let cells = [
@@ -85,22 +98,36 @@ enum SnapshotCommand {
     private typealias Summary = (hash: UInt32, revision: Int64, entries: Int, bytes: Int)
 
     private static func summary(ofSnapshot file: String) throws -> Summary {
-        let found = try EtcdSnapshot(file).summary()
-        return (found.hash, found.revision, found.entries, found.bytes)
+        do {
+            let found = try EtcdSnapshot(file).summary()
+            return (found.hash, found.revision, found.entries, found.bytes)
+        } catch EtcdSnapshotError.damaged(let reason) {
+            // Only a file that begins like a snapshot is known to be a damaged one.
+            let beginning: [UInt8] = try BackupSource(file).read()
+            if EtcdSnapshot.isOne(beginning) { throw EtcdSnapshotError.damaged(reason) }
+            let isGzip: Bool = beginning.starts(with: [0x1F, 0x8B])
+            let hint: String = isGzip ? "; for a Consul snapshot, use synod consul snapshot inspect" : ""
+            throw UsageError(message: "\(file) is not a Synod backup or an etcd snapshot\(hint)")
+        }
     }
 
     /// Verifies a file that `synod backup` wrote. Returns nil if the file does not begin like one.
     private static func summary(ofBackup file: String) throws -> Summary? {
-        guard let source = try? BackupSource(file) else { return nil }
+        let source: BackupSource = try BackupSource(file)
         var (stream, bytes) = (CheckpointStream(), 0)
         do {
             while case let chunk = try source.read(), !chunk.isEmpty {
-                try chunk.withUnsafeBytes { try stream.verify($0) }
                 bytes += chunk.count
+                try chunk.withUnsafeBytes { try stream.verify($0) }
             }
             try stream.expectEnd()
-        } catch  where stream.contents.head == nil {
-            return nil
+        } catch let error as CheckpointError {
+            // A backup is recognized by the envelope of its first piece: a length and two checksums.
+            let envelopeBytes: Int = 12
+            if error.code == .foreign || bytes < envelopeBytes { return nil }
+            if error.code == .unknown { throw error }
+            let fault: String = error.code == .torn ? "it is truncated" : "it fails the integrity checks"
+            throw UsageError(message: "\(file) is a damaged Synod backup: \(fault)")
         }
         let hash = UInt32(truncatingIfNeeded: stream.digest)
         return (hash, stream.contents.head?.revision ?? 0, Int(clamping: stream.contents.rows), bytes)

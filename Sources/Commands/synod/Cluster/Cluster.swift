@@ -8,28 +8,36 @@ import NIOCore
 struct Cluster: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "synod cluster",
-        abstract: "Start a cluster of several processes on this machine, for trying things out.",
-        discussion:
-            "What stands after -- goes to each synod serve. What a member says stands behind its name.")
+        abstract: "Run a local test cluster, with one process for each member.",
+        usage: "synod cluster [<options>] [-- <flags> ...]",
+        discussion: """
+            The members listen on 127.0.0.1, and each line of their output is prefixed with the member's \
+            name. A member that exits is not restarted. Press Ctrl-C to stop the cluster.
+            """)
 
-    @Option(help: "Number of members.") var size = 3
+    @Option(help: "Number of members, from 1 to 9.") var size = 3
     @Option(
-        help:
-            "Member i listens for clients on base + 10 i and for peers and the cell's clients on the two ports after it."
+        help: """
+            Client port of the first member. Each further member adds 10. A member uses the two ports after \
+            its client port for peers and for Chubby.
+            """
     )
     var basePort: UInt16 = 2379
     @Option(help: "Directory that holds the members' data directories.") var dataDir = "cluster.synod"
-    @Argument(parsing: .postTerminator, help: "Flags of synod serve.") var flags: [String] = []
+    @Argument(parsing: .postTerminator, help: "Flags after -- are passed to synod serve for every member.")
+    var flags: [String] = []
 
     func validate() throws {
-        guard (1...9).contains(size) else { throw ValidationError("--size must be from 1 to 9") }
-        guard Int(basePort) + 10 * size < 65_536 else { throw ValidationError("--base-port is too large") }
+        guard (1...9).contains(size) else { throw ValidationError("--size must be from 1 to 9.") }
+        guard Int(basePort) + 10 * size < 65_536 else {
+            throw ValidationError("--base-port must be at most \(65_535 - 10 * size) for this --size.")
+        }
     }
 
     func run() throws {
         let signals = Signals([SIGTERM, SIGINT, SIGHUP, SIGCHLD])
         if mkdir(dataDir, 0o700) != 0, errno != EEXIST {
-            throw ValidationError("cannot make \(dataDir): \(String(cString: strerror(errno)))")
+            throw ValidationError("cannot create directory \(dataDir): \(String(cString: strerror(errno))).")
         }
         var children: [(name: String, pid: pid_t)] = []
         let outputs = PrefixedOutputs()
@@ -77,7 +85,8 @@ struct Cluster: ParsableCommand {
     /// process group of its own, so that a terminal's interrupt reaches it only through us.
     private func spawn(_ arguments: [String], name: String, _ outputs: PrefixedOutputs) throws -> pid_t {
         guard let ends = outputs.add(prefix: "\(name) | ") else {
-            throw ValidationError("cannot make a pipe: \(String(cString: strerror(errno)))")
+            throw ValidationError(
+                "cannot create a pipe for the output of \(name): \(String(cString: strerror(errno))).")
         }
         defer { for end in [ends.output, ends.errors] { close(end) } }
         var actions = posix_spawn_file_actions_t()
@@ -98,7 +107,7 @@ struct Cluster: ParsableCommand {
         var pid: pid_t = 0
         let result = posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, &argv, environ)
         guard result == 0 else {
-            throw ValidationError("cannot start a member: \(String(cString: strerror(result)))")
+            throw ValidationError("cannot start member \(name): \(String(cString: strerror(result))).")
         }
         return pid
     }
@@ -126,7 +135,7 @@ struct Cluster: ParsableCommand {
                 let killed = status & 0x7f
                 let result = killed == 0 ? (status >> 8) & 0xff : 128 + killed
                 if !stopping || result != 0 {
-                    let how = killed == 0 ? "ended with exit code \(result)" : "was ended by signal \(killed)"
+                    let how = killed == 0 ? "exited with code \(result)" : "was killed by signal \(killed)"
                     print("\(child.name) \(how); \(running.count) of \(children.count) members are running")
                     fflush(nil)
                 }
@@ -134,7 +143,8 @@ struct Cluster: ParsableCommand {
                 guard !stopping, killed == 0, result != 0, ContinuousClock.now - start < Self.startingTime
                 else { continue }
                 print(
-                    "\(child.name) could not start, and the others are stopped; --base-port chooses other ports"
+                    "\(child.name) could not start; stopping the cluster. "
+                        + "If a port is in use, change --base-port"
                 )
                 stopping = true
                 for child in running { kill(child.pid, SIGTERM) }
