@@ -192,12 +192,12 @@ def refusals(folder, options):
         expect(not os.path.exists(data), f"something stays: {os.path.exists(data) and os.listdir(data)}")
 
     for count in [5, 12, 13, 200, len(whole) // 2, len(whole) - 1]:
-        refused(whole[:count], "ends before its end")
+        refused(whole[:count], "truncated checkpoint that ends after")
     for _ in range(10):
         position = chance.randrange(12, len(whole))
         refused(whole[:position] + bytes([whole[position] ^ 1 << chance.randrange(8)]) + whole[position + 1:], "a checkpoint")
     refused(b"", "empty")
-    refused(b"a file of somebody else's\n" * 100, "no checkpoint of synod")
+    refused(b"a file of somebody else's\n" * 100, "not a Synod backup or checkpoint")
     refused(whole + b"x", "after its end")
     refused(whole + whole, "after its end")
     # What the head says is under a check of its own.
@@ -300,7 +300,7 @@ def server_goes(folder, options):
             took = time.monotonic() - began
             rest, errors = process.communicate(timeout=30)
             expect(process.returncode == 1, f"exit code {process.returncode}: {errors}")
-            expect(b"ends before its end" in errors or b"reset" in errors, str(errors))
+            expect(b"truncated checkpoint that ends after" in errors or b"reset" in errors, str(errors))
             member.gateway.close()
             member.start()
             cluster.wait_ready()

@@ -247,7 +247,7 @@ def mirror(cell: Cell) -> str:
         named = f"--cell=localhost=localhost:{other.cell_endpoints.split(':')[1]}"
         other.run("mkdir", "/ls/local/copy/stale")
         with Terminal(None, *cell.command("mirror", named, "/ls/east/master", "/ls/localhost/copy")) as running:
-            running.wait("is as")
+            running.wait("is in sync with")
             expect(other.run("ls", "/ls/local/copy") == "inner/\n" and other.run("cat", "/ls/local/copy/inner/f") == "1", "another tree")
             cell.run("put", "/ls/local/master/inner/f", "2")
             began = time.monotonic()
@@ -312,6 +312,8 @@ def encrypted() -> None:
             cell.run("put", *anna, "/ls/local/secret", "s")
             cell.run("acl", *anna, "--read=hers", "/ls/local/secret")
             expect(cell.run("cat", *anna, "/ls/local/secret") == "s", "anna may not read")
+            said = cell.run("cat", *anna[1:], "/ls/local/secret", code=1)
+            expect("cannot be verified" in said and "--cacert" in said and "sslError" not in said, said)
             expect('"bob" may not read' in cell.run("cat", *bob, "--principal=anna", "/ls/local/secret", code=1), "bob passes for anna")
             for name, refused in (("anna", None), ("bob", (403, 7))):
                 session = PlainSession(cell.cell_endpoints, authority.context(name), principal="anna")

@@ -37,7 +37,7 @@ def refusals():
     refused("flag provided but not defined: -listen-client-url", "--listen-client-url=x", code=2)
     refused("--cert-file and --key-file must both be given", "--cert-file=x")
     refused("must be provided for https://127.0.0.1:1", "--listen-peer-urls=https://127.0.0.1:1")
-    refused("--discovery=x: discovery is not supported yet", "--discovery=x")
+    refused("--discovery=x: etcd's discovery service is not supported", "--discovery=x")
     refused("--advertise-client-urls is required", "--listen-client-urls=http://127.0.0.1:1")
     refused("is shadowed by corresponding command-line flag", "--name=a", env={"SYNOD_NAME": "b"})
     refused("should be at least as 5 times", "--heartbeat-interval=500")
@@ -231,12 +231,12 @@ WRONG = [
     ("backup x --endpont=y", "did you mean --endpoint?"),
     ("backup", "expected one FILE"),
     ("restore x y", "expected one FILE"),
-    ("snapshot sttus", "neither restore nor status"),
+    ("snapshot sttus", "expected restore or status"),
     ("check paxs", "did you mean paxos?"),
     ("check paxos --ballot 3", "did you mean --ballots?"),
     ("check nothing-like-it", "there are"),
     ("simulate --sede 3", "did you mean --seed?"),
-    ("simulate --seed x", "--seed is a number"),
+    ("simulate --seed x", "--seed must be a number"),
     ("simulate snapshots --run 3", "did you mean --runs?"),
     ("simulate multicast --knid causal", "did you mean --kind?"),
     ("simulate multicast --kind casual", "did you mean causal?"),
@@ -290,7 +290,7 @@ def another_etcds_data():
             done = run(f"--data-dir={member.directory}", program=link)
             last = json.loads(done.stderr.strip().splitlines()[-1])
             expect(done.returncode == 1 and last["level"] == "fatal", str(done))
-            for word in ("holds the data of an etcd whose cluster has version 3.4.0", "member/wal", "--skip-hash-check"):
+            for word in ("contains etcd data of cluster version 3.4.0", "member/wal", "--skip-hash-check"):
                 expect(word in last["msg"], last["msg"])
             expect(sorted(os.listdir(member.directory)) == before, "nothing is written there")
             new = Cluster("synod", directory=folder)
@@ -352,7 +352,7 @@ def sample_configuration():
                 expect(b"etcdserver" in door.makefile("rb").read(), "/version on the socket file")
 
         _, errors = serving([places.synod(), "serve", "--config-file=etcd.conf.yml"], {}, folder, look)
-        expect("--enable-v2=true has no effect: the second API is not offered" in errors, errors)
+        expect("--enable-v2=true has no effect: etcd's v2 API is not supported" in errors, errors)
 
 
 def changed_initial_flags():
@@ -371,7 +371,7 @@ def changed_initial_flags():
             places.synod(), "serve", "--name=other", f"--data-dir={member.directory}", "--initial-cluster-token=other",
             f"--listen-client-urls=http://{member.endpoint}", f"--advertise-client-urls=http://{member.endpoint}",
             f"--listen-peer-urls={member.peer_url}", "--initial-cluster=x=http://127.0.0.1:1"], {}, cluster.directory, look)
-        expect("is passed over" in errors, errors)
+        expect("ignoring the different settings" in errors, errors)
 
 
 def independent_registers():

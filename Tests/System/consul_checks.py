@@ -76,7 +76,7 @@ def calls(client: Client, plain: str, folder: str) -> str:
                 ("unknown service", "critical", "rpc error", {"GRPC": f"{plain}/{'long' * 40}"}),
                 ("nobody", "critical", "refused", {"GRPC": f"127.0.0.1:{free_port()}"}),
                 ("secure call", "passing", "success", {"GRPC": secure.endpoints, "GRPCUseTLS": True, "TLSSkipVerify": True}),
-                ("doubted call", "critical", "unknown authority", {"GRPC": secure.endpoints, "GRPCUseTLS": True})):
+                ("doubted call", "critical", "not a trusted CA", {"GRPC": secure.endpoints, "GRPCUseTLS": True})):
             register(client, name, Interval="1s", Status="warning", **fields)
             until(20, lambda: status(client, name) == wanted, f"{name} is not {wanted}")  # noqa: B023
             check = client.get("agent/checks")[name]

@@ -42,18 +42,18 @@ TABLE = [
     (r"log", "not writable", SERVES),
     # What the member was first told matters only when the flags say something else.
     (r"members", "removed", SERVES),
-    (r"members", "emptied|garbage", "remove that file alone and start the member with the --initial-… flags"),
-    (r"identity", "removed", "no identity in .* says whose it is.*put it back as it was"),
+    (r"members", "emptied|garbage", "delete only this file and start the member with its original --initial-. flags"),
+    (r"identity", "removed", 'the file "identity" is missing from .*restore it unchanged'),
     (r"identity", "emptied|garbage", "identity is damaged"),
-    (r"current-store", "removed|emptied|garbage", "it names the store that is in use. Put it back as it was"),
+    (r"current-store", "removed|emptied|garbage", "names the active store. Restore the file as it was"),
     # The log that is there holds everything that the store held.
     (r"store-1", "removed", SERVES),
     (r"store-1", "empty", f"point is missing.*{DOCUMENTED}"),
     # LMDB's pages have no checksums: what does not hang together is found by the read that needs it.
     (r"store-1/data.mdb", "garbage", f"refuses: |{DOCUMENTED}"),
     (r"store-1/.*", "removed|emptied|garbage", f"store-1/(data.mdb|point) .*{DOCUMENTED}"),
-    (r"log|log/.*", "removed|empty", f"the log of .* is missing.*{DOCUMENTED}"),
-    (r"log/.*", "emptied|garbage", f"the log is damaged.*{DOCUMENTED}"),
+    (r"log|log/.*", "removed|empty", f"the WAL of .* is missing.*{DOCUMENTED}"),
+    (r"log/.*", "emptied|garbage", f"the WAL is damaged.*{DOCUMENTED}"),
 ]
 
 
@@ -249,7 +249,7 @@ def in_use(source):
                 time.sleep(0.05)
         gateway.close()
         case.client, case.peer = free_port(), free_port()
-        return refused(case, f"is in use by process {first.pid}: stop that one or choose another data directory")
+        return refused(case, f"is in use by process {first.pid}: stop that process or choose another data directory")
     finally:
         first.kill()
         first.communicate()

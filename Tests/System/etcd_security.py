@@ -60,7 +60,7 @@ def strangers(authority, member):
     expect(is_refused(member, None), "who speaks in the clear is let in")
     expect(not is_refused(member, authority.context("client")), "the client is refused")
     if member.cluster.kind == "synod":
-        expect("no encryption with 127.0.0.1" in open(member.log).read(), "the log says nothing of them")
+        expect("TLS handshake with 127.0.0.1 failed" in open(member.log).read(), "the log says nothing of them")
 
 
 def plain_port(authority, member):
@@ -145,7 +145,7 @@ def command(authority: Authority, member: Member, name: str, password: str) -> N
     both = [f"--cert={authority.file('client.pem')}", f"--key={authority.file('client.key')}"]
     for flags, reason in (
             ([trust, *both], "user name is empty"), ([trust, *both, f"--user={name}:wrong"], "authentication failed"),
-            (both, "no encryption"), ([trust], "certificate"), ([f"--endpoint={member.endpoint}"], "")):
+            (both, "TLS error"), ([trust], "certificate"), ([f"--endpoint={member.endpoint}"], "")):
         done = run("backup", path, endpoint, *flags)
         expect(done.returncode == 1 and reason in done.stderr, f"{flags}: {done.returncode}, {done.stderr}")
         expect(not os.path.exists(path), f"{flags}: something stands where the backup should")

@@ -52,7 +52,7 @@ def refused_certificates():
         Authority(folder, "stranger").sign("foreign")
         with Cluster("synod", 1, QUIET, encryption=authority) as cluster:
             member = cluster.members[0]
-            for name, reason in (("old", "has expired on"), ("web", "is for another use"), ("foreign", "is signed by CN=stranger")):
+            for name, reason in (("old", "expired on"), ("web", "has the wrong key usage"), ("foreign", "is signed by CN=stranger")):
                 def is_told():
                     with contextlib.suppress(OSError):
                         Gateway("127.0.0.1", member.client_port, context=authority.context(name)).get("/health")

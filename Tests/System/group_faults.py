@@ -96,7 +96,10 @@ class Run:
             for terminal in self.cast.running[member]:
                 if terminal.process.poll() is not None:
                     said = "\n".join(terminal.lines)
-                    assert "nobody answers at" in said or "has not taken this process in" in said, f"it has ended:\n{said}"
+                    # The last two come from an earlier build (--beside).
+                    reasons = ("cannot find or create the group", "did not admit this process",
+                               "nobody answers at", "has not taken this process in")
+                    assert any(reason in said for reason in reasons), f"it has ended:\n{said}"
                     self.cast.kill(member)
                     self.start(member)
 

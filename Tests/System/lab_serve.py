@@ -209,7 +209,7 @@ def serving(_, lab, __):
     expect(int(connection.getresponse().headers["Content-Length"]) > 1000, "HEAD")
     connection.close()
     for options, code, said in [(["--listen", f"{host}:{port}"], 1, "cannot listen"), (["--listen", "8470"], 2, "HOST:PORT"),
-                                (["--lisen", "x"], 2, "did you mean --listen?"), (["--states", "0"], 2, "from 1 on")]:
+                                (["--lisen", "x"], 2, "did you mean --listen?"), (["--states", "0"], 2, "of at least 1")]:
         done = subprocess.run([places.synod(), "lab", "serve", *options], capture_output=True, text=True, timeout=20)
         expect(done.returncode == code and said in done.stderr, f"{options}: {done.returncode}, {done.stderr}")
 

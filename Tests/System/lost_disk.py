@@ -71,7 +71,7 @@ def wiped_member():
             member.gateway.call("/v3/maintenance/hash", {"revision": 0}).get("hash") for member in cluster.members
         }
         expect(len(hashes) == 1, f"the members differ: {hashes}")
-        until(70, lambda: any(f"{wiped.name} (" in log(m) and "no vote any more" in log(m) for m in (leader, away)),
+        until(70, lambda: any(f"{wiped.name} (" in log(m) and "no vote: it restarted" in log(m) for m in (leader, away)),
               "the leader does not say whose vote is lost")
         # The empty directory stays what it is, and after a restart it is still known for that.
         wiped.kill()
@@ -100,7 +100,7 @@ def lost_log():
         shutil.rmtree(os.path.join(lost.directory, "log"))
         lost.start()
         expect(lost.process.wait(20) == 1, f"{lost.name} ended with {lost.process.returncode}")
-        expect("the log of member" in last_line(lost) and "is missing" in last_line(lost), last_line(lost))
+        expect("the WAL of member" in last_line(lost) and "is missing" in last_line(lost), last_line(lost))
         cluster.flags.append("--wal-dir=" + os.path.join(cluster.directory, "elsewhere"))
         lost.start()
         expect(lost.process.wait(20) == 1, f"{lost.name} ended with {lost.process.returncode}")
@@ -116,7 +116,7 @@ def lost_identity():
         os.rename(identity, identity + ".aside")
         member.start()
         expect(member.process.wait(20) == 1, f"it ended with {member.process.returncode}")
-        expect("no identity in" in last_line(member), last_line(member))
+        expect('"identity" is missing from' in last_line(member), last_line(member))
         os.rename(identity + ".aside", identity)
         member.start()
         until(20, lambda: keys(member) == 1, "the identity is back, and the member does not start")
@@ -153,8 +153,8 @@ def formed_apart():
         shutil.rmtree(three.directory)
         os.rename(three.directory + ".first", three.directory)
         three.start()
-        until(20, lambda: "formed apart" in log(three), "the member of the first cluster does not say so")
-        until(20, lambda: any("formed apart" in log(m) for m in (one, two)), "the second cluster does not say so")
+        until(20, lambda: "bootstrapped separately" in log(three), "the member of the first cluster does not say so")
+        until(20, lambda: any("bootstrapped separately" in log(m) for m in (one, two)), "the second cluster does not say so")
         expect(keys(one) == 0, "the two clusters have mixed")
         # Who reaches nobody hears its clients only after a while.
         until(20, lambda: keys(three, serializable=True) == 1, "the member of the first cluster has lost its data")

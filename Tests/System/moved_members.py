@@ -46,7 +46,7 @@ def one_way():
             says(hidden, "cannot reach this member", hidden.peer_url, "refused")
             for member in cluster.members:
                 if member is not hidden:
-                    says(member, f"connected to {hidden.name}", "calls back")
+                    says(member, f"connected to {hidden.name}", "reverse connection")
             for member in cluster.members:
                 member.kill()
 
@@ -135,9 +135,9 @@ def reasons():
                 member.flags += [f"--peer-cert-file={own[member][0]}", f"--peer-key-file={own[member][1]}"]
             member.start()
         says(first, told[named], "DNS:elsewhere.example, not for 127.0.0.1")
-        says(first, told[plain], "does not speak TLS")
-        says(first, told[secure], "TLS, where the peer URL says http")
-        says(first, told[foreign], "signed by CN=stranger, an unknown authority")
+        says(first, told[plain], "does not use TLS")
+        says(first, told[secure], "TLS data, but the peer URL uses http")
+        says(first, told[foreign], "signed by CN=stranger, which is not a trusted CA")
         says(first, told[absent], "Connection refused")
         says(first, "lost", "cannot be resolved")
         says(plain, "it sent TLS")

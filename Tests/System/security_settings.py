@@ -206,7 +206,7 @@ def addresses_and_client(folder: str) -> None:
         expect(len(request(server, "GET", "/v1/kv/large?raw")[1]) == 900_000, "the value is not stored")
         expect(is_closed("127.0.0.3", ports["http"]), "HTTP is also served on client_addr")
         with agent(folder, retry_join=[f"http://127.0.0.2:{ports['http']}"], http_config=HTTP_CONFIG) as (client, own):
-            client.wait("this machine is node")
+            client.wait("registered this machine as node")
             expect_http_config(own["http"])
             client.process.send_signal(signal.SIGHUP)
             client.wait("SIGHUP")
@@ -236,7 +236,7 @@ def client_over_tls(folder: str, authority: Authority) -> None:
     with agent(folder, server=True, ports={"http": -1, "https": free_port()}, tls_min_version="tls13",
                **tls_settings(authority, "server")) as (_, ports):
         with agent(folder, retry_join=[f"https://127.0.0.1:{ports['https']}"], **tls_settings(authority, "client")) as (client, _):
-            client.wait("this machine is node")
+            client.wait("registered this machine as node")
         old = authority.context("client")
         old.maximum_version = ssl.TLSVersion.TLSv1_2
         with socket.create_connection(("127.0.0.1", ports["https"])) as link:
@@ -265,7 +265,7 @@ def servers_over_tls(folder: str, authority: Authority) -> None:
             expect(bytes_sent_to_agent_certificate(authority, listener) == b"", "a server talks to a client agent's certificate")
         until(30, lambda: not is_closed(hosts[1], port), "the server does not listen for peers")
         with authority.context("client").wrap_socket(socket.create_connection((hosts[1], port)), server_hostname=SERVER_NAME):
-            process.wait(f"no encryption with .*: its certificate is not for {SERVER_NAME}")
+            process.wait(f"TLS handshake with .* failed.*: its certificate is not valid for {SERVER_NAME}")
         with server(hosts[0]):
             until(40, lambda: request(ports["http"], "PUT", "/v1/kv/a", "x")[0] == 200, "two servers form no cluster")
 

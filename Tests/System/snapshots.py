@@ -174,7 +174,7 @@ def refusals(folder, seed):
     done = refused(far, "--skip-hash-check", "--bump-revision=1")
     expect(done.returncode == 1 and "damaged" in done.stderr, f"{done}")
     done = refused(b"no snapshot", "--bump-revision=1")
-    expect("--bump-revision is for snapshots of etcd" in done.stderr, f"{done}")
+    expect("--bump-revision applies only to etcd snapshots" in done.stderr, f"{done}")
 
 
 def main():

@@ -153,7 +153,7 @@ def joining(kind):
         cluster.wait_ready(members=first)
         new.start()
         if kind != "apache":
-            until(10, lambda: "waiting until it is taken in" in new.log_tail(), "it says what it waits for")
+            until(10, lambda: "is waiting to be added" in new.log_tail(), "it says what it waits for")
             expect(new.stop() == 0, "it can be stopped meanwhile")
             new.start()
         one, stranger = client(first[0].address, **AUTHORITY), client(first[1].address)

@@ -109,7 +109,7 @@ def taken_admin_port():
         with cluster:
             cluster.wait_ready()
             log = cluster.members[0].log_tail()
-            expect("127.0.0.1:8080" in log and "--zookeeper-admin-address takes another address" in log, log)
+            expect("127.0.0.1:8080" in log and "Set --zookeeper-admin-address to another address" in log, log)
 
 
 def data_of_an_apache():
@@ -123,7 +123,7 @@ def data_of_an_apache():
         with open(path, "a") as file:
             file.writelines(f"server.{number}=127.0.0.1:{free_port()}:{free_port()}\n" for number in (1, 2, 3))
         done = run(places.synod(), "zookeeper", path)
-        expect(done.returncode == 1 and "holds the data of an Apache ZooKeeper" in done.stderr, str(done))
+        expect(done.returncode == 1 and "contains the data of an Apache ZooKeeper" in done.stderr, str(done))
         expect(sorted(os.listdir(member.directory)) == before, "nothing is written there")
 
 

@@ -161,12 +161,12 @@ def alone_and_damaged():
 
         whole = restored(lambda snapshots, logs: None)
         torn = restored(lambda snapshots, logs: tear(snapshots[-2:]))
-        expect(whole.returncode == 0 and torn.stdout == whole.stdout and "passed over" in torn.stderr, f"{whole} {torn}")
+        expect(whole.returncode == 0 and torn.stdout == whole.stdout and "was skipped" in torn.stderr, f"{whole} {torn}")
         for words, damage in (
-                ("is damaged behind", lambda snapshots, logs: flip(logs[-1], 40)),
-                ("is damaged behind", lambda snapshots, logs: flip(logs[-1], 25)),
+                ("is damaged after zxid", lambda snapshots, logs: flip(logs[-1], 40)),
+                ("is damaged after zxid", lambda snapshots, logs: flip(logs[-1], 25)),
                 ("are missing", lambda snapshots, logs: (tear(snapshots[1:]), logs[1].unlink())),
-                ("no snapshot that is whole", lambda snapshots, logs: (tear(snapshots), logs[0].unlink()))):
+                ("no intact snapshot", lambda snapshots, logs: (tear(snapshots), logs[0].unlink()))):
             done = restored(damage)
             expect(done.returncode == 1 and words in done.stderr, f"{words}: {done}")
 
@@ -193,7 +193,7 @@ def restored_backup():
         member.start()
         until(30, lambda: client.client_id not in (None, session), "the client is not told that its session is over")
         expect(client.exists("/kept") and not client.exists("/later"), "the tree is not that of the backup")
-        says(member, "which this cluster never had")
+        says(member, "which is ahead of this cluster")
 
 
 def grows(is_standalone):
@@ -214,7 +214,7 @@ def grows(is_standalone):
         until(30, lambda: f":{first.peer_port}:".encode() in client.get("/zookeeper/config")[0], "it is no ensemble")
         for member in others:
             member.start()
-            says(member, "waiting until it is taken in", "reconfig -add")
+            says(member, "is waiting to be added", "reconfig -add")
             client.reconfig(joining=member.line, leaving=None, new_members=None)
             cluster.wait_ready(members=[member])
         client.stop()
@@ -244,7 +244,7 @@ def log_of_clients():
         lost, large = Session(member.address), Session(member.address)
         lost.connection.close()
         large.connection.write(struct.pack(">i", 5_000_123))
-        says(member, "127.0.0.1", f"0x{lost.number:x} has lost its connection")
+        says(member, "127.0.0.1", f"0x{lost.number:x} lost its connection")
         says(member, "127.0.0.1", f"0x{large.number:x}", "5000123 bytes", "jute.maxbuffer")
         for session in (lost, large):
             says(member, f"session 0x{session.number:x} has expired")
@@ -255,7 +255,7 @@ def log_of_clients():
         for _ in range(30):
             with contextlib.suppress(Closed):
                 Connection(member.address).handshake()
-        says(member, "more refused connections")
+        says(member, "more messages about refused connections")
         expect(Path(member.log).read_text().count("too many connections") == 10, "the lines are not folded")
         for connection in kept:
             connection.close()

@@ -15,7 +15,7 @@ extension ClientEncryption {
     {
         func read<Value>(_ path: String, _ body: (String) throws -> Value) throws -> Value {
             do { return try body(path) } catch {
-                throw ClientError(.invalid, "\(path) cannot be read as PEM: \(error)")
+                throw ClientError(.invalid, "\(path) cannot be read as PEM; check the path and the file")
             }
         }
         var configuration = TLSConfiguration.makeClientConfiguration()

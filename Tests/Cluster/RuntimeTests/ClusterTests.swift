@@ -132,7 +132,7 @@ struct ClusterTests {
         quick.stop(leader)
         let next = try #require(quick.leader())
         #expect(next != leader)
-        #expect(quick.hasLogged("leads at ballot round"))
+        #expect(quick.hasLogged("is the leader at ballot round"))
     }
 
     @Test("a leader that hands over to stop costs no client of any member an answer, and nobody has to wait")
@@ -331,7 +331,7 @@ struct ClusterTests {
             $0.clusterToken = "another"
             $0.dataDirectory += "-another"
         }
-        #expect(eventually { cluster.hasLogged("it belongs to cluster") })
+        #expect(eventually { cluster.hasLogged("the peer belongs to cluster") })
         #expect(eventually { cluster.hasLogged("refused a peer") })
         #expect(
             eventually { (try? TestClient(cluster.servers["n1"]!).call(put("a"))) != nil })

@@ -33,7 +33,7 @@ struct ComparisonTests {
         try damage(cluster.options("n3"))
         for _ in 1...2 {
             try cluster.start("n3") { $0.failed = { text in reason.withLock { $0 = text } } }
-            #expect(eventually { reason.withLock { $0.contains("holds something else") } })
+            #expect(eventually { reason.withLock { $0.contains("differs from the majority") } })
             cluster.stop("n3")
             reason.withLock { $0 = "" }
         }
@@ -74,7 +74,7 @@ struct ComparisonTests {
 
         // A former member is a stranger, whatever it holds.
         try cluster.start("n2")
-        #expect(eventually { cluster.hasLogged("were formed apart") })
+        #expect(eventually { cluster.hasLogged("were bootstrapped separately") })
         cluster.stop("n2")
 
         // The flag is left where it was, and now there are two.

@@ -81,7 +81,7 @@ struct FormationTests {
             let server = cluster.servers[name]!
             #expect(eventually { isThere("k", at: server) && isThere("l", at: server) }, "\(name)")
         }
-        #expect(eventually { cluster.hasLogged("has no vote any more") })
+        #expect(eventually { cluster.hasLogged("has no vote: it restarted") })
         let client = TestClient(cluster.servers[wiped]!)
         let read = client.wait(client.submit(.linearizableRead), within: 20)
         if case .success? = read { Issue.record("a member without a vote answers a linearizable read") }
@@ -106,7 +106,9 @@ struct FormationTests {
             atPath: "\(cluster.directory)/aside", toPath: "\(cluster.directory)/n3")
         try cluster.start("n3")
         #expect(
-            eventually { cluster.hasLogged("n3 warning no connection") && cluster.hasLogged("formed apart") })
+            eventually {
+                cluster.hasLogged("n3 warning no connection") && cluster.hasLogged("bootstrapped separately")
+            })
         #expect(putEventually("third", at: cluster.servers["n1"]!))
         let old = cluster.servers["n3"]!
         #expect(eventually { isThere("first", at: old) })
@@ -170,9 +172,9 @@ struct FormationTests {
             try? FileManager.default.removeItem(atPath: "\(root)/\(name)")
             try FileManager.default.moveItem(atPath: "\(cluster.directory)/aside", toPath: "\(root)/\(name)")
         }
-        try aside("log") { #expect(refusal().contains("no segment of it in \(root)/log")) }
+        try aside("log") { #expect(refusal().contains("\(root)/log contains no segments")) }
         #expect(refusal { $0.logDirectory = "\(cluster.directory)/elsewhere" }.contains("elsewhere"))
-        try aside("identity") { #expect(refusal().contains("no identity in \(root)")) }
+        try aside("identity") { #expect(refusal().contains("\"identity\" is missing from \(root)")) }
         try aside("current-store") { #expect(refusal().contains("current-store is missing")) }
         // The log holds everything from the first slot on, so the store is made anew.
         try aside("store-1") {
@@ -207,6 +209,6 @@ struct FormationTests {
         cluster.stop(away)
         for name in try FileManager.default.contentsOfDirectory(atPath: "\(cluster.directory)/\(away)")
         where name.hasPrefix("store-") { try remove(cluster, away, "/\(name)") }
-        #expect { try cluster.start(away) } throws: { "\($0)".contains("do not belong together") }
+        #expect { try cluster.start(away) } throws: { "\($0)".contains("does not match the store") }
     }
 }

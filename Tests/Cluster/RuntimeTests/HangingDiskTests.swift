@@ -97,7 +97,7 @@ private final class HangingFiles: FileSystem {
         // The others' disks suffice to choose.
         try other.call(put("meanwhile"))
         #expect(eventually { cluster.leader().map { $0 != slow } == true })
-        #expect(cluster.hasLogged("the log's disk has finished nothing"))
+        #expect(cluster.hasLogged("the WAL's disk has completed no write"))
         for number in 0..<100 { try other.call(put("after\(number)")) }
         files[slow]!.hang(false)
         #expect(eventually { Set(cluster.servers.values.map(\.contentHash)).count == 1 })

@@ -147,7 +147,8 @@ struct ServerTests {
         } throws: {
             let error = $0 as? ServerError
             return error?.code == .foreignDirectory
-                && error?.message.contains("belongs to member \"n1\" and the options are those of n2") == true
+                && error?.message.contains("belongs to member \"n1\", but the advertised") == true
+                && error?.message.contains("belong to n2.") == true
         }
     }
 
@@ -185,7 +186,7 @@ struct ServerTests {
                     cluster.servers["n1"]!.status.members.allSatisfy { $0.name.hasPrefix("renamed-") }
                 })
         }
-        #expect(cluster.hasLogged("is passed over") == (change != "state"))
+        #expect(cluster.hasLogged("ignoring the different settings") == (change != "state"))
     }
 
     @Test("a server that stops answers what waits and refuses what comes later")

@@ -193,9 +193,9 @@ struct StoreCopyTests {
                 number += 1
                 let answer = client.wait(client.submit(put("k\(number)", "\(number)")))
                 if case .success(.outcome(KeyValueOutcome.put, _))? = answer { acknowledged[number] = true }
-                return sync.failures.load(ordering: .relaxed) == 3 && cluster.hasLogged("made anew in")
+                return sync.failures.load(ordering: .relaxed) == 3 && cluster.hasLogged("rebuilt the store")
             })
-        #expect(cluster.hasLogged("a sync of the store failed"))
+        #expect(cluster.hasLogged("an fsync of the store failed"))
         #expect(
             try eventually {
                 try client.call(
@@ -226,7 +226,7 @@ struct StoreCopyTests {
             try eventually {
                 number += 1
                 guard case .put = try client.call(put("k\(number)")) else { return false }
-                return cluster.hasLogged("made anew in")
+                return cluster.hasLogged("rebuilt the store")
             })
         #expect(server.status.alarms.isEmpty && server.status.revision == Int64(number) + 2)
         #expect(try client.get("k1") == "v")
@@ -241,7 +241,7 @@ struct StoreCopyTests {
         for number in 0..<10 { try client.call(put("k\(number)")) }
         sync.fail(.max, with: ENOSPC)
         for number in 10..<40 { _ = client.submit(put("k\(number)")) }
-        #expect(eventually { cluster.hasLogged("a sync of the store failed") })
+        #expect(eventually { cluster.hasLogged("an fsync of the store failed") })
         let applied = server.status.appliedSlot
         // What needs no room is not refused: it is chosen, and waits.
         let token = client.submit(delete("k1"))
@@ -270,7 +270,7 @@ struct StoreCopyTests {
         try client.call(put("k0"))
         sync.fail(.max, with: ENOSPC)
         for number in 1..<40 { _ = client.submit(put("k\(number)")) }
-        #expect(eventually { cluster.hasLogged("a sync of the store failed") })
+        #expect(eventually { cluster.hasLogged("an fsync of the store failed") })
         client.port.watch(WatchSpecification(range: prefix("k"), startRevision: 1), watcher: WatcherID(1))
         client.port.flush()
         sync.fail(0, with: ENOSPC)
@@ -298,7 +298,7 @@ struct StoreCopyTests {
                 }
                 return failure.withLock { $0 } != nil
             })
-        #expect(failure.withLock { $0 }?.contains("Nothing acknowledged is lost") == true)
+        #expect(failure.withLock { $0 }?.contains("No acknowledged write is lost") == true)
         cluster.stop("n1")
         let again = TestClient(try cluster.start("n1"))
         for number in 0..<acknowledged { #expect(try again.get("k\(number)") == "v") }

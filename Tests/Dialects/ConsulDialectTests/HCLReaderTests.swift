@@ -40,8 +40,8 @@ import Testing
             ("a = 1\nb = ]", "At 2:5: Unknown token: ]"),
             ("a = [1", "At 1:7: list expected closing RBRACK got: EOF"),
             ("a { b = 1 } }", "At 1:13: illegal character"),
-            (String(repeating: "a {", count: 200), "At 1:301: it is nested too deeply"),
-            (String(repeating: "a ", count: 200) + "{}", "At 1:201: it is nested too deeply"),
+            (String(repeating: "a {", count: 200), "At 1:301: the input is nested too deeply"),
+            (String(repeating: "a ", count: 200) + "{}", "At 1:201: the input is nested too deeply"),
         ])
     func refused(text: String, reason: String) {
         #expect(throws: HCLReader.Fault(description: reason)) { try HCLReader.value(in: text) }

@@ -275,7 +275,7 @@ import Testing
             "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.1\"} 3",
             "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"+Inf\"} 4",
             "etcd_disk_wal_fsync_duration_seconds_sum 0.5", "synod_own_thing 1.5",
-            "# HELP etcd_disk_wal_fsync_duration_seconds How long it takes to make records of the log durable.",
+            "# HELP etcd_disk_wal_fsync_duration_seconds Latency of WAL fsync calls, in seconds.",
             "grpc_server_handling_seconds_count{grpc_method=\"Range\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1",
 
             "grpc_server_started_total{grpc_method=\"Range\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1",
@@ -289,6 +289,6 @@ import Testing
         // Each family is explained, in a line before its type.
         let helps = page.split(separator: "\n").filter { $0.hasPrefix("# HELP") }
         #expect(helps.map { $0.split(separator: " ")[2] } == types.map { $0.split(separator: " ")[2] })
-        #expect(helps.filter { $0.hasSuffix(" A reading of this member.") }.count == 1)
+        #expect(helps.filter { $0.hasSuffix(" No description is available.") }.count == 1)
     }
 }

@@ -34,7 +34,7 @@ import Testing
     @Test("a branch page that refers to itself is refused")
     func cycle() {
         let page = BoltPage.branch(id: 3, [([0], 3), ([1], 3)])
-        #expect(throws: EtcdSnapshotError.damaged("its tree goes in circles")) {
+        #expect(throws: EtcdSnapshotError.damaged("its B+tree contains a cycle")) {
             try restore(file(root: page))
         }
     }

@@ -72,7 +72,7 @@ extension Caller<WireEvent> {
             })
         #expect(back.address == bob.address && back.membership != bob.membership)
         let late = try await bob.multicast("late")
-        #expect(late.status == .notFound && late.message.contains("no membership"))
+        #expect(late.status == .notFound && late.message.contains("is unknown or has ended"))
         await server.stop()
         #expect(try await anna.reply().status == .unavailable)
     }
@@ -188,20 +188,20 @@ extension Caller<WireEvent> {
         }
         let anna = try await Member.join(server, request("anna"))
         let changes: [(GRPCStatus.Code, String, (inout WireJoinRequest) -> Void)] = [
-            (.invalidArgument, "what is to be joined has no name", { $0.group = "" }),
+            (.invalidArgument, "the name of the group or program is empty", { $0.group = "" }),
             (.invalidArgument, "address: \"x\" is not HOST:PORT", { $0.address = "x" }),
             (.invalidArgument, "seeds: \"\" is not HOST:PORT", { $0.seeds = [""] }),
-            (.invalidArgument, "order: there is no order 9", { $0.order = .UNRECOGNIZED(9) }),
-            (.invalidArgument, "1 is not from 250 to 60000", { $0.silenceLimitMilliseconds = 1 }),
-            (.invalidArgument, "cannot listen at 192.0.2.1:1", { $0.address = "192.0.2.1:1" }),
+            (.invalidArgument, "order: unknown value 9", { $0.order = .UNRECOGNIZED(9) }),
+            (.invalidArgument, "1 is outside the range 250 to 60000", { $0.silenceLimitMilliseconds = 1 }),
+            (.invalidArgument, "cannot listen on 192.0.2.1:1", { $0.address = "192.0.2.1:1" }),
             (
                 .invalidArgument, "role and tags have 3000 bytes",
                 { $0.role = String(repeating: "x", count: 3000) }
             ),
-            (.failedPrecondition, "both are called \"anna\"", { $0.seeds = [anna.address] }),
-            (.alreadyExists, "something listens at \(anna.address)", { $0.address = anna.address }),
+            (.failedPrecondition, "\"anna\" is already in use", { $0.seeds = [anna.address] }),
+            (.alreadyExists, "\(anna.address): address already in use", { $0.address = anna.address }),
             (
-                .failedPrecondition, "this is \"test\", not \"other\"",
+                .failedPrecondition, "belongs to \"test\", not \"other\"",
                 {
                     $0.group = "other"
                     $0.seeds = [anna.address]

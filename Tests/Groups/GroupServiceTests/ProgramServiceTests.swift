@@ -99,7 +99,8 @@ extension Caller<WireProgramEvent> {
         foreign.snapshot.processes[0].name = "carol"
         let refusal = try await bob.call("GoBack", foreign)
         #expect(
-            refusal.status == .failedPrecondition && refusal.message.contains("the snapshot is of bob, carol")
+            refusal.status == .failedPrecondition
+                && refusal.message.contains("the snapshot contains bob, carol")
         )
         await server.stop()
         #expect(try await anna.reply().status == .unavailable)

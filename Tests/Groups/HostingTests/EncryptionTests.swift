@@ -50,7 +50,7 @@ import Testing
         try await talk(first, second, "hello")
         // The first shows one that has expired from now on.
         _ = try authority.encryption(of: "anna", end: "20210101000000Z")
-        await #expect(throws: HostError.refused(seeds[0], "its certificate has expired")) {
+        await #expect(throws: HostError.refused(seeds[0], "the peer's certificate has expired")) {
             try await Group.join(settings(try authority.encryption(of: "carol")), seeds: seeds)
         }
         _ = try authority.encryption(of: "anna")
@@ -70,17 +70,18 @@ import Testing
         let address = try await first.address
         let (encryption, reason, notice) =
             switch stranger {
-            case .inTheClear: (nil as HostEncryption?, "its connections are encrypted", "it does not encrypt")
+            case .inTheClear: (nil as HostEncryption?, "the peer requires TLS", "does not use TLS")
             case .ofAnotherAuthority:
                 (
-                    try other.encryption(of: "mallory"), "its certificate is not of this process's authority",
-                    "it does not take this process's certificate"
+                    try other.encryption(of: "mallory"),
+                    "the peer's certificate is not signed by a trusted CA",
+                    "the peer rejected this process's certificate"
                 )
             case .expired:
                 (
                     try authority.encryption(of: "mallory", end: "20210101000000Z"),
-                    "it does not take this process's certificate: certificate expired",
-                    "its certificate has expired"
+                    "the peer rejected this process's certificate: certificate expired",
+                    "the peer's certificate has expired"
                 )
             }
         await #expect(throws: HostError.refused(address, reason)) {
@@ -95,10 +96,10 @@ import Testing
         let (authority, notices) = (try Authority(), Notices())
         let first = try await Group.join(settings(nil, notices), seeds: [])
         let address = try await first.address
-        await #expect(throws: HostError.refused(address, "its connections are not encrypted")) {
+        await #expect(throws: HostError.refused(address, "the peer does not use TLS")) {
             try await Group.join(settings(try authority.encryption(of: "anna")), seeds: [address])
         }
-        #expect(try await notices.have("it encrypts, and this process does not"), "\(notices.all)")
+        #expect(try await notices.have("the peer uses TLS, but this process does not"), "\(notices.all)")
         await first.close()
     }
 

@@ -126,7 +126,7 @@ import Testing
         let bob = try await join("bob", seeds: [address])
         // By way of another member.
         await #expect(
-            throws: HostError.refused(address, #"both are called "anna", and a name is for one member"#)
+            throws: HostError.refused(address, #"the member name "anna" is already in use"#)
         ) {
             try await join("anna", seeds: [try await bob.group.address])
         }

@@ -229,7 +229,7 @@ import Testing
     func strangers() async throws {
         let first = try await Group.join(settings(), seeds: [])
         let seed = try await first.address
-        await #expect(throws: HostError.refused(seed, #"this is "test", not "other""#)) {
+        await #expect(throws: HostError.refused(seed, #"the peer belongs to "test", not "other""#)) {
             try await Group.join(settings("other"), seeds: [seed])
         }
         let reason =

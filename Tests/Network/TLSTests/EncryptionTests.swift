@@ -171,7 +171,7 @@ private final class Heard: Sendable {
                 #expect(answer == (isServed ? "a" : nil))
             }
             #expect(
-                isServed || notices.take().first?.contains("is that of \"client\", not of a or b") == true)
+                isServed || notices.take().first?.contains("common name \"client\", not a or b") == true)
         }
     }
 
@@ -206,7 +206,7 @@ private final class Heard: Sendable {
             try "nonsense".write(toFile: authority.path("server.pem"), atomically: true, encoding: .utf8)
             let answer8 = try await serial()
             #expect(answer8 == second)
-            #expect(notices.take().first?.contains("certificates of before") == true)
+            #expect(notices.take().first?.contains("the previous certificates") == true)
             try authority.sign("server")
             let third = try await serial()
             #expect(third != nil && third != second)

@@ -42,7 +42,7 @@ import Testing
         #expect(try run(["--model", "lock", "--keyed"], locks).code == 0)
         #expect(try run(["--model", "lock", "--no-keys"], locks).code == 1)
         let (code, text) = try run(["--model", "lock", "--keyed", "--no-keys"], locks)
-        #expect(code == 2 && text.contains("contradict each other"))
+        #expect(code == 2 && text.contains("cannot be used together"))
     }
 
     @Test("no value at first explains a read behind a write, and none is proposed")

@@ -51,12 +51,15 @@ import TextForms
     @Test(
         "a wrong command line gets one line and exit code 2, and the command does not run",
         arguments: [
-            (["--sede=3"], #""--sede" is no option; did you mean --seed?"#),
-            (["membres"], #""membres" is no option; did you mean members?"#),
-            ([""], #""" is no option"#), (["--runs"], "--runs needs a value"),
-            (["--runs", "0"], #"--runs is a number from 1 to 999, not "0""#),
-            (["--order", "casual"], #"--order is one of fifo, causal, not "casual"; did you mean causal?"#),
-            (["--trace=no"], "--trace has no value"),
+            (["--sede=3"], #"unknown option "--sede"; did you mean --seed?"#),
+            (["membres"], #"unexpected argument "membres"; did you mean members?"#),
+            ([""], #"unexpected argument """#), (["--runs"], "--runs needs a value"),
+            (["--runs", "0"], #"--runs must be a number from 1 to 999, not "0""#),
+            (
+                ["--order", "casual"],
+                #"--order must be one of fifo, causal, not "casual"; did you mean causal?"#
+            ),
+            (["--trace=no"], "--trace does not take a value"),
         ])
     func refusals(arguments: [String], reason: String) {
         var (said, complaints) = ([String](), [String]())

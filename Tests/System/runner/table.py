@@ -110,6 +110,7 @@ ALONE = Group(
 WAITING = Group(
     lanes=3, extra_lanes=3, entries=[
         Entry("manual-tasks", "System/test_manual_tasks.py", "docs"),
+        Entry("reference-pages", "System/test_reference_pages.py", "docs"),
         Entry("benchmarks", "System/test_benchmarks.py", "benchmarks", resource="load generator"),
         Entry("zookeeper-suites", "Conformance/zookeeper_suites.py --part", "zookeeper"),
         Entry("silent-network", "System/silent_network.py", "cluster"),

@@ -11,6 +11,9 @@ final class LocalBackups: Sendable {
     /// A client that takes nothing for so long is given up: while its view is open the store cannot use freed room again.
     private static let patience = timeval(tv_sec: 600, tv_usec: 0)
 
+    /// How long `read` waits for a silent member. A backup over the network has the same limit.
+    private static let silenceLimitSeconds: Int = 60
+
     private let place: Place
     private let listener: Int32
     private let state = Mutex<(client: Int32?, isStopping: Bool)>((nil, false))
@@ -81,14 +84,38 @@ final class LocalBackups: Sendable {
 
     /// Calls `write` with what the member in that directory sends; a backup says by itself whether it is whole. False where no
     /// member answers.
-    static func read(from directory: String, to write: ([UInt8]) throws -> Void) rethrows -> Bool {
-        guard let place = Place(directory),
-            let member = place.socket({ connect($0, $1, $2) == 0 && place.trusts($0) })
-        else { return false }
+    static func read(from directory: String, to write: ([UInt8]) throws -> Void) throws -> Bool {
+        guard let place = Place(directory) else { return false }
+        let silence: ServerError = ServerError(
+            .failed,
+            "cannot take a backup from the member in \(directory): it sent nothing for "
+                + "\(silenceLimitSeconds) s. It may be frozen, or busy with another backup")
+        var hasTimedOut: Bool = false
+        let connected: Int32? = place.socket { socket, address, length in
+            // The send timeout also limits connect(2), which blocks while the member's backlog is full.
+            var limit: timeval = timeval(tv_sec: silenceLimitSeconds, tv_usec: 0)
+            for option: Int32 in [SO_SNDTIMEO, SO_RCVTIMEO] {
+                setsockopt(socket, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
+            }
+            while connect(socket, address, length) != 0 {
+                if errno == EINTR { continue }
+                hasTimedOut = errno == EAGAIN
+                return false
+            }
+            return place.trusts(socket)
+        }
+        if hasTimedOut { throw silence }
+        guard let member: Int32 = connected else { return false }
         defer { close(member) }
         var piece = [UInt8](repeating: 0, count: 1 << 18)
-        while case let count = recv(member, &piece, 1 << 18, 0), count > 0 || count < 0 && errno == EINTR {
-            if count > 0 { try write(Array(piece[..<count])) }
+        while case let count = recv(member, &piece, 1 << 18, 0), count != 0 {
+            if count > 0 {
+                try write(Array(piece[..<count]))
+            } else if errno == EAGAIN {
+                throw silence
+            } else if errno != EINTR {
+                break
+            }
         }
         return true
     }

@@ -3,17 +3,17 @@ import ModelChecking
 extension ModelCatalogue {
     static let paxos = Entry(
         name: "paxos",
-        summary: "single-decree Paxos made of the production's acceptor and promise collection",
+        summary: "single-decree Paxos, using Synod's acceptor and promise collection",
         parameters: [
             Parameter("acceptors", "acceptors", .number(1...9), standard: 3),
             Parameter("proposers", "proposers, each with a value of its own", .number(1...4), standard: 2),
             Parameter(
                 "ballots", "ballots that a proposer may begin, for all or for each",
                 .numbers(0...20, count: 1...4), standard: [1]),
-            Parameter("crashes", "crashes of acceptors; any number unless given", .number(0...200)),
-            Parameter("forgetful", "a restarted acceptor forgets its promise, which is wrong", .flag),
+            Parameter("crashes", "maximum acceptor crashes (default: unlimited)", .number(0...200)),
+            Parameter("forgetful", "deliberate bug: a restarted acceptor forgets its promise", .flag),
             Parameter(
-                "quorum-size", "acceptors in a quorum; more than half unless given", .number(1...9)),
+                "quorum-size", "acceptors in a quorum; a majority by default", .number(1...9)),
         ]
     ) { (values) throws(CatalogueError) in
         var system = PaxosSystem()
@@ -34,15 +34,15 @@ extension ModelCatalogue {
     }
 
     static let benOr = Entry(
-        name: "ben-or", summary: "the production core of Ben-Or's randomised consensus, with every coin",
+        name: "ben-or", summary: "Synod's Ben-Or randomized consensus, with all coin flips",
         parameters: [
             Parameter(
                 "inputs", "the bit that each process proposes", .numbers(0...1, count: 1...9),
                 standard: [0, 1, 1]),
             Parameter(
-                "crashes", "crashes that the processes are prepared for, fewer than half", .number(0...4),
+                "crashes", "crashes to tolerate; must be a minority", .number(0...4),
                 standard: 1),
-            Parameter("rounds", "rounds that are looked at", .number(1...16), standard: 1),
+            Parameter("rounds", "number of rounds to explore", .number(1...16), standard: 1),
         ]
     ) { (values) throws(CatalogueError) in
         var system = BenOrSystem()

@@ -5,7 +5,7 @@ extension ModelCatalogue {
     private static let values = Parameter(
         "values", "values that may be proposed", .number(1...15), standard: 2)
     private static let quorumSize = Parameter(
-        "quorum-size", "acceptors in a quorum; more than half unless given", .number(1...15))
+        "quorum-size", "acceptors in a quorum; a majority by default", .number(1...15))
 
     private static func maxBallot(_ standard: Int) -> Parameter {
         Parameter(

@@ -4,13 +4,13 @@ import Multicast
 extension ModelCatalogue {
     static let causalOrder = Entry(
         name: "causal-order",
-        summary: "the production core of causal order, on a network that delivers in any order",
+        summary: "Synod's causal ordering, on a network that reorders messages",
         parameters: [
             Parameter(
                 "multicasts", "multicasts of each process", .numbers(0...8, count: 2...5),
                 standard: [2, 1, 0]),
             Parameter(
-                "flaw", "a condition that is left out, which is wrong",
+                "flaw", "deliberate bug to add",
                 .choice(CausalOrder.Flaw.allCases.map(\.rawValue))),
         ]
     ) { (values) throws(CatalogueError) in
@@ -22,10 +22,10 @@ extension ModelCatalogue {
 
     static let multicast = Entry(
         name: "multicast",
-        summary: "the production cores of multicast, with every order of receipt and a crash",
+        summary: "Synod's multicast protocols, with every receive order and a crash",
         parameters: [
             Parameter(
-                "kind", "what is promised", .choice(MulticastSystem.Kind.allCases.map(\.rawValue)),
+                "kind", "protocol to check", .choice(MulticastSystem.Kind.allCases.map(\.rawValue)),
                 standard: "reliable"),
             Parameter(
                 "multicasts", "multicasts of each process", .numbers(0...8, count: 2...5),
@@ -33,13 +33,13 @@ extension ModelCatalogue {
             Parameter("crash", "the process that may crash", .number(1...5)),
             Parameter("suspicion", "the process that process 1 may suspect without reason", .number(2...5)),
             Parameter(
-                "flaw", "a rule that is left out, which is wrong",
+                "flaw", "deliberate bug to add",
                 .choice(MulticastSystem.Flaw.allCases.map(\.rawValue))),
             Parameter(
                 "slow-time",
-                "what is said from time to time is said while nothing is on its way to a process", .flag),
+                "send periodic messages only while nothing is in transit to a process", .flag),
             Parameter(
-                "promising", "the kind whose promises are looked at, where it is another",
+                "promising", "check the guarantees of this protocol instead",
                 .choice(MulticastSystem.Kind.allCases.map(\.rawValue))),
         ]
     ) { (values) throws(CatalogueError) in

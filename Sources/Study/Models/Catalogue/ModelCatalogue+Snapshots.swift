@@ -6,19 +6,19 @@ extension ModelCatalogue {
     package static let rightSum = SnapshotSystem.rightSum
 
     private static let topology = Parameter(
-        "topology", "which channels there are",
+        "topology", "channel topology",
         .choice(SnapshotSystem.Topology.allCases.map(\.rawValue)), standard: "complete")
     private static let tokens = Parameter(
-        "tokens", "tokens of each process at first", .numbers(0...100, count: 1...16), standard: [1, 0])
+        "tokens", "initial tokens of each process", .numbers(0...100, count: 1...16), standard: [1, 0])
     private static let initiators = Parameter(
         "initiators", "processes that may start the snapshot", .numbers(1...16, count: 1...16), standard: [1])
 
     private static let runs = Parameter(
-        "liveness", "look at infinite runs too: where channels deliver, a snapshot that is started ends",
+        "liveness", "also check that a started snapshot completes if channels deliver",
         .flag)
 
     private static func flaw(_ flaws: [SnapshotFlaw]) -> Parameter {
-        Parameter("flaw", "a rule that is left out, which is wrong", .choice(flaws.map(\.rawValue)))
+        Parameter("flaw", "deliberate bug to add", .choice(flaws.map(\.rawValue)))
     }
 
     private static func system(_ values: ParameterValues) throws(CatalogueError) -> SnapshotSystem {
@@ -36,10 +36,10 @@ extension ModelCatalogue {
 
     static let chandyLamport = Entry(
         name: "chandy-lamport",
-        summary: "the production core of Chandy and Lamport's snapshot, as CLSnap.tla",
+        summary: "Synod's Chandy-Lamport snapshot, in the system of CLSnap.tla",
         parameters: [
             topology, tokens, initiators,
-            Parameter("non-fifo", "messages of a channel may overtake each other, which is wrong", .flag),
+            Parameter("non-fifo", "deliberate bug: channels may reorder messages", .flag),
             flaw(SnapshotFlaw.ofChandyLamport), runs,
         ]
     ) { (values) throws(CatalogueError) in
@@ -50,7 +50,7 @@ extension ModelCatalogue {
 
     static let laiYang = Entry(
         name: "lai-yang",
-        summary: "the production core of Lai and Yang's snapshot, on channels without order",
+        summary: "Synod's Lai-Yang snapshot, on unordered channels",
         parameters: [
             topology, tokens, initiators,
             Parameter("passes", "tokens that each process may send", .number(0...100), standard: 2),

@@ -25,7 +25,7 @@ struct LabCommand {
         Run lab COMMAND --help for the options of a command.
         """
 
-    private static let names = ["list", "run", "steer", "serve", "view", "flp", "cos418"]
+    static let names = ["list", "run", "steer", "serve", "view", "flp", "cos418"]
 
     let say: (String) -> Void
     let complain: (String) -> Void

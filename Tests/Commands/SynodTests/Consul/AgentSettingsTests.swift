@@ -59,11 +59,11 @@ import Testing
         #expect(flags["name"] == "b" && flags["initial-advertise-peer-urls"] == "http://b.example.org:8300")
         #expect(
             reason { try settings("-server", "-data-dir=/d", "-node=z", "-retry-join=a", "-retry-join=b") }
-                .hasPrefix("retry_join does not name this server"))
+                .hasPrefix("retry_join does not list this server"))
         // It would begin a cluster of its own.
         #expect(
             reason { try settings("-server", "-data-dir=/d", "-node=z", "-retry-join=10.0.0.1") }
-                .hasPrefix("retry_join names 10.0.0.1 alone"))
+                .hasPrefix("retry_join lists only 10.0.0.1,"))
         #expect(try settings("-server", "-data-dir=/d", "-node=z", "-retry-join=z").flags["name"] == "z")
     }
 
@@ -75,7 +75,7 @@ import Testing
         #expect(
             settings.registrations.map(\.path) == ["service/register", "service/register", "check/register"])
         #expect(settings.registrations[0].body == #"{"name":"web","port":80}"#)
-        #expect(settings.notices == ["watches has no effect here"])
+        #expect(settings.notices == ["watches has no effect in Synod"])
     }
 
     @Test("what cannot be as it says is refused")

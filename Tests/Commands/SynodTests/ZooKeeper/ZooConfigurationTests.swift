@@ -138,7 +138,7 @@ private let three = """
         #expect(complaint(text, id: "1") == "cannot read /conf/members")
         #expect(
             complaint(text + "server.1=a:1:2", files: ["/conf/members": members])
-                == "zoo.cfg: server.1 must stand in /conf/members, the dynamicConfigFile")
+                == "zoo.cfg: server.1 must be in /conf/members, because dynamicConfigFile is set")
     }
 
     @Test("every key that has a meaning here comes to its place")
@@ -190,20 +190,20 @@ private let three = """
         #expect(
             file.notices == [
                 "zoo.cfg: unknown key tickTme; did you mean tickTime?",
-                "zoo.cfg: audit.enable=true has no effect: there is no log of who has done what",
-                "zoo.cfg: peerType=observer has no effect: the list of members says who has a vote",
+                "zoo.cfg: audit.enable=true has no effect: znode operations are not audited",
+                "zoo.cfg: peerType=observer has no effect: the server.N line sets the role",
             ])
     }
 
     @Test(
         "what it would be unsafe to pass over is refused",
         arguments: [
-            ("sslQuorum=true", "TLS is for clients only"), ("ssl.crl=true", "was revoked"),
+            ("sslQuorum=true", "only on the client ports"), ("ssl.crl=true", "revocation is not checked"),
             ("ssl.keyStore.type=JKS", "keytool -importkeystore"),
-            ("quorum.auth.enableSasl=true", "members do not authenticate each other"),
-            ("enforce.auth.enabled=true", "enforce.auth.schemes names none"),
-            ("group.1=1:2", "a quorum is a majority"), ("weight.1=2", "a quorum is a majority"),
-            ("server.2=zoo2:1:2:observer", "no server has a vote"),
+            ("quorum.auth.enableSasl=true", "members do not use SASL"),
+            ("enforce.auth.enabled=true", "at least one scheme in enforce.auth.schemes"),
+            ("group.1=1:2", "only majority quorums"), ("weight.1=2", "only majority quorums"),
+            ("server.2=zoo2:1:2:observer", "all servers are observers"),
             ("DigestAuthenticationProvider.digestAlg=SHA256", "SHA-1"),
         ])
     func refused(line: String, reason: String) {
@@ -217,20 +217,20 @@ private let three = """
             ("clientPort=1", "zoo.cfg: dataDir is not set"),
             ("dataDir=/data", "zoo.cfg: clientPort is not set"),
             (minimal + "tickTime=soon", "zoo.cfg: tickTime=soon: expected a number"),
-            (minimal + "server.x=a:1:2", "server.x=a:1:2: expected a number behind \"server.\""),
+            (minimal + "server.x=a:1:2", "server.x=a:1:2: expected a number after \"server.\""),
             (minimal + "server.1=a", "server.1=a: expected HOST:PORT:ELECTIONPORT"),
-            (minimal + "server.1=a:1:2;x", "server.1=a:1:2;x: expected a client port behind the semicolon"),
-            (three, "zoo.cfg: there are several members, and /data/myid does not say which this one is"),
+            (minimal + "server.1=a:1:2;x", "server.1=a:1:2;x: expected a client port after the semicolon"),
+            (three, "zoo.cfg: /data/myid is missing; write this server's number (the N of server.N) to it"),
         ])
     func wrong(text: String, sentence: String) { #expect(complaint(text) == sentence) }
 
     @Test("members know each other by addresses that others reach")
     func wildcard() {
-        #expect(complaint(three, id: "4") == "zoo.cfg: /data/myid says 4, and there is no server.4")
+        #expect(complaint(three, id: "4") == "zoo.cfg: /data/myid contains 4, but there is no server.4 line")
         #expect(complaint(three, id: "one") == "zoo.cfg: /data/myid: \"one\" is not a number")
         let wildcard = complaint(three.replacing("zoo1", with: "0.0.0.0"), id: "1")
         #expect(
-            wildcard?.hasPrefix("zoo.cfg: server.1: 0.0.0.0 is no address by which others reach a member")
+            wildcard?.hasPrefix("zoo.cfg: server.1: 0.0.0.0 is not an address that other servers can")
                 == true)
         #expect(complaint(three, id: "2") == "zoo2 has no address here")
     }

@@ -84,9 +84,10 @@ import ZooKeeperDialect
         #expect(
             try encryption("ssl.ciphersuites=TLS_AES_128_GCM_SHA256")?.versions == .tls13 ... .tls13)
         #expect(
-            complaint("secureClientPort=1\n" + stores + "ssl.ciphersuites=x").contains("none of them"))
+            complaint("secureClientPort=1\n" + stores + "ssl.ciphersuites=x").contains("none of the listed"))
         #expect(
-            complaint("secureClientPort=1\n" + stores + "ssl.protocol=SSLv3").contains("SSLv3 is none of"))
+            complaint("secureClientPort=1\n" + stores + "ssl.protocol=SSLv3").contains(
+                "unknown version SSLv3"))
     }
 
     @Test("users come from the file of a JVM's logins")
@@ -105,7 +106,7 @@ import ZooKeeperDialect
         #expect(try settings(lines + both).zooKeeper.server.authentication.requiredSchemes == ["sasl"])
         #expect(
             complaint("clientPort=1\nsessionRequireClientSASLAuth=true").contains(
-                "nobody can be known by sasl"))
+                "sasl is unknown or not configured"))
     }
 
     @Test("what the flags of a JVM say counts where the file is silent")
@@ -128,11 +129,13 @@ import ZooKeeperDialect
         arguments: [
             ("", "there is no section Server"),
             ("Client { a.DigestLoginModule required user_a=\"b\"; };", "no section"),
-            ("Server { };", "names no user"), ("Server { a.Krb5LoginModule required; };", "not by Kerberos"),
-            ("Server { a.DigestLoginModule required user_a=\"b\" }", "NAME=VALUE and a semicolon"),
+            ("Server { };", "defines no user"),
+            ("Server { a.Krb5LoginModule required; };", "Kerberos and other"),
+            ("Server { a.DigestLoginModule required user_a=\"b\" }", "NAME=VALUE options that end"),
             ("Server { a.DigestLoginModule required user_a=\"b; };", "quotation mark"),
-            ("Server { a.DigestLoginModule required user_a=\"b\"; }", "semicolon behind Server"),
-            ("Server", "a brace"), ("Server {", "expected a login module"), ("/* Server", "does not end"),
+            ("Server { a.DigestLoginModule required user_a=\"b\"; }", "semicolon after the section Server"),
+            ("Server", "opening brace"), ("Server {", "expected a login module"),
+            ("/* Server", "is not closed"),
         ])
     func wrongLogins(text: String, reason: String) {
         do throws(UsageError) {
