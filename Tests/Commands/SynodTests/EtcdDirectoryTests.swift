@@ -37,7 +37,7 @@ import Testing
         store += Array("ersion3.10.0".utf8) + [0]
         try write(store, to: "member/snap/db")
         let message = try #require(complaint())
-        #expect(message.contains("whose cluster has version 3.10.0 (member/wal, member/snap/db)"))
+        #expect(message.contains("of cluster version 3.10.0 (member/wal, member/snap/db)"))
         #expect(message.contains("member/snap/db --skip-hash-check"))
         #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: "\(path)/member/wal") }
         #expect(complaint() != nil, "the log of an etcd may lie elsewhere")
@@ -57,7 +57,7 @@ import Testing
     func logs() throws {
         defer { try? FileManager.default.removeItem(atPath: path) }
         try write([1], to: "w/0000000000000000-0000000000000000.wal")
-        #expect(complaint(log: "\(path)/w")?.contains("is the log of an etcd") == true)
+        #expect(complaint(log: "\(path)/w")?.contains("contains an etcd WAL") == true)
         #expect(complaint(log: "\(path)/none") == nil)
         try write([1], to: "ours/0000000000000000.wal")
         #expect(complaint(log: "\(path)/ours") == nil)

@@ -27,7 +27,7 @@ import Testing
         let authorities = try content("ca.pem")
         #expect(authorities.certificates.count == 1 && authorities.key == nil)
         try authority.openssl("pkey -in server.key -aes256 -passout pass:secret -out locked.pem")
-        #expect(refusal("locked.pem").contains("no certificate"))
+        #expect(refusal("locked.pem").contains("no readable certificate"))
         let both = try ["server.pem", "locked.pem"].map {
             try String(contentsOfFile: authority.path($0), encoding: .utf8)
         }
