@@ -198,7 +198,8 @@ NESTED = {
 
 def help_everywhere():
     names = commands()
-    known = "serve zookeeper agent consul chubby proxy cluster group backup restore snapshot check simulate lab linearizable flags version"
+    known = ("serve zookeeper agent consul chubby proxy cluster group backup restore snapshot check simulate lab linearizable "
+             "completions man flags version")
     expect(set(known.split()) == set(names), str(names))
     for asked in (["--help"], ["-h"], []):
         expect(run(*asked).stdout == run("help").stdout, f"synod {asked}")
@@ -249,7 +250,7 @@ WRONG = [
     ("lab flp valence --protocol paxo", "did you mean paxos?"),
     ("lab cos418 --topologie x", "did you mean --topology?"),
     ("linearizable --modle register x", "did you mean --model?"),
-    ("version now", "there are none"),
+    ("version now", "this command takes none"),
 ]
 
 
