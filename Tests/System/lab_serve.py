@@ -183,7 +183,7 @@ def reading(browser, lab, screenshots):
         browser.events.clear()
         press_button(browser, link)
         browser.loaded()
-        browser.wait(f"document.readyState == 'complete' && document.title.startsWith({title!r})", seconds=30)
+        expect(browser.evaluate("document.title").startswith(title), browser.evaluate("document.title"))
         found = browser.complaints(lab.address)
         expect(not found, f"{found}")
 
