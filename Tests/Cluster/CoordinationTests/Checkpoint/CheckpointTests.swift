@@ -110,11 +110,11 @@ import Testing
                 "\(String(describing: error))")
         }
         expect("the table \"tomorrow\"") { $0.tables.append(.init(number: 99, name: "tomorrow")) }
-        expect("the space 77") {
+        expect("the state machine 77") {
             $0.spaces.append(.init(space: SpaceID(rawValue: 77), commands: 1, tables: 1))
         }
-        expect("commands of version 200") { $0.spaces[0].commands = 200 }
-        expect("tables of version 2") { $0.spaces[0].tables = 2 }
+        expect("command version 200") { $0.spaces[0].commands = 200 }
+        expect("table version 2") { $0.spaces[0].tables = 2 }
         // The format stands behind the magic.
         var body = head.encoded()
         body[8] = 2
