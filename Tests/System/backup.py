@@ -188,14 +188,15 @@ def refusals(folder, options):
         with open(changed, "wb") as file:
             file.write(content)
         done = run("restore", changed, f"--data-dir={data}")
-        expect(done.returncode == 1 and words in done.stderr, f"exit code {done.returncode}: {done.stderr}")
+        expect(done.returncode == 1 and re.search(words, done.stderr), f"exit code {done.returncode}: {done.stderr}")
         expect(not os.path.exists(data), f"something stays: {os.path.exists(data) and os.listdir(data)}")
 
     for count in [5, 12, 13, 200, len(whole) // 2, len(whole) - 1]:
         refused(whole[:count], "truncated checkpoint that ends after")
     for _ in range(10):
         position = chance.randrange(12, len(whole))
-        refused(whole[:position] + bytes([whole[position] ^ 1 << chance.randrange(8)]) + whole[position + 1:], "a checkpoint")
+        refused(whole[:position] + bytes([whole[position] ^ 1 << chance.randrange(8)]) + whole[position + 1:],
+                "a (damaged |truncated )?checkpoint")
     refused(b"", "empty")
     refused(b"a file of somebody else's\n" * 100, "not a Synod backup or checkpoint")
     refused(whole + b"x", "after its end")
