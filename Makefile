@@ -1,9 +1,9 @@
 # run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs | reference
-# Also faults, fuzz, overload and upgrade, and the targets that these depend on.
+# Also faults, torture, bit-flips, fuzz, overload and upgrade, and the targets that these depend on.
 # `check` and `test` never change tracked files; `format` and `reference` do.
 
 .DEFAULT_GOAL := run
-.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults group-faults fuzz overload upgrade format docs reference bootstrap release
+.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips group-faults fuzz overload upgrade format docs reference bootstrap release
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
@@ -124,6 +124,19 @@ FAULT_SECONDS ?= 120
 faults: release
 	@scripts/bootstrap test
 	$(SHIPPED) python3 -u Tests/System/leader_faults.py --seconds $(FAULT_SECONDS)
+
+# Three members with clients of all four APIs under every kind of fault. TORTURE="--seed 7 --faults kill,wipe" narrows it.
+TORTURE_SECONDS ?= 3600
+torture: release
+	@scripts/bootstrap test
+	$(SHIPPED) PYTHONPATH=Tests/System python3 -m torture faults --seconds $(TORTURE_SECONDS) $(TORTURE)
+
+# FLIPS trials that change one byte on one member, and FLIP_PAIRS that damage different WAL records on two members.
+FLIPS ?= 1000
+FLIP_PAIRS ?= 100
+bit-flips: release
+	@scripts/bootstrap test
+	$(SHIPPED) PYTHONPATH=Tests/System python3 -m torture flips --flips $(FLIPS) --pairs $(FLIP_PAIRS) $(TORTURE)
 
 # Groups on sockets, of three and five members, in every order, and the replicated maps, GROUP_SECONDS each. Takes root.
 GROUP_SECONDS ?= 60

@@ -113,6 +113,7 @@ WAITING = Group(
         Entry("reference-pages", "System/test_reference_pages.py", "docs"),
         Entry("benchmarks", "System/test_benchmarks.py", "benchmarks", resource="load generator"),
         Entry("zookeeper-suites", "Conformance/zookeeper_suites.py --part", "zookeeper"),
+        Entry("torture", "System/test_torture.py", "cluster storage"),
         Entry("silent-network", "System/silent_network.py", "cluster"),
         Entry("group-faults", "System/group_faults.py --kinds maps --members 3 --seconds 20", "groups"),
         Entry("client-suites", "Conformance/client_suites.py --suite etcd3 --suite etcd3gw", "etcd"),
