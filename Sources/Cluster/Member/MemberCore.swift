@@ -82,6 +82,7 @@ public struct MemberCore: Automaton, Sendable {
     public internal(set) var isStopping = false
     private var persisted: UInt64 = 0
     private var lastPublished = Instant.zero
+    var nextLogRepairProposal: Instant = .zero
     var chosenAtLastBeat: Slot?
 
     var now: Instant
@@ -228,6 +229,7 @@ public struct MemberCore: Automaton, Sendable {
         expireLeases(&outputs)
         if let reading { measure(reading, &outputs) }
         publishOwnAddresses()
+        proposeToFinishLogRepair()
         keepVotePromises(&outputs)
         compactOnItsOwn(&outputs)
         compareStores(&outputs)

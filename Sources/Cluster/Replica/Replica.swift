@@ -37,6 +37,11 @@ public struct Replica: Automaton, Hashable, Sendable {
     var durableUpTo: RecordNumber = .none
     /// The highest slot that some record says is chosen.
     var hintedUpTo: Slot
+    /// What damage in the WAL may have erased, until that no longer matters.
+    package internal(set) var lostVotes: LostVotes?
+    /// An entry that was proposed through this process since it started is chosen. The leader put it after
+    /// everything that an earlier life of this process can have helped to choose.
+    var hasChosenOwnProposal: Bool = false
 
     // MARK: What is known
 
@@ -99,6 +104,7 @@ public struct Replica: Automaton, Hashable, Sendable {
         following = Following(patience: settings.electionTimeout)
         incarnation = (recovered.incarnation > 0 ? recovered.incarnation : settings.incarnationFloor) + 1
         acceptor = recovered.recoveredAcceptor
+        lostVotes = recovered.lostVotes
         storedUpTo = recovered.storedUpTo
         hintedUpTo = recovered.chosenUpTo
         chosenUpTo = recovered.storedUpTo
@@ -171,6 +177,7 @@ public struct Replica: Automaton, Hashable, Sendable {
             epochInUse = configuration.epoch
             onConfigurationChanged(&outputs)
         }
+        if isRepairingLog { finishRepairIfDue(&outputs) }
         if isLeader { concludeLeading(&outputs) }
         retireIfRemoved(&outputs)
         let current = Announcement(leader: leader, ballot: acceptor.promised)

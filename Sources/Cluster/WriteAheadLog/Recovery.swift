@@ -41,7 +41,7 @@ extension WriteAheadLog {
             for name in names where name.hasSuffix(".tmp") { try files.remove("\(directory)/\(name)") }
             // A process before this one may have ended between giving a file its name and making that durable.
             if options.synchronises { try files.synchronizeDirectory(directory) }
-            let numbers = names.compactMap(LogFileName.segmentNumber).sorted()
+            let numbers = try removeReplaced(among: names, in: directory, options: options)
             guard let oldest = numbers.first else { return try create(directory, options: options, names) }
 
             let headers = try readHeaders(numbers, in: directory, options: options)
@@ -133,7 +133,8 @@ extension WriteAheadLog {
             }
             return segment
         }
-        switch walk.tail {
+        let tail: SegmentWalk.Tail = walk.tail
+        switch tail {
         case .clean: break
         case .torn(let bytes):
             recovery.unfinished = Recovery.Unfinished(file: path, offset: walk.end, bytes: bytes)
@@ -143,6 +144,9 @@ extension WriteAheadLog {
                 "record \(segment.nextRecord) cannot be read, although byte \(proof) shows that it "
                     + "was fsynced"
             )
+        }
+        if options.keepsUnreadableLastWrite, walk.mayHaveLostLastWrite(tail) {
+            throw WriteAheadLogError.damaged(path, at: walk.end, "the last write cannot be read")
         }
         try segment.resume(behind: walk, options: options)
         return segment

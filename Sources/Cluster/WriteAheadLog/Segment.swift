@@ -37,14 +37,15 @@ struct Segment {
     /// only while the file has no name yet: whether a name stands that was not made durable, nobody knows.
     static func start(
         _ number: UInt64, firstRecord: UInt64, previousCheck: UInt32, preamble: [[UInt8]], spare: String?,
-        in directory: String, options: WriteAheadLog.Options
+        in directory: String, options: WriteAheadLog.Options, replacesEarlier: Bool = false
     ) throws(FileError) -> Segment {
         let draft = "\(directory)/\(spare ?? LogFileName.segmentDraft)"
         let segment: Segment
         do {
             segment = try write(
                 to: LogFile(draft, create: spare == nil, in: options.files), number, firstRecord: firstRecord,
-                previousCheck: previousCheck, preamble: preamble, options: options)
+                previousCheck: previousCheck, preamble: preamble, options: options,
+                replacesEarlier: replacesEarlier)
             try segment.file.rename(to: "\(directory)/\(LogFileName.segment(number))", in: options.files)
         } catch {
             if spare == nil { try? options.files.remove(draft) }
@@ -62,11 +63,12 @@ struct Segment {
     /// Writes header and preamble, and makes them durable.
     private static func write(
         to file: LogFile, _ number: UInt64, firstRecord: UInt64, previousCheck: UInt32, preamble: [[UInt8]],
-        options: WriteAheadLog.Options
+        options: WriteAheadLog.Options, replacesEarlier: Bool
     ) throws(FileError) -> Segment {
         var header = SegmentHeader(
             number: number, firstRecord: firstRecord, previousCheck: previousCheck,
             identity: options.identity, layout: .drawn(nonce: max(1, options.drawNonce())))
+        header.replacesEarlier = replacesEarlier
         var buffer = GrowingBuffer()
         header.encode(to: buffer.room(for: SegmentHeader.bytes))
         buffer.count = SegmentHeader.bytes

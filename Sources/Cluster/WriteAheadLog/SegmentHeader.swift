@@ -4,6 +4,7 @@ import Automata
 ///
 ///     0     8  magic
 ///     8     4  version of the format
+///     12    1  1 if the segment replaces all earlier ones, which were damaged; otherwise 0
 ///     16    8  number of the segment
 ///     24    8  number of its first record, counted from 1 over the whole log
 ///     32    4  check of the last frame of the segment before; 0 in the first segment
@@ -24,6 +25,7 @@ struct SegmentHeader: Hashable {
     var previousCheck: UInt32
     var identity: [UInt8]
     let layout: FrameLayout
+    var replacesEarlier: Bool = false
     /// What the first frame chains to.
     private(set) var check: UInt32 = 0
 
@@ -43,6 +45,7 @@ struct SegmentHeader: Hashable {
         base.storeBytes(of: Self.magic.littleEndian, as: UInt64.self)
         let (format, nonce) = formatAndNonce
         base.storeBytes(of: format.littleEndian, toByteOffset: 8, as: UInt32.self)
+        base.storeBytes(of: replacesEarlier ? 1 : 0, toByteOffset: 12, as: UInt8.self)
         base.storeBytes(of: number.littleEndian, toByteOffset: 16, as: UInt64.self)
         base.storeBytes(of: firstRecord.littleEndian, toByteOffset: 24, as: UInt64.self)
         base.storeBytes(of: previousCheck.littleEndian, toByteOffset: 32, as: UInt32.self)
@@ -76,6 +79,7 @@ struct SegmentHeader: Hashable {
             throw WriteAheadLogError(
                 .foreign, "\(file) is not a WAL segment that this version can read (format \(format))")
         }
+        replacesEarlier = bytes[12] == 1
         number = bytes.littleEndian(UInt64.self, at: 16)
         firstRecord = bytes.littleEndian(UInt64.self, at: 24)
         previousCheck = bytes.littleEndian(UInt32.self, at: 32)

@@ -22,6 +22,8 @@ struct SegmentWalk {
     private(set) var check: UInt32
     /// Whether the last good frame is a seal.
     private(set) var isSealed = false
+    /// The number of frames up to and including the last resumption.
+    private(set) var framesAtResumption: UInt32 = 0
 
     init(_ bytes: UnsafeRawBufferPointer, header: SegmentHeader, file: String) {
         self.bytes = bytes
@@ -46,7 +48,8 @@ struct SegmentWalk {
             case Frame.Kind.record:
                 records += 1
                 try body(frame.payload)
-            case Frame.Kind.seal, Frame.Kind.resumption: break
+            case Frame.Kind.seal: break
+            case Frame.Kind.resumption: framesAtResumption = frames + 1
             default:
                 throw WriteAheadLogError(
                     .foreign, "\(file) was written by a newer version (frame kind \(frame.kind))")

@@ -24,6 +24,9 @@ public final class WriteAheadLog: @unchecked Sendable {
         public var preparesInBackground = true
         /// When so many bytes wait to be written they are handed to the file, without being synced.
         public var pendingBytes = 4 << 20
+        /// Makes `open` report an unreadable last write as damage instead of discarding it, for a caller that can
+        /// `salvage` the log and ask its peers. Every segment after the first must have a preamble.
+        package var keepsUnreadableLastWrite: Bool = false
         public init() {}
     }
 
@@ -213,12 +216,17 @@ public final class WriteAheadLog: @unchecked Sendable {
     }
 
     /// Synchronises, marks the log as closed, and stops.
-    public func close() {
+    public func close() { close(lastRecord: nil) }
+
+    /// Closes the log like `close()`, and writes `lastRecord` together with the seal if there is room.
+    package func close(lastRecord: [UInt8]?) {
         // The seal proves only what was durable when it was written.
-        if (try? synchronize()) != nil, !segment.isSealed, (try? claimRoom(segment.layout.headerBytes)) != nil
-        {
-            segment.encode(Frame.Kind.seal, byteCount: 0, into: &pending) { _ in }
-            try? synchronize()
+        if (try? synchronize()) != nil, !segment.isSealed {
+            if let lastRecord { try? append(lastRecord) }
+            if failure == nil, (try? claimRoom(segment.layout.headerBytes)) != nil {
+                segment.encode(Frame.Kind.seal, byteCount: 0, into: &pending) { _ in }
+                try? synchronize()
+            }
         }
         supply.close()
         failure = WriteAheadLogError(.failed, "the WAL is closed")

@@ -28,8 +28,8 @@ public struct WriteAheadLogError: Error, Hashable, Sendable, CustomStringConvert
             .damaged,
             """
             the WAL is damaged in \(file) at byte \(offset): \(what). The member cannot start because it may \
-            have lost votes. Restore the data directory as it was when the member last stopped, or replace \
-            the member. See "A lost disk" in docs/operations/README.md
+            have lost votes. Replace the member (see "A lost disk" in docs/operations/README.md), or, if it is \
+            the only one, restore a backup (see docs/operations/disaster.md)
             """)
     }
 }

@@ -60,6 +60,14 @@ public struct Acceptor: Hashable, Sendable {
         return .accepted
     }
 
+    /// Puts back entries that were accepted at `ballot` before, whatever has been promised since. They must leave no hole.
+    package mutating func restore(_ entries: [Entry], first: Slot, ballot: Ballot) {
+        let latest: Ballot = max(promised, ballot)
+        promised = .none
+        _ = accept(ballot, first: first, entries: entries)
+        promised = latest
+    }
+
     /// Forgets every slot up to `slot`. They must be chosen and held by a state machine.
     public mutating func trim(upTo slot: Slot) { accepted.raiseFloor(to: slot) }
 

@@ -161,5 +161,6 @@ enum OwnProposal: Hashable {
     case compare
     case raiseAlarm
     case publishMember
+    case finishLogRepair
     case promote
 }

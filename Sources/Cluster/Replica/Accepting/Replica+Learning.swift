@@ -20,7 +20,7 @@ extension Replica {
             case .noop: break
             case .payload(let id, _):
                 if id.process == me {
-                    _ = outstanding.settle(id.number)
+                    if outstanding.settle(id.number) { hasChosenOwnProposal = true }
                 } else if isLeader, id.process != noted {
                     noted = id.process
                     leadership!.noteChosen(of: id.process)

@@ -26,7 +26,8 @@ extension Replica {
             let log = acceptor.accepted
             let promise = ReplicaMessage.Promise(
                 ballot: prepare.ballot, epoch: prepare.epoch, chosenUpTo: chosenUpTo, floor: log.floor,
-                last: log.last, chunk: log.chunk(from: prepare.from, bytesLimit: settings.batchBytesLimit))
+                last: log.last, chunk: log.chunk(from: prepare.from, bytesLimit: settings.batchBytesLimit),
+                lostVotes: lostVotes)
             send(.promise(promise), to: proposer, after: everythingSoFar, &outputs)
         }
     }

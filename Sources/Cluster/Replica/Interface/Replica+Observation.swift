@@ -48,8 +48,9 @@ extension Replica {
             from: slot.next, through: end, bytesLimit: bytesLimit)
     }
 
-    /// All that this process has accepted behind `slot`, whether it is known to be chosen or not.
+    /// All that this process has accepted behind `slot`, whether it is known to be chosen or not. During a WAL
+    /// repair, the entries end before the first that may be lost.
     public func acceptedEntries(after slot: Slot) -> [Entry] {
-        acceptor.accepted.entries(from: slot.next, through: acceptor.accepted.last, bytesLimit: .max)
+        acceptor.accepted.entries(from: slot.next, through: endOfIntactEntries(after: slot), bytesLimit: .max)
     }
 }

@@ -88,6 +88,8 @@ public enum ReplicaMessage: Hashable, Sendable {
         /// The last slot in which the acceptor has accepted anything.
         public var last: Slot
         public var chunk: AcceptedChunk
+        /// What the acceptor may have accepted besides, and lost to damage in its WAL.
+        package var lostVotes: LostVotes? = nil
     }
 
     public struct Nack: Hashable, Sendable {

@@ -21,6 +21,7 @@ public enum ReplicaRecord: Hashable, Sendable {
         public var entries: [Entry]
         /// With these entries accepted, everything up to this slot is known to be chosen.
         public var chosenUpTo: Slot
+        package var repairRole: RepairRole?
 
         public init(ballot: Ballot, first: Slot, entries: [Entry], chosenUpTo: Slot) {
             self.ballot = ballot

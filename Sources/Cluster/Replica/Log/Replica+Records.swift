@@ -50,6 +50,7 @@ extension Replica {
             .started(incarnation: incarnation, isMember: wasMember), .promised(acceptor.promised),
         ]
         if acceptor.accepted.floor > .zero { preamble.append(.floor(acceptor.accepted.floor)) }
+        if let lostVotes { preamble.append(repairMarker(.pending(lostVotes))) }
         return preamble
     }
 }

@@ -11,6 +11,7 @@ public struct ReplicaDurableState: Hashable, Sendable {
     public private(set) var acceptor = Acceptor()
     /// What the log says is chosen; the state machine may be ahead of it.
     public private(set) var chosenUpTo: Slot = .zero
+    package private(set) var lostVotes: LostVotes?
     /// Where the state machine is.
     public let storedUpTo: Slot
     /// In force after `storedUpTo`.
@@ -38,6 +39,8 @@ public struct ReplicaDurableState: Hashable, Sendable {
             isMember = isMember || member
         case .promised(let ballot):
             _ = acceptor.prepare(ballot)
+        case .accepted(let marker) where marker.entries.isEmpty:
+            marker.repairRole?.update(&lostVotes)
         case .accepted(let acceptance):
             if acceptance.first > acceptor.accepted.last.next {
                 // The segments before it are gone, which they may only once all their slots are stored.
@@ -48,6 +51,10 @@ public struct ReplicaDurableState: Hashable, Sendable {
                             + "store has applied only up to slot \(storedUpTo)")
                 }
                 acceptor.trim(upTo: before)
+            }
+            if acceptance.repairRole == .copied {
+                acceptor.restore(acceptance.entries, first: acceptance.first, ballot: acceptance.ballot)
+                return
             }
             guard
                 case .accepted = acceptor.accept(

@@ -10,6 +10,8 @@ struct Preparing: Hashable, Sendable {
         fileprivate(set) var next: Slot
         /// What it knew to be chosen; `nil` before its first promise.
         fileprivate(set) var chosenUpTo: Slot?
+        /// What may be missing from its report.
+        fileprivate(set) var lostVotes: LostVotes?
     }
 
     /// What follows a promise.
@@ -26,6 +28,7 @@ struct Preparing: Hashable, Sendable {
     private var collection: PromiseCollection
     /// The promise of this process counts once this record is durable.
     let ownRecord: RecordNumber
+    private let ownLostVotes: LostVotes?
     /// The ballot of the leader that asked this process to take over.
     let successorOf: Ballot?
     /// One for every voter but this process, in ascending order.
@@ -42,11 +45,12 @@ struct Preparing: Hashable, Sendable {
     /// Phase 1 from the first slot of `own` on, which is what this process itself has accepted.
     init(
         _ ballot: Ballot, in configuration: Configuration, own: AcceptedChunk, ownRecord: RecordNumber,
-        successorOf: Ballot?
+        successorOf: Ballot?, ownLostVotes: LostVotes? = nil
     ) {
         collection = PromiseCollection(ballot: ballot, configuration: configuration, from: own.first)
         collection.add(own)
         self.ownRecord = ownRecord
+        self.ownLostVotes = ownLostVotes
         self.successorOf = successorOf
         progress = configuration.voters.filter { $0 != ballot.process }
             .map { Progress(acceptor: $0, next: own.first) }
@@ -55,9 +59,23 @@ struct Preparing: Hashable, Sendable {
     var ballot: Ballot { collection.ballot }
     /// Of the configuration among which phase 1 runs.
     var epoch: UInt64 { collection.configuration.epoch }
-    var isQuorum: Bool { collection.isQuorum }
     /// What must be proposed in the slots that are not known to be chosen.
     var values: [Entry] { collection.values }
+
+    /// Whether the reports are sure to include every value that may be chosen.
+    var isQuorum: Bool {
+        let covered: [ProcessID] = collection.complete.filter {
+            lostVotes(of: $0)?.isCovered(by: collection) ?? true
+        }
+        // With the reports of all voters, an acknowledged last write is found as long as one copy is intact.
+        if collection.isQuorum, collection.configuration.voters.allSatisfy(covered.contains) { return true }
+        return collection.configuration.isPhase1Quorum(
+            covered.filter { lostVotes(of: $0)?.includesLastWrite != true })
+    }
+
+    private func lostVotes(of voter: ProcessID) -> LostVotes? {
+        voter == ballot.process ? ownLostVotes : progress.first { $0.acceptor == voter }?.lostVotes
+    }
 
     // MARK: Asking
 
@@ -73,6 +91,7 @@ struct Preparing: Hashable, Sendable {
     /// phase 1 gets further, so that it waits for it.
     func isDueAgain(at index: Int) -> Bool {
         steps > stepsTold || !collection.complete.contains(progress[index].acceptor)
+            || progress[index].lostVotes != nil
     }
 
     mutating func noteAllTold() { stepsTold = steps }
@@ -112,6 +131,12 @@ struct Preparing: Hashable, Sendable {
 
         let voter = progress[index].acceptor
         let isComplete = next > promise.last && promise.floor <= chosenUpTo
+        if isComplete, chunk.first <= chosenUpTo.next, chunk.next > promise.last, promise.lostVotes == nil {
+            // This one promise reports every open slot, so it does not matter what earlier ones lacked.
+            progress[index].lostVotes = nil
+        } else if let lost: LostVotes = promise.lostVotes, !collection.complete.contains(voter) {
+            progress[index].lostVotes = lost.merged(with: progress[index].lostVotes)
+        }
         let isFurther =
             next > before || hasLearnt || isComplete && !collection.complete.contains(voter)
         if isFurther { noteProgress() }

@@ -28,7 +28,7 @@ extension Replica {
         preparing = Preparing(
             acceptor.promised, in: configuration,
             own: acceptor.accepted.chunk(from: chosenUpTo.next, bytesLimit: .max),
-            ownRecord: ownRecord, successorOf: successorOf)
+            ownRecord: ownRecord, successorOf: successorOf, ownLostVotes: lostVotes)
         for index in preparing!.progress.indices { sendPrepare(index, &outputs) }
         armResend(&outputs)
         if ownRecord <= durableUpTo { finishOwnPromise(&outputs) }

@@ -22,6 +22,7 @@ enum MessageTag {
     static let readRequest: UInt8 = 18
     static let readAnswer: UInt8 = 19
     static let readRefusal: UInt8 = 20
+    static let promiseWithLostVotes: UInt8 = 21
 }
 
 extension ReplicaMessage {
@@ -49,8 +50,9 @@ extension ReplicaMessage {
             bytes.write(it.progress)
             bytes.write(it.disk)
         case .promise(let it):
-            bytes.write(byte: MessageTag.promise)
+            bytes.write(byte: it.lostVotes == nil ? MessageTag.promise : MessageTag.promiseWithLostVotes)
             bytes.write(it)
+            if let lost = it.lostVotes { bytes.write(lost) }
         case .nack(let it):
             bytes.write(byte: MessageTag.nack)
             bytes.write(it.refused)

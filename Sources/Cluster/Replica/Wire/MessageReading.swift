@@ -35,6 +35,10 @@ extension WireReader {
                     disk: try disk()))
         case MessageTag.promise:
             return .promise(try promise())
+        case MessageTag.promiseWithLostVotes:
+            var promise: ReplicaMessage.Promise = try promise()
+            promise.lostVotes = try lostVotes()
+            return .promise(promise)
         case MessageTag.nack:
             let refused = try ballot()
             return .nack(.init(refused: refused, promised: try ballot()))

@@ -17,6 +17,10 @@ private enum RecordTag {
     static let accepted: UInt8 = 3
     static let chosen: UInt8 = 4
     static let floor: UInt8 = 5
+    // These precede the fields of an acceptance that has a `RepairRole`. Release 0.3 cannot read them.
+    static let copied: UInt8 = 6
+    static let repairPending: UInt8 = 7
+    static let repairFinished: UInt8 = 8
 }
 
 extension ReplicaRecord {
@@ -32,7 +36,14 @@ extension ReplicaRecord {
             bytes.write(byte: RecordTag.promised)
             bytes.write(ballot)
         case .accepted(let acceptance):
-            bytes.write(byte: RecordTag.accepted)
+            switch acceptance.repairRole {
+            case nil: bytes.write(byte: RecordTag.accepted)
+            case .copied?: bytes.write(byte: RecordTag.copied)
+            case .pending(let lost)?:
+                bytes.write(byte: RecordTag.repairPending)
+                bytes.write(lost)
+            case .finished?: bytes.write(byte: RecordTag.repairFinished)
+            }
             bytes.write(acceptance.ballot)
             bytes.write(acceptance.first)
             bytes.write(acceptance.chosenUpTo)
@@ -56,14 +67,12 @@ extension ReplicaRecord {
             self = .started(incarnation: incarnation, isMember: try reader.flag())
         case RecordTag.promised:
             self = .promised(try reader.ballot())
-        case RecordTag.accepted:
-            let ballot = try reader.ballot()
-            let first = try reader.slot()
-            let chosenUpTo = try reader.slot()
-            guard first > .zero else { throw .malformed }
-            self = .accepted(
-                Acceptance(
-                    ballot: ballot, first: first, entries: try reader.entries(), chosenUpTo: chosenUpTo))
+        case RecordTag.accepted: self = .accepted(try reader.acceptance(role: nil))
+        case RecordTag.copied: self = .accepted(try reader.acceptance(role: .copied))
+        case RecordTag.repairPending:
+            let lost: LostVotes = try reader.lostVotes()
+            self = .accepted(try reader.acceptance(role: .pending(lost)))
+        case RecordTag.repairFinished: self = .accepted(try reader.acceptance(role: .finished))
         case RecordTag.chosen:
             self = .chosen(upTo: try reader.slot())
         case RecordTag.floor:
@@ -72,5 +81,18 @@ extension ReplicaRecord {
             throw .unknownTag(tag)
         }
         try reader.end()
+    }
+}
+
+extension WireReader {
+    fileprivate mutating func acceptance(role: RepairRole?) throws(WireError) -> ReplicaRecord.Acceptance {
+        let ballot: Ballot = try ballot()
+        let first: Slot = try slot()
+        let chosenUpTo: Slot = try slot()
+        guard first > .zero else { throw .malformed }
+        var acceptance: ReplicaRecord.Acceptance = .init(
+            ballot: ballot, first: first, entries: try entries(), chosenUpTo: chosenUpTo)
+        acceptance.repairRole = role
+        return acceptance
     }
 }

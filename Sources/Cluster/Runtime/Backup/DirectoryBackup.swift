@@ -1,6 +1,7 @@
 import Coordination
 import LMDBStore
 import Paxos
+import Replica
 import WriteAheadLog
 
 /// Reads a backup out of the data directory of a member that does not run, however it has ended. One that runs is asked.
@@ -72,6 +73,12 @@ public enum DirectoryBackup {
             directory: directory, logDirectory: logDirectory,
             folders: folders, ownFormation: OwnFormation(recordedIn: directory, found), report: Reporter())
         defer { recovery.log.close() }
+        if let lost = recovery.member.replica.lostVotes, lost.upTo > recovery.member.applier.applied {
+            throw ServerError(
+                .damaged,
+                "the WAL in \(logDirectory) is damaged, so a backup could lack acknowledged writes. Start the "
+                    + "member so that it repairs the WAL, or back up another member")
+        }
         let store = try recovery.store.store
         let next = recovery.member.applier.applied.next.rawValue
         let limit = endSlot.map { Int(clamping: $0 - min($0, next)) } ?? .max

@@ -14,6 +14,8 @@ struct Outbox {
 
     mutating func send(_ message: ReplicaMessage, to receiver: ProcessID) {
         guard let link = network.link(to: receiver) else { return }
+        // An older candidate cannot read such a promise, and must do without this member.
+        if message.reportsLostVotes, link.connection(isBulk: message.isBulk).version < 5 { return }
         if encoded != message {
             PeerFrame.encode(.replica, into: &frame) { message.encode(into: &$0) }
             encoded = message

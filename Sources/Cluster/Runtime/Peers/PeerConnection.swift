@@ -41,6 +41,7 @@ final class PeerConnection: @unchecked Sendable {
         var isConnected = false
         /// As the peer said when it was last reached; nil before.
         var commands: CommandVersions?
+        var version: UInt16 = PeerGreeting.baseVersion
         var route: PeerRoute?
         var isFlushScheduled = false
         var dropped: UInt64 = 0
@@ -134,6 +135,8 @@ final class PeerConnection: @unchecked Sendable {
     var isConnected: Bool { queue.withLock { $0.isConnected } }
     /// Which commands the peer understands, as it said when it was last reached; nil before. Any thread.
     var commands: CommandVersions? { queue.withLock { $0.commands } }
+    /// The peer protocol version of the latest connection. Any thread.
+    var version: UInt16 { queue.withLock { $0.version } }
 
     /// How the peer was last reached; nil before. Any thread.
     var route: PeerRoute? { queue.withLock { $0.route } }
@@ -256,7 +259,7 @@ final class PeerConnection: @unchecked Sendable {
         route.url?.description ?? "the address of its reverse connection"
     }
 
-    func onWelcome(_ channel: any Channel, by route: PeerRoute, _ commands: CommandVersions) {
+    func onWelcome(_ channel: any Channel, by route: PeerRoute, _ commands: CommandVersions, version: UInt16) {
         attempts -= 1
         guard !isClosed, self.channel == nil else {
             channel.close(promise: nil)
@@ -276,6 +279,7 @@ final class PeerConnection: @unchecked Sendable {
             queue.reset()
             queue.isConnected = true
             queue.commands = commands
+            queue.version = version
             queue.route = route
             queue.isFlushScheduled = false
         }

@@ -13,6 +13,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
     private var reader = PeerFrameReader()
     private var isWelcome = false
     private var commands = CommandVersions.base
+    private var version: UInt16 = PeerGreeting.baseVersion
     private var hasEnded = false
     private var reason = "the connection was closed"
     private var watch = SilenceWatch()
@@ -61,6 +62,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
             }
             isWelcome = true
             commands = answer.commands ?? .base
+            version = answer.agreedVersion
         case (.alive, true): break
         case (.callBack, _):
             connection.onAskedToCallBack(route, because: String(decoding: body, as: UTF8.self))
@@ -75,7 +77,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
         ticks = context.eventLoop.scheduleRepeatedTask(initialDelay: tick, delay: tick) { _ in
             self.onTick(channel)
         }
-        connection.onWelcome(channel, by: route, commands)
+        connection.onWelcome(channel, by: route, commands, version: version)
     }
 
     private func onTick(_ channel: any Channel) {

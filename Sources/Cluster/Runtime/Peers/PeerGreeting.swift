@@ -43,7 +43,8 @@ struct PeerGreeting: Hashable, Sendable {
     ///     3   a checkpoint's head says its format, its tables and the versions of its spaces; the answer to a
     ///         greeting says which commands its sender understands
     ///     4   a member calls back when it is asked to
-    static let latestVersion: UInt16 = 4
+    ///     5   a promise may say that its sender has lost votes to damage in its WAL
+    static let latestVersion: UInt16 = 5
 
     var version = PeerGreeting.baseVersion
     /// The sender's `latestVersion`. It stands where an inquiry has its disk, which members that speak nothing later

@@ -12,6 +12,9 @@ struct HostRecovery {
     let log: WriteAheadLog
     let member: MemberCore
     let segments: LogSegments
+    let markers: LogMarkers
+    /// Whether this start replaced a damaged WAL, or found a repair that an earlier start began.
+    let beginsLogRepair: Bool
 
     init(
         options: ServerOptions, identity: Identity, directory: DataDirectory, logDirectory: String,
@@ -30,20 +33,16 @@ struct HostRecovery {
                 another member: restore the correct one
                 """)
         }
-        var durable = ReplicaDurableState(storedUpTo: Slot(applied.slot), applied.configuration)
-        var segments = LogSegments()
         var logOptions = WriteAheadLog.Options()
         logOptions.synchronises = options.synchronises
         logOptions.files = options.logFiles
         logOptions.identity = HostRecovery.logIdentity(identity)
+        let recovered: RecoveredLog
         do {
-            log = try WriteAheadLog.open(logDirectory, options: logOptions) { bytes in
-                let record = try ReplicaRecord(decoding: bytes)
-                segments.note(record)
-                try durable.absorb(record)
-            } nextSegment: {
-                segments.cut()
-            }
+            recovered = try RecoveredLog.open(
+                logDirectory, options: logOptions,
+                stored: ReplicaDurableState(storedUpTo: Slot(applied.slot), applied.configuration),
+                member: identity.memberID, report: report)
         } catch let error as ReplicaRecoveryError {
             throw ServerError(
                 .damaged,
@@ -54,6 +53,7 @@ struct HostRecovery {
                 disk" in docs/operations/README.md
                 """)
         }
+        let durable: ReplicaDurableState = recovered.durable
         if ownFormation.known == nil, durable.acceptor.promised > .none {
             throw ServerError(
                 .damaged,
@@ -63,8 +63,10 @@ struct HostRecovery {
                 restore the correct one
                 """)
         }
-        segments.recovered(log.recovery.segments)
-        self.segments = segments
+        log = recovered.log
+        segments = recovered.segments
+        markers = recovered.markers
+        beginsLogRepair = recovered.wasReplaced || durable.lostVotes != nil
         if log.isOfEarlierFormat {
             report(
                 .warning,

@@ -225,6 +225,8 @@ final class ReplicaThread {
         watch(.timerFired)
         watch(.beat)
         measureLinks()
+        instruments.logRepair.update(
+            isRepairing: member.replica.isRepairingLog, hasLeader: member.replica.leader != nil, at: now, report)
         publishState()
     }
 

@@ -10,6 +10,7 @@ final class Instruments: Sendable {
     let storeSync = Histogram()
     let defragment = Histogram(from: 0.1, doublings: 13)
     let walBytes = Counter()
+    let logRepair: LogRepairMonitor = LogRepairMonitor()
     let tallies: TallyCounter
     let storage: StorageMeter
     let compactedKeys = Counter()
@@ -78,7 +79,7 @@ final class Instruments: Sendable {
         func gauge(_ name: String, _ counter: Counter) -> ServiceMetric {
             ServiceMetric(name: name, value: .gauge(Double(counter.value)))
         }
-        let measured = tallies.readings + storage.readings
+        let measured = tallies.readings + storage.readings + logRepair.readings
         return measured + operations.sorted { $0.key < $1.key }.map(counter) + [
             ServiceMetric(name: "wal_sync_seconds", value: walSync.value),
             counter("wal_written_bytes_total", walBytes),

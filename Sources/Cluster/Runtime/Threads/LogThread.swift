@@ -51,6 +51,7 @@ final class LogThread {
     /// What leaves when the write is durable.
     private var promises: [LogWork] = []
     private let log: WriteAheadLog
+    private var markers: LogMarkers
     private let host: Mailbox<HostInput>
     private let network: PeerNetwork
     private let instruments: Instruments
@@ -65,8 +66,12 @@ final class LogThread {
     private var isStopped = false
     private var bytes: [UInt8] = []
 
-    init(log: WriteAheadLog, host: Mailbox<HostInput>, network: PeerNetwork, instruments: Instruments) {
+    init(
+        log: WriteAheadLog, markers: LogMarkers, host: Mailbox<HostInput>, network: PeerNetwork,
+        instruments: Instruments
+    ) {
         self.log = log
+        self.markers = markers
         self.host = host
         self.network = network
         self.instruments = instruments
@@ -85,6 +90,7 @@ final class LogThread {
     /// for. Says whether it has taken them.
     func begin(_ works: [LogWork]) -> Bool {
         guard case .record(let record) = works[0], works.dropFirst().allSatisfy(\.isSend),
+            LogMarkers.action(after: record) == .nothing,
             unfinished.load(ordering: .acquiring) == 0, beginnings.areDue()
         else { return false }
         // Who uses the log at a time is what this type is about.
@@ -93,6 +99,7 @@ final class LogThread {
         bytes.removeAll(keepingCapacity: true)
         record.encode(into: &bytes)
         guard log.canBegin(bytes.count), (try? log.append(bytes)) != nil else { return false }
+        markers.note(record)
         instruments.walBytes.add(bytes.count)
         written += 1
         promises.append(contentsOf: works.dropFirst())
@@ -179,7 +186,7 @@ final class LogThread {
         } catch {
             onFailure(error)
         }
-        log.close()
+        log.close(lastRecord: markers.marker.encoded)
     }
 
     private func onFailure(_ error: any Error) {
@@ -194,6 +201,7 @@ final class LogThread {
                 bytes.removeAll(keepingCapacity: true)
                 record.encode(into: &bytes)
                 try append()
+                try appendMarker(after: record)
                 written += 1
             case .send: promises.append(work)
             case .synchronize: break
@@ -225,6 +233,22 @@ final class LogThread {
     private func synchronize() throws -> Bool {
         guard reported < written else { return false }
         let begun = MonotonicClock.now()
+        try synchronizeWhenThereIsRoom()
+        noteDurable(since: begun)
+        return true
+    }
+
+    /// Runs before the record counts as written, so that nothing depends on it until its marker is durable too.
+    private func appendMarker(after record: ReplicaRecord) throws {
+        markers.note(record)
+        let action: LogMarkers.Action = LogMarkers.action(after: record)
+        guard action != .nothing else { return }
+        if action == .synchronizeAndAppendMarker { try synchronizeWhenThereIsRoom() }
+        bytes = markers.marker.encoded
+        try append()
+    }
+
+    private func synchronizeWhenThereIsRoom() throws {
         while true {
             do {
                 try log.synchronize()
@@ -236,8 +260,6 @@ final class LogThread {
             }
         }
         noteRoom()
-        noteDurable(since: begun)
-        return true
     }
 
     private func noteDurable(since begun: Instant) {
@@ -281,12 +303,7 @@ final class LogThread {
     private func cut(_ preamble: [ReplicaRecord]) throws {
         hasAskedForCut = false
         do {
-            let segment = try log.cut(
-                preamble: preamble.map { record in
-                    var bytes: [UInt8] = []
-                    record.encode(into: &bytes)
-                    return bytes
-                })
+            let segment = try log.cut(preamble: markers.completing(preamble).map(\.encoded))
             host.send(.segmentCut(segment))
         } catch let error as WriteAheadLogError where error.code == .full {
             host.send(.segmentCut(nil))

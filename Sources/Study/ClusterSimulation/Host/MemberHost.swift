@@ -5,6 +5,7 @@ import Paxos
 import PeerLinks
 import Replica
 import Simulation
+import WriteAheadLog
 
 /// A production `MemberCore` with the production log and the production store's layers, on simulated hardware. It does what
 /// the server's shell does, in one thread.
@@ -24,6 +25,8 @@ struct MemberHost: SimulatedProcess {
         var processes: [ProcessID]
         /// What the disk is named, should the process find an empty one.
         var drawnDisk = DiskID(0)
+        /// Grows from one start to the next; see `StartClock`.
+        var startTime: UInt64 = 0
         var segmentBytes: Int
         /// How long chosen entries wait to be applied; at once when it is zero.
         var applyDelay: TimeSpan
@@ -56,6 +59,9 @@ struct MemberHost: SimulatedProcess {
     /// It does nothing more, and ends.
     var hasFailed = false
     private var refusal: String?
+    private var hasReplacedLog: Bool = false
+    /// The disk failed or was full while the WAL was opened, so the process exits and is started again.
+    private var startsAgain: Bool = false
     private var found: [ReplicaRecord] = []
     var random: SeededRandom
     var durability = DurabilityWatch()
@@ -102,7 +108,9 @@ struct MemberHost: SimulatedProcess {
             var durable = ReplicaDurableState(storedUpTo: Slot(applied.slot), configuration)
             var records: [ReplicaRecord] = []
             if hasLog || !identity.isNew {
-                log = try SimulatedLog(files, segmentBytes: settings.segmentBytes) { records.append($0) }
+                let recovered: SimulatedLog<MemberMessage>.Recovered = try SimulatedLog.recover(
+                    files, settings, stored: durable)
+                (log, records, hasReplacedLog) = (recovered.log, recovered.records, recovered.wasReplaced)
             }
             Self.spoil(&records, by: settings.flaw)
             for record in records { try durable.absorb(record) }
@@ -117,6 +125,8 @@ struct MemberHost: SimulatedProcess {
                     now: .zero)
             }
             watchers = SimulatedWatchers(settings.watches, revision: member!.applier.ledger.revision)
+        } catch let error as WriteAheadLogError where error.code == .full || error.code == .failed {
+            startsAgain = !files.isStopped
         } catch {
             // A machine that stops while its log is read says nothing about it.
             if !files.isStopped { refusal = "\(error)" }
@@ -128,6 +138,7 @@ struct MemberHost: SimulatedProcess {
     mutating func step(_ input: Input, at time: Instant, into outputs: inout [Output]) {
         guard member != nil else {
             if case .start = input, let refusal { outputs.append(.report(.refusedToStart(refusal))) }
+            if case .start = input, startsAgain { outputs += [.end, .useFiles] }
             return
         }
         guard !isRetired, !hasFailed else { return }
@@ -160,7 +171,11 @@ struct MemberHost: SimulatedProcess {
     }
 
     private mutating func onStart(_ outputs: inout [Output]) {
-        if log?.passedOverTornTail == true { pass(.tornTail, &outputs) }
+        if log?.passedOverTornTail == true || member!.replica.lostVotes?.includesLastWrite == true {
+            pass(.tornTail, &outputs)
+        }
+        if hasReplacedLog { pass(.logReplaced, &outputs) }
+        if !hasReplacedLog, member!.replica.isRepairingLog { pass(.logRepairResumed, &outputs) }
         if member!.applier.applied > .zero { pass(.restartedFromPoint, &outputs) }
         outputs.append(.report(.found(found)))
         found = []

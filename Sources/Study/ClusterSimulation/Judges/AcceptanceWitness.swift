@@ -144,6 +144,8 @@ struct AcceptanceWitness {
         case .promised(let ballot):
             writers[index].promised = max(writers[index].promised, ballot)
         case .accepted(let acceptance):
+            // A repaired WAL fills unreadable slots with entries that nobody accepted.
+            guard acceptance.ballot > .none else { return }
             writers[index].promised = max(writers[index].promised, acceptance.ballot)
             for (offset, entry) in acceptance.entries.enumerated() {
                 let slot = acceptance.first.advanced(by: offset)

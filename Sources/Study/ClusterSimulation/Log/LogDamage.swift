@@ -10,6 +10,8 @@ struct LogDamage {
         case misdirectedWrite = "write misdirected"
         /// A sector is old or empty behind some byte.
         case tornWrite = "write torn"
+        /// A sector is empty, as if the disk had dropped the writes to it.
+        case lostWrite = "write lost"
     }
 
     /// What a start makes of a log with this damage.
@@ -18,7 +20,9 @@ struct LogDamage {
         case none
         /// It finds fewer, of the last write alone: nobody can tell that from a write that a crash has cut short.
         case shortened
-        /// It does not open the log.
+        /// It finds fewer, and nothing is left to show that the missing ones were durable.
+        case erased
+        /// It does not open the log without a repair.
         case refused
         /// It finds what was not written, or misses what a later write shows to have been durable.
         case deceived
@@ -40,7 +44,8 @@ struct LogDamage {
         kind = random.element(Kind.allCases)
         // Mostly where something is.
         let end = random.chance(800_000) ? (old.lastIndex { $0 != 0 } ?? 0) + 1 : old.count
-        let place = random.index(end)
+        // In one case of four, near the last write.
+        let place = random.chance(250_000) ? end - 1 - random.index(min(end, 96)) : random.index(end)
         let sector = place - place % SimulatedFiles.sectorBytes
         let rest = sector..<min(sector + SimulatedFiles.sectorBytes, old.count)
         switch kind {
@@ -54,8 +59,8 @@ struct LogDamage {
             let from = random.index(sectors) * SimulatedFiles.sectorBytes
             let moved = source.dropFirst(from).prefix(rest.count)
             bytes = [UInt8](moved) + repeatElement(0, count: rest.count - moved.count)
-        case .tornWrite:
-            range = place..<rest.upperBound
+        case .tornWrite, .lostWrite:
+            range = kind == .lostWrite ? rest : place..<rest.upperBound
             bytes = Array(repeating: 0, count: range.count)
         }
     }
@@ -72,14 +77,15 @@ struct LogDamage {
     func effect(on files: SimulatedFiles, segmentBytes: Int) -> Effect {
         // One that cannot be read as it is says nothing about damage.
         guard let whole = try? LoggedRecords(in: files.copied(), segmentBytes: segmentBytes) else {
-            return .shortened
+            return .erased
         }
         let copy = files.copied()
         strike(copy)
         guard let left = try? LoggedRecords(in: copy, segmentBytes: segmentBytes) else { return .refused }
         if left.records == whole.records { return .none }
         guard whole.records.starts(with: left.records) else { return .deceived }
-        return left.records.count >= whole.proven || reachesEnd(of: whole, files) ? .shortened : .deceived
+        if left.records.count >= whole.proven { return .shortened }
+        return reachesEnd(of: whole, files) ? .erased : .deceived
     }
 
     /// Whether the last record is damaged too, so that nothing is left that shows others to have been durable.

@@ -42,6 +42,9 @@ struct SimulatedLog<Message> {
 
     private let log: WriteAheadLog
     private var segments = LogSegments()
+    private var markers: LogMarkers = LogMarkers()
+    /// What is left to do for the record that was appended last, when the disk had no room for it.
+    private var dueAction: LogMarkers.Action?
     private var queued: [Work] = []
     /// What the turn that was asked for will carry out.
     private var inHand: [Work] = []
@@ -53,9 +56,7 @@ struct SimulatedLog<Message> {
     private var written: UInt64 = 0
     private var durable: UInt64 = 0
 
-    init(
-        _ files: SimulatedFiles, segmentBytes: Int, replay: (ReplicaRecord) throws -> Void
-    ) throws {
+    static func options(_ files: SimulatedFiles, segmentBytes: Int) -> WriteAheadLog.Options {
         var options = WriteAheadLog.Options()
         options.files = files
         options.preparesInBackground = false
@@ -63,16 +64,28 @@ struct SimulatedLog<Message> {
         // Now and then a batch is larger, and begins to be written before it is synced.
         options.pendingBytes = segmentBytes / 32
         options.drawNonce = { files.drawNumber() }
+        return options
+    }
+
+    init(
+        _ files: SimulatedFiles, segmentBytes: Int, keepsUnreadableLastWrite: Bool = false,
+        replay: (ReplicaRecord) throws -> Void
+    ) throws {
+        var options: WriteAheadLog.Options = Self.options(files, segmentBytes: segmentBytes)
+        options.keepsUnreadableLastWrite = keepsUnreadableLastWrite
+        var markers: LogMarkers = LogMarkers()
         var segments = LogSegments()
         log = try WriteAheadLog.open(Self.directory, options: options) { bytes in
             let record = try ReplicaRecord(decoding: bytes)
             segments.note(record)
+            markers.note(record)
             try replay(record)
         } nextSegment: {
             segments.cut()
         }
         segments.recovered(log.recovery.segments)
         self.segments = segments
+        self.markers = markers
     }
 
     /// Whether there is a log; false as well when the machine stops before that is known.
@@ -122,10 +135,11 @@ struct SimulatedLog<Message> {
 
     private mutating func beginWrite() {
         guard durable == written, case .record(let record)? = inHand.first,
-            inHand.dropFirst().allSatisfy(\.isSend)
+            LogMarkers.action(after: record) == .nothing, inHand.dropFirst().allSatisfy(\.isSend)
         else { return }
-        let bytes = Self.encoded(record)
+        let bytes = record.encoded
         guard log.canBegin(bytes.count), (try? log.append(bytes)) != nil else { return }
+        markers.note(record)
         written += 1
         inHand.removeFirst()
         hasBegunWrite = log.beginSynchronizing(ringing: -1)
@@ -181,13 +195,20 @@ struct SimulatedLog<Message> {
         do {
             switch work {
             case .record(let record):
-                try log.append(Self.encoded(record))
+                if dueAction == nil {
+                    try log.append(record.encoded)
+                    markers.note(record)
+                    dueAction = LogMarkers.action(after: record)
+                }
+                if dueAction == .synchronizeAndAppendMarker { try log.synchronize() }
+                if dueAction != .nothing { try log.append(markers.marker.encoded) }
+                dueAction = nil
                 written += 1
             case .send(let message, let process): turn.sends.append((message, process))
             case .cut(let preamble):
                 hasAskedForCut = false
                 do {
-                    segments.begin(try log.cut(preamble: preamble.map(Self.encoded)))
+                    segments.begin(try log.cut(preamble: markers.completing(preamble).map(\.encoded)))
                     turn.cuts += 1
                 } catch let error as WriteAheadLogError where error.code == .full {
                     segments.begin(nil)
@@ -198,11 +219,5 @@ struct SimulatedLog<Message> {
         } catch let error as WriteAheadLogError where error.code == .full {
             return false
         }
-    }
-
-    private static func encoded(_ record: ReplicaRecord) -> [UInt8] {
-        var bytes: [UInt8] = []
-        record.encode(into: &bytes)
-        return bytes
     }
 }

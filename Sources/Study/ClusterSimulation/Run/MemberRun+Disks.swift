@@ -3,14 +3,12 @@ import Paxos
 import Replica
 import Simulation
 
-// Disks that are lost, as a whole or in part, and logs in which something is not as it was written: never more than a
-// quorum can do without, so that nothing that was acknowledged may be lost.
+// Disks that are lost, as a whole or in part: never more than a quorum can do without, so that nothing
+// that was acknowledged may be lost.
 extension MemberRun {
     enum LostPart {
         case everything, log, store
     }
-
-    private var segmentBytes: Int { plan.host.segmentBytes }
 
     /// What a lost disk may cost shows when those who come back beside it are those who knew less. So in every second
     /// case as many as a quorum can spare are away first, and those who stayed go down when the disk is lost.
@@ -46,11 +44,11 @@ extension MemberRun {
         return span
     }
 
-    private func isRunning(_ process: ProcessID) -> Bool {
+    func isRunning(_ process: ProcessID) -> Bool {
         roster.present.contains(process) && !roster.mayRefuse(process)
     }
 
-    private mutating func takeDown(_ process: ProcessID, for span: TimeSpan) {
+    mutating func takeDown(_ process: ProcessID, for span: TimeSpan) {
         guard cluster.isUp(process) else { return }
         cluster.crash(process, restartingAfter: span)
         lose(process)
@@ -82,30 +80,6 @@ extension MemberRun {
         roster.replaceDisk(of: process)
         roster.loseVote(process, start: .empty)
         lose(process)
-    }
-
-    /// Something in the log of a member is not as it was written. What a crash cannot have done is to be seen at its next
-    /// start, at the latest.
-    mutating func damageLog() throws(Violation) {
-        guard shelter == nil else { return }
-        let process = random.element(plan.voters)
-        guard isRunning(process), roster.canSpare(process, of: judge.membership.configuration) else { return }
-        takeDown(process, for: .milliseconds(UInt64(random.number(in: 100...2_000))))
-        let files = cluster.disk(of: process).cachedFiles
-        guard let damage = LogDamage(files, &random) else { return }
-        let effect = damage.effect(on: files, segmentBytes: segmentBytes)
-        cluster.noteDamage(of: process)
-        switch effect {
-        // What only shortens the last write looks like what a crash does; the machine did not lose it, though.
-        case .shortened: return
-        case .deceived:
-            throw Violation(
-                .recovery, "\(process) does not see the damage in its log: \(damage.kind.rawValue)")
-        case .none: statistics.note(.damagePassed)
-        case .refused: roster.loseVote(process, start: .refused)
-        }
-        statistics.note(damage.kind)
-        damage.strike(files)
     }
 
     // MARK: starts

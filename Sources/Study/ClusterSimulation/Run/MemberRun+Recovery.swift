@@ -50,6 +50,11 @@ extension MemberRun {
             if occurrence == .woke(Wake.catalog) { try settleCatalog(since: healed) }
             if occurrence == .woke(Wake.cell) { try useCell(isCalm: true) }
             guard occurrence == .woke(Wake.probe) else { continue }
+            if isLate(healed, since: healed), mayLackIntactCopy {
+                isWaitingForIntactCopy = true
+                statistics[.waitsForIntactCopy] += 1
+                return
+            }
             if let late = awaited.first(where: { isLate($0.invoked, since: healed) && !awaitsCompaction($0) })
             {
                 throw Violation(.liveness, "\(late.process) does not answer \(late.kind)")

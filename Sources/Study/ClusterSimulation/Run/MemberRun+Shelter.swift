@@ -21,7 +21,8 @@ extension MemberRun {
         func isQuorum(_ some: [ProcessID]) -> Bool {
             configuration.isPhase1Quorum(some) && configuration.isPhase2Quorum(some)
         }
-        var voters = random.shuffled(configuration.voters.filter { !roster.voteless.contains($0) })
+        var voters = random.shuffled(
+            configuration.voters.filter { !roster.voteless.contains($0) && !needsLogRepair($0) })
         if plan.mix.network.bytesPerSecond != nil {
             voters = voters.filter { isLeading($0) } + voters.filter { !isLeading($0) }
         }

@@ -86,6 +86,9 @@ public struct MemberRun {
     var witness: AcceptanceWitness
     var roster: MemberRoster
     let disks: DiskNames
+    let startClock: StartClock
+    /// The members wait for good, because an acknowledged write may have no intact copy.
+    var isWaitingForIntactCopy: Bool = false
     var random: SeededRandom
     var statistics = MemberStatistics()
     var notedChanges = 0
@@ -113,8 +116,12 @@ public struct MemberRun {
         do {
             try run.strike()
             try run.recover()
-            try run.serveCalmly()
-            try run.press()
+            if run.isWaitingForIntactCopy {
+                for process in run.roster.present { run.lose(process) }
+            } else {
+                try run.serveCalmly()
+                try run.press()
+            }
             // An unanswered write at a member that was left out may have taken effect.
             for process in run.roster.leftOut { run.lose(process) }
             try run.judge.searchLinearizations()
@@ -154,6 +161,8 @@ public struct MemberRun {
         let names = DiskNames(seed: options.seed)
         for process in plan.processes { _ = names.disk(of: process) }
         disks = names
+        let clock: StartClock = StartClock()
+        startClock = clock
         var draws = random.fork()
         cluster = SimulatedCluster(
             processes: plan.processes, mix: plan.mix, connections: plan.connections, seed: random.next(),
@@ -162,6 +171,7 @@ public struct MemberRun {
             var settings = plan.host
             settings.replica.process = process
             settings.drawnDisk = names.disk(of: process)
+            settings.startTime = clock.next()
             settings.watches = watches.plan
             settings.keeper = plan.keeper
             settings.member.name = "\(process)"

@@ -28,6 +28,7 @@ public enum RunCount: String, Hashable, Sendable, CaseIterable {
     case tornLogs = "torn or damaged logs"
     case watchEvents = "events told to watches"
     case failedSyncs = "failed syncs of a log"
+    case waitsForIntactCopy = "runs that end waiting for an intact copy"
     case tornSectors = "torn sectors"
     case forgottenSectors = "sectors forgotten by a cache"
     case lostNames = "lost changes of names"
@@ -102,7 +103,7 @@ public struct MemberStatistics: Hashable, Sendable {
         switch damage {
         case .flippedBit: self[.flippedBits] += 1
         case .misdirectedWrite: self[.misdirectedWrites] += 1
-        case .tornWrite: self[.tornWrites] += 1
+        case .tornWrite, .lostWrite: self[.tornWrites] += 1
         }
     }
 

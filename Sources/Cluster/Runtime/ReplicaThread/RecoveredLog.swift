@@ -1,0 +1,109 @@
+import Automata
+import Glibc
+import Paxos
+import Replica
+import WriteAheadLog
+
+/// The open WAL and what its records say. A damaged WAL is first replaced by its readable records.
+struct RecoveredLog {
+    let log: WriteAheadLog
+    let durable: ReplicaDurableState
+    let segments: LogSegments
+    let markers: LogMarkers
+    /// Whether this start replaced a damaged WAL.
+    private(set) var wasReplaced: Bool = false
+
+    /// Throws `WriteAheadLogError` or `ServerError` for damage that peers cannot repair, and `ReplicaRecoveryError` if
+    /// the WAL does not match the store, whose state is `stored`.
+    static func open(
+        _ directory: String, options: WriteAheadLog.Options, stored: ReplicaDurableState, member: ProcessID,
+        report: Reporter
+    ) throws -> RecoveredLog {
+        var strict: WriteAheadLog.Options = options
+        strict.keepsUnreadableLastWrite = true
+        do {
+            return try RecoveredLog(directory, strict, stored)
+        } catch let error as WriteAheadLogError where error.code == .damaged {
+            let wasReplaced: Bool = try repair(directory, options, stored, member, report)
+            var recovered: RecoveredLog = try RecoveredLog(directory, options, stored)
+            recovered.wasReplaced = wasReplaced
+            return recovered
+        }
+    }
+
+    private init(_ directory: String, _ options: WriteAheadLog.Options, _ stored: ReplicaDurableState) throws {
+        var durable: ReplicaDurableState = stored
+        var segments: LogSegments = LogSegments()
+        var markers: LogMarkers = LogMarkers()
+        log = try WriteAheadLog.open(directory, options: options) { bytes in
+            let record: ReplicaRecord = try ReplicaRecord(decoding: bytes)
+            segments.note(record)
+            markers.note(record)
+            try durable.absorb(record)
+        } nextSegment: {
+            segments.cut()
+        }
+        segments.recovered(log.recovery.segments)
+        self.durable = durable
+        self.segments = segments
+        self.markers = markers
+    }
+
+    /// Returns whether the WAL was replaced.
+    private static func repair(
+        _ directory: String, _ options: WriteAheadLog.Options, _ stored: ReplicaDurableState,
+        _ member: ProcessID, _ report: Reporter
+    ) throws -> Bool {
+        var repair: LogRepair = LogRepair(storedUpTo: stored.storedUpTo, stored.configuration)
+        var gaps: [LogGap] = []
+        try WriteAheadLog.salvage(directory, options: options) { bytes in
+            try repair.absorb(ReplicaRecord(decoding: bytes))
+        } gap: { gap in
+            gaps.append(gap)
+            repair.noteGap(records: gap.records, bytes: gap.bytes, wasFsynced: gap.wasFsynced)
+        }
+        switch repair.finish(process: member, incarnationFloor: UInt64(time(nil))) {
+        case .discardLastWrite: return false
+        case .refuse(let reason):
+            let places: String = gaps.filter(\.wasFsynced).prefix(4)
+                .map { "in \($0.file) at byte \($0.offset) (\(describe($0)))" }.joined(separator: " and ")
+            throw ServerError(
+                .damaged,
+                """
+                the WAL is damaged \(places). The member cannot repair it because \(reason). If it is the only \
+                voter, restore a backup: see docs/operations/disaster.md. Otherwise replace the member: see "A \
+                lost disk" in docs/operations/README.md
+                """)
+        case .replace(let records):
+            for gap: LogGap in gaps.prefix(16) { announce(gap, report) }
+            try WriteAheadLog.replace(directory, options: options, with: records.map(\.encoded))
+            return true
+        }
+    }
+
+    private static func announce(_ gap: LogGap, _ report: Reporter) {
+        guard gap.wasFsynced else {
+            return report(
+                .warning,
+                """
+                the last write to the WAL cannot be read in \(gap.file, as: "file") at byte \
+                \(gap.offset, as: "offset"): a crash interrupted it, or it is damaged. Repairing the WAL from \
+                the other members
+                """)
+        }
+        report(
+            .error,
+            """
+            the WAL is damaged in \(gap.file, as: "file") at byte \(gap.offset, as: "offset"): \
+            \(describe(gap), as: "error"). Repairing the WAL from the other members; check the disk
+            """)
+    }
+
+    private static func describe(_ gap: LogGap) -> String {
+        switch gap.records {
+        case 0: "the segment header cannot be read"
+        case 1: "a record cannot be read"
+        default: "records cannot be read"
+        }
+    }
+}

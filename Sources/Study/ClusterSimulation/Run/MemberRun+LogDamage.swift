@@ -1,0 +1,107 @@
+import Automata
+import Paxos
+import Replica
+import Simulation
+
+// Damage in WALs, and its repair. Only damage that the file format cannot show is left out.
+extension MemberRun {
+    /// Damages the WAL of one member, or in some cases of two at once.
+    mutating func damageLog() throws(Violation) {
+        guard shelter == nil else { return }
+        for process: ProcessID in random.shuffled(plan.voters).prefix(random.chance(300_000) ? 2 : 1) {
+            try damageLog(of: process)
+        }
+    }
+
+    private mutating func damageLog(of process: ProcessID) throws(Violation) {
+        guard isRunning(process), roster.canSpare(process, of: judge.membership.configuration) else { return }
+        takeDown(process, for: .milliseconds(UInt64(random.number(in: 100...2_000))))
+        let files: SimulatedFiles = cluster.disk(of: process).cachedFiles
+        guard !cluster.isUp(process), let damage: LogDamage = LogDamage(files, &random) else { return }
+        let effect: LogDamage.Effect = damage.effect(on: files, segmentBytes: plan.host.segmentBytes)
+        cluster.noteDamage(of: process)
+        let copy: SimulatedFiles = files.copied()
+        damage.strike(copy)
+        let outcome: SimulatedLog<Never>.Recovered? = try? SimulatedLog.recover(copy, settings(of: process))
+        switch effect {
+        case .deceived:
+            throw Violation(
+                .recovery, "\(process) does not see the damage in its log: \(damage.kind.rawValue)")
+        case .erased: return
+        case .none: statistics.note(.damagePassed)
+        case .shortened:
+            if outcome?.wasReplaced == false {
+                // A last write that has vanished without a trace looks like one that was never begun.
+                guard damage.kind == .flippedBit, !needsLogRepair(process) else { return }
+                throw Violation(.recovery, "\(process) does not see a flipped bit in its last write")
+            }
+            // If every copy of a last write is damaged, that cannot be told from a power failure.
+            guard !roster.present.contains(where: { $0 != process && needsLogRepair($0) }) else { return }
+            statistics.note(.lastWriteDamaged)
+        case .refused: break
+        }
+        if outcome == nil { roster.loseVote(process, start: .refused) }
+        statistics.note(damage.kind)
+        damage.strike(files)
+        if outcome?.wasReplaced == true, random.coin() { interruptRepair(of: process, files) }
+    }
+
+    /// The machine starts, and loses power at some point of replacing its WAL.
+    private mutating func interruptRepair(of process: ProcessID, _ files: SimulatedFiles) {
+        files.stop(afterOperations: random.index(16))
+        if (try? SimulatedLog<Never>.recover(files, settings(of: process))) == nil {
+            statistics.note(.logRepairInterrupted)
+        }
+        files.endProcess()
+        _ = files.losePower()
+    }
+
+    private func settings(of process: ProcessID) -> MemberHost.Settings {
+        var settings: MemberHost.Settings = plan.host
+        settings.replica.process = process
+        settings.keeper = plan.keeper
+        settings.startTime = startClock.next()
+        return settings
+    }
+
+    /// Whether the member is repairing its WAL, or will be after its next start.
+    func needsLogRepair(_ process: ProcessID) -> Bool {
+        if let replica: Replica = cluster[process]?.member?.replica { return replica.isRepairingLog }
+        var state: LostVotes?
+        do {
+            _ = try SimulatedLog<Never>(
+                cluster.disk(of: process).cachedFiles.copied(), segmentBytes: plan.host.segmentBytes,
+                keepsUnreadableLastWrite: true
+            ) { record in
+                if case .accepted(let acceptance) = record { acceptance.repairRole?.update(&state) }
+            }
+        } catch {
+            return true
+        }
+        return state != nil
+    }
+
+    /// Whether the members are right to wait although all faults have stopped, because an acknowledged write may have
+    /// no intact copy. Damage at one member, or torn last writes at all of them, never justify that.
+    var mayLackIntactCopy: Bool {
+        let configuration: Configuration = witness.configuration
+        let voting: [ProcessID] = configuration.voters.filter {
+            roster.present.contains($0) && cluster[$0]?.member?.replica.hasLostItsVote == false
+        }
+        let lost: [LostVotes] = voting.compactMap { cluster[$0]?.member?.replica.lostVotes }
+        guard !lost.isEmpty, !configuration.isPhase1Quorum(voting.filter { !needsLogRepair($0) }) else {
+            return false
+        }
+        return voting.count < configuration.voters.count || lost.count > 1 && lost.contains { $0.upTo > .zero }
+    }
+}
+
+/// Stands in for the wall clock from which a server numbers its starts when its WAL has lost the count.
+final class StartClock {
+    private var time: UInt64 = 0
+
+    func next() -> UInt64 {
+        time += 1_000
+        return time
+    }
+}

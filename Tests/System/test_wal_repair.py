@@ -1,0 +1,84 @@
+"""Members with a damaged WAL repair it from their peers, and a single server says what is damaged."""
+
+from pathlib import Path
+
+from harness.gateway import decode, successor
+from harness.servers import Cluster, until
+
+PREFIX = "key/"
+VALUES = [f"acknowledged-value-{number}" for number in range(6)]
+
+
+def put_values(member):
+    for number, value in enumerate(VALUES):
+        member.gateway.put(f"{PREFIX}{number}", value, timeout=10)
+
+
+def values(member):
+    answer = member.gateway.range(PREFIX, successor(PREFIX), timeout=2)
+    return [decode(pair["value"]).decode() for pair in answer.get("kvs", [])]
+
+
+def flip(member, text):
+    """Flips one bit of the last occurrence of the text in the member's latest WAL segment."""
+    segment = max(Path(member.directory, "log").glob("0*.wal"))
+    with segment.open("r+b") as file:
+        file.seek(file.read().rindex(text.encode()))
+        file.write(bytes([text.encode()[0] ^ 1]))
+
+
+def server_log(member):
+    return Path(member.log).read_text(errors="replace")
+
+
+def wait_for_repair(member):
+    def is_repaired():
+        metrics = member.gateway.get("/metrics")[1].splitlines()
+        return "synod_wal_repairs_total 1" in metrics and "synod_wal_repair_pending 0" in metrics
+
+    until(30, is_repaired, f"{member.name} does not finish its repair")
+
+
+def test_damaged_members_repair_each_other_and_vote_again():
+    with Cluster("synod", size=3) as cluster:
+        leader = cluster.leader()
+        follower, absent = (member for member in cluster.members if member is not leader)
+        absent.kill()
+        put_values(leader)
+        follower.kill()
+        leader.kill()
+        flip(leader, VALUES[2])
+        flip(follower, VALUES[-1])
+        for member in cluster.members:
+            member.start()
+        cluster.wait_ready()
+        assert values(absent) == VALUES
+        wait_for_repair(leader)
+        wait_for_repair(follower)
+        assert "the WAL is damaged in" in server_log(leader)
+
+        # The two repaired members are a quorum, and a damaged segment header costs no vote.
+        absent.kill()
+        assert follower.stop() == 0
+        assert leader.stop() == 0
+        flip(follower, "SYNODLOG")
+        leader.start()
+        follower.start()
+        cluster.wait_ready(members=[leader, follower])
+        assert values(follower) == VALUES
+        assert "the segment header cannot be read" in server_log(follower)
+        assert server_log(leader).count("Repairing the WAL") == 1
+
+
+def test_a_single_server_names_the_damage_and_changes_nothing():
+    with Cluster("synod") as cluster:
+        (server,) = cluster.members
+        put_values(server)
+        assert server.stop() == 0
+        flip(server, VALUES[-1])
+        segments = {path: path.read_bytes() for path in Path(server.directory, "log").glob("0*.wal")}
+        server.start()
+        assert server.process.wait(30) == 1
+        assert "the WAL is damaged in" in server.log_tail(1)
+        assert "docs/operations/disaster.md" in server.log_tail(1)
+        assert {path: path.read_bytes() for path in segments} == segments
