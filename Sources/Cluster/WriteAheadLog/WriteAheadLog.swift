@@ -6,7 +6,7 @@ import Automata
 /// gaps. What was appended later is there up to some record, or not at all. Bytes that changed on the disk
 /// are noticed and refused; only in the last batch that was synchronised before a crash they cannot be told
 /// from a write that the crash cut short (Alagappan et al., "Protocol-Aware Recovery for Consensus-Based
-/// Storage", FAST 2018, section 2).
+/// Storage", FAST 2018, section 2). A member of a cluster uses `salvage` and `replace` in both cases.
 ///
 /// One thread appends, synchronises and cuts. A thread of its own prepares and deletes files.
 public final class WriteAheadLog: @unchecked Sendable {
