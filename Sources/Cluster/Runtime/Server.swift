@@ -163,7 +163,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
             store: store, folders: folders, host: inbox, instruments: instruments, families: options.families)
         applyThread = ApplyThread(store: store, meter: instruments.storage, host: inbox)
         logThread = LogThread(
-            log: recovery.log, markers: recovery.markers, host: inbox, network: network, instruments: instruments)
+            log: recovery.log, markers: recovery.markers, host: inbox, network: network,
+            instruments: instruments)
         if recovery.beginsLogRepair { instruments.logRepair.begin() }
         do {
             try network.listen(on: listenURLs, limit: options.peerConnectionLimit)

@@ -62,7 +62,8 @@ public struct PromiseCollection: Hashable, Sendable {
     /// Whether every open slot up to `end` has a value that was accepted at `ballot` or a higher one.
     package func hasReports(through end: Slot, atLeast ballot: Ballot) -> Bool {
         guard end >= from else { return true }
-        return end <= last && reported[...Int(end.rawValue - from.rawValue)].allSatisfy { $0.ballot >= ballot }
+        return end <= last
+            && reported[...Int(end.rawValue - from.rawValue)].allSatisfy { $0.ballot >= ballot }
     }
 
     /// What must be proposed in the slots from `from` on; a slot in which nothing was accepted gets a noop.

@@ -13,7 +13,8 @@ extension Cluster {
         var repair = LogRepair(storedUpTo: .zero, self[process].bootstrap)
         for record in self[process].segments.flatMap(\.records) {
             markers.note(record)
-            if case .accepted(let acceptance) = record, acceptance.entries.contains(where: { $0.holds(text) }) {
+            if case .accepted(let acceptance) = record, acceptance.entries.contains(where: { $0.holds(text) })
+            {
                 repair.noteGap(records: 1, bytes: 80, wasFsynced: !isLastWrite)
                 if isLastWrite { break }
                 continue
@@ -65,7 +66,8 @@ extension Entry {
         return cluster
     }
 
-    @Test("a member that lost an acknowledged write waits for the member that has it", arguments: [true, false])
+    @Test(
+        "a member that lost an acknowledged write waits for the member that has it", arguments: [true, false])
     func waitsForIntactCopy(isLastWrite: Bool) throws {
         var cluster = acknowledged(["a", "b", "c"])
         try cluster.damage(isLastWrite ? "c" : "b", at: 2, isLastWrite: isLastWrite)
@@ -133,7 +135,9 @@ extension Entry {
         cluster.deliverAll(1, 3)
         for process in cluster.everybody { cluster.sync(process) }
         cluster.network = []
-        for process in 1...3 as ClosedRange<UInt64> { try cluster.damage("torn", at: process, isLastWrite: true) }
+        for process in 1...3 as ClosedRange<UInt64> {
+            try cluster.damage("torn", at: process, isLastWrite: true)
+        }
         cluster.run([1, 2])
         #expect(!cluster.hasLeader)
         cluster.run([1, 2, 3])
@@ -167,7 +171,8 @@ extension Entry {
         try repair.absorb(.accepted(.init(ballot: old, first: Slot(1), entries: [.noop], chosenUpTo: .zero)))
         try repair.absorb(.promised(new))
         repair.noteGap(records: 1, bytes: 80, wasFsynced: true)
-        try repair.absorb(.accepted(.init(ballot: new, first: Slot(2), entries: [.noop], chosenUpTo: Slot(1))))
+        try repair.absorb(
+            .accepted(.init(ballot: new, first: Slot(2), entries: [.noop], chosenUpTo: Slot(1))))
         try repair.absorb(.chosen(upTo: Slot(2)))
         var state = ReplicaDurableState(bootstrap: voters)
         if case .replace(let records) = repair.finish(process: ProcessID(2), incarnationFloor: 0) {
@@ -182,7 +187,8 @@ extension Entry {
     @Test("a member does not start if its latest promise may be lost, or if it has no peer")
     func refusals() throws {
         func verdict(voters: UInt64, records: Int, wasFsynced: Bool) throws -> LogRepair.Verdict {
-            var repair = LogRepair(storedUpTo: .zero, Configuration(voters: (1...voters).map { ProcessID($0) }))
+            var repair = LogRepair(
+                storedUpTo: .zero, Configuration(voters: (1...voters).map { ProcessID($0) }))
             try repair.absorb(.promised(Ballot(round: 1, process: ProcessID(1))))
             repair.noteGap(records: records, bytes: 200, wasFsynced: wasFsynced)
             return repair.finish(process: ProcessID(1), incarnationFloor: 0)

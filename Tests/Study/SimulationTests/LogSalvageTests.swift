@@ -60,7 +60,9 @@ import Testing
         return copy
     }
 
-    private func expectNothingForgotten(_ found: ReplicaDurableState, of whole: ReplicaDurableState, _ place: Int) {
+    private func expectNothingForgotten(
+        _ found: ReplicaDurableState, of whole: ReplicaDurableState, _ place: Int
+    ) {
         #expect(found.acceptor.promised == whole.acceptor.promised, "byte \(place)")
         #expect(found.incarnation >= whole.incarnation, "byte \(place)")
         let (log, original) = (found.acceptor.accepted, whole.acceptor.accepted)
@@ -75,7 +77,8 @@ import Testing
         }
     }
 
-    @Test("after any flipped bit the promise is known, and a lost vote is reported", arguments: [true, false])
+    @Test(
+        "after any flipped bit the promise is known, and a lost vote is reported", arguments: [true, false])
     func everyByte(endsWithPromise: Bool) throws {
         let files = try written(
             endingWith: endsWithPromise ? .promised(Self.ballots[2]) : accepted(5, at: Self.ballots[1]))

@@ -259,7 +259,8 @@ final class PeerConnection: @unchecked Sendable {
         route.url?.description ?? "the address of its reverse connection"
     }
 
-    func onWelcome(_ channel: any Channel, by route: PeerRoute, _ commands: CommandVersions, version: UInt16) {
+    func onWelcome(_ channel: any Channel, by route: PeerRoute, _ commands: CommandVersions, version: UInt16)
+    {
         attempts -= 1
         guard !isClosed, self.channel == nil else {
             channel.close(promise: nil)

@@ -31,7 +31,8 @@ struct RecoveredLog {
         }
     }
 
-    private init(_ directory: String, _ options: WriteAheadLog.Options, _ stored: ReplicaDurableState) throws {
+    private init(_ directory: String, _ options: WriteAheadLog.Options, _ stored: ReplicaDurableState) throws
+    {
         var durable: ReplicaDurableState = stored
         var segments: LogSegments = LogSegments()
         var markers: LogMarkers = LogMarkers()

@@ -226,7 +226,8 @@ final class ReplicaThread {
         watch(.beat)
         measureLinks()
         instruments.logRepair.update(
-            isRepairing: member.replica.isRepairingLog, hasLeader: member.replica.leader != nil, at: now, report)
+            isRepairing: member.replica.isRepairingLog, hasLeader: member.replica.leader != nil, at: now,
+            report)
         publishState()
     }
 

@@ -36,10 +36,12 @@ enum MetricNames {
         "wal_written_bytes_total": .init(
             "etcd_disk_wal_write_bytes_total", "Number of bytes of records written to the WAL."),
         "wal_repairs_total": .init(
-            "synod_wal_repairs_total", "Number of WAL repairs that this member has completed since it started."),
+            "synod_wal_repairs_total",
+            "Number of WAL repairs that this member has completed since it started."),
         "wal_repair_pending": .init(
             "synod_wal_repair_pending",
-            "Whether this member is repairing its WAL and may lack writes that it acknowledged (1) or not (0)."),
+            "Whether this member is repairing its WAL and may lack writes that it acknowledged (1) or not (0)."
+        ),
         "store_commit_seconds": .init(
             "etcd_disk_backend_commit_duration_seconds",
             "Time to apply a batch of log entries and commit it to the store, in seconds."),

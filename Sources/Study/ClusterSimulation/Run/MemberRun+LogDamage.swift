@@ -92,7 +92,8 @@ extension MemberRun {
         guard !lost.isEmpty, !configuration.isPhase1Quorum(voting.filter { !needsLogRepair($0) }) else {
             return false
         }
-        return voting.count < configuration.voters.count || lost.count > 1 && lost.contains { $0.upTo > .zero }
+        return voting.count < configuration.voters.count
+            || lost.count > 1 && lost.contains { $0.upTo > .zero }
     }
 }
 
