@@ -106,7 +106,7 @@ import Testing
         let path = try #require(files.paths.first { $0.hasSuffix("2.wal") && !$0.contains("spare") })
         let last = try #require(files.bytes(of: path)?.lastIndex { $0 != 0 })
         var interruptions = 0
-        for operations in 0..<30 {
+        for operations in 0..<100 {
             let copy = flip(last, of: path, in: files)
             copy.stop(afterOperations: operations)
             if (try? recover(copy)) == nil { interruptions += 1 }
@@ -115,6 +115,6 @@ import Testing
             #expect(found.lostVotes?.includesLastWrite == true)
             expectNothingForgotten(found, of: whole, operations)
         }
-        #expect((5..<30).contains(interruptions))
+        #expect((5..<100).contains(interruptions))
     }
 }

@@ -48,7 +48,7 @@ extension MemberRun {
 
     /// The machine starts, and loses power at some point of replacing its WAL.
     private mutating func interruptRepair(of process: ProcessID, _ files: SimulatedFiles) {
-        files.stop(afterOperations: random.index(16))
+        files.stop(afterOperations: random.index(64))
         if (try? SimulatedLog<Never>.recover(files, settings(of: process))) == nil {
             statistics.note(.logRepairInterrupted)
         }
