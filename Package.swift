@@ -136,7 +136,7 @@ let floors: [Floor] = [
     Floor(level: 4, name: "DNS", in: .network),
     Floor(
         level: 4, name: "LMDBStore", in: .cluster,
-        uses: ["Automata", "Coordination", "LayeredStore", "CLMDB", "CLinux"]),
+        uses: ["Automata", "Coordination", "LayeredStore", "CLMDB", "CLinux", "CXXHash"]),
     Floor(
         level: 4, name: "GRPC", in: .network, uses: ["CNghttp2", "CZlib", "Listening"],
         external: [nio, nioPosix, nioHTTP1]),
@@ -567,6 +567,7 @@ let systemLibraries: [Target] = [
     .systemLibrary(
         name: "CZlib", path: "Sources/System/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CYaml", path: "Sources/System/CYaml", providers: [.apt(["libyaml-dev"])]),
+    .systemLibrary(name: "CXXHash", path: "Sources/System/CXXHash", providers: [.apt(["libxxhash-dev"])]),
     .systemLibrary(name: "CResolver", path: "Sources/System/CResolver"),
     .target(
         name: "CJemalloc", path: "Sources/System/CJemalloc", linkerSettings: [.linkedLibrary("jemalloc")]),

@@ -13,6 +13,8 @@ final class Environment: @unchecked Sendable {
     let descriptor: Int32
     let pageBytes: Int
     let pointFile: PointFile
+    let integrity: StoreIntegrity
+    private let faults: MemoryFaults.Registration?
     private let pool = Mutex<[ReadView]>([])
 
     private static let dataBytesInMemory = 1 << 40
@@ -21,41 +23,66 @@ final class Environment: @unchecked Sendable {
     /// A line of the cache for each reader, and a page for the head.
     private static let lockFileBytes = Int(readers) * 64 + 4096
     static let longName = "long"
+    /// The tables in order, then the table of long keys.
+    static let treeNames: [String] = names.map(\.name)
+    static let longTree: Int = StoreTable.allCases.count
 
     /// Opens the store in `directory` at its point, which is to be held before anything is written.
     init(_ directory: String, _ options: LMDBStore.Options) throws {
         pointFile = try PointFile(in: directory, create: false)
         if options.synchronises { try pointFile.settle(options.sync) }
         let data = "\(directory)/\(StoreDirectory.dataName)"
-        guard let point = pointFile.point else {
-            throw StoreError(.damaged, "\(directory)/\(PointFile.name) is damaged: \(Self.whatToDo)")
+        guard var point = pointFile.point else {
+            throw StoreError(.damaged, "\(directory)/\(PointFile.name) is damaged")
         }
+        if options.ignoresChecksums { point.digest = nil }
         try Self.restore(point, in: data)
-        handle = try Self.open(data, mapBytes: options.mapBytes)
-        var databases: [MDB_dbi?] = []
+        let handle: OpaquePointer = try Self.open(data, mapBytes: options.mapBytes)
+        var information: MDB_envinfo = MDB_envinfo()
+        mdb_env_info(handle, &information)
+        let opened: (integrity: StoreIntegrity, databases: [MDB_dbi?])
         do {
-            databases = try Self.openDatabases(handle)
+            opened = try Self.verify(point, in: handle, path: data, mapBytes: information.me_mapsize)
         } catch {
             mdb_env_close(handle)
             throw error
         }
-        tables = databases.dropLast().compactMap { $0 }
-        long = databases[databases.count - 1]!
-        var file: Int32 = -1
-        mdb_env_get_fd(handle, &file)
-        descriptor = file
+        self.handle = handle
+        tables = opened.databases.dropLast().compactMap { $0 }
+        long = opened.databases[opened.databases.count - 1]!
+        integrity = opened.integrity
+        descriptor = opened.integrity.descriptor
         pageBytes = point.meta.pageBytes
+        faults = MemoryFaults.register(
+            opened.integrity.mapped.start, length: information.me_mapsize, path: data)
+        mdb_env_set_assert(handle) { _, _ in MemoryFaults.exitIfInStore(0) }
     }
 
     deinit {
         pool.withLock { $0.removeAll() }
+        faults?.release()
         mdb_env_close(handle)
     }
 
-    /// An older copy would do harm, since the log beside it has gone on.
-    static let whatToDo =
-        "restore the data directory as it was when the member last stopped, or replace the member. "
-        + "See \"A lost disk\" in docs/operations/README.md"
+    /// Verifies all pages, and only then lets LMDB look for the tables in them.
+    private static func verify(
+        _ point: DurablePoint, in handle: OpaquePointer, path: String, mapBytes: Int
+    ) throws -> (integrity: StoreIntegrity, databases: [MDB_dbi?]) {
+        var file: Int32 = -1
+        mdb_env_get_fd(handle, &file)
+        let checksums: PageChecksums = try PageChecksums(pageBytes: point.meta.pageBytes, mapBytes: mapBytes)
+        let (index, snapshot): (PageIndex, TreeSnapshot) = try StoreIntegrity.verify(
+            point, path: path, descriptor: file, checksums: checksums)
+        let databases: [MDB_dbi?] = try openDatabases(handle)
+        let mapped: MappedPages? = try inTransaction(handle, MDB_RDONLY) {
+            MappedPages(in: $0, pageBytes: checksums.pageBytes, lastPage: snapshot.lastPage)
+        }
+        guard let mapped else { throw StoreError(.failed, "cannot locate the memory map of \(path)") }
+        let integrity: StoreIntegrity = StoreIntegrity(
+            path: path, descriptor: file, checksums: checksums, mapped: mapped, index: index,
+            snapshot: snapshot)
+        return (integrity, databases)
+    }
 
     /// Makes an empty store in `directory`, durable unless told otherwise.
     static func create(in directory: String, _ options: LMDBStore.Options) throws {
@@ -85,8 +112,12 @@ final class Environment: @unchecked Sendable {
         guard let meta = metas.max(by: { $0.transaction < $1.transaction }) else {
             throw StoreError(.damaged, "\(data) has no meta page")
         }
+        let checksums: PageChecksums = try PageChecksums(
+            pageBytes: pageBytes, mapBytes: Int(meta.lastPage + 1) * pageBytes)
+        var index: PageIndex = PageIndex(path: data, descriptor: file, checksums: checksums)
+        let digest: UInt64 = try index.advance(to: meta).digest
         try PointFile(in: directory, create: true)
-            .write(meta, dataBytes: try Self.dataBytes(file, meta), options)
+            .write(meta, dataBytes: try Self.dataBytes(file, meta), digest: digest, options)
     }
 
     /// The library maps its table of readers from a file with holes, and on a full disk the first write to a hole ends
@@ -108,6 +139,8 @@ final class Environment: @unchecked Sendable {
 
     private static func open(_ data: String, mapBytes: Int?) throws -> OpaquePointer {
         try makeLockFile(data + "-lock")
+        // LMDB keeps the file open. Without a name, nothing else can change the table of readers in it.
+        defer { unlink(data + "-lock") }
         // Address space costs nothing, so there is plenty, unless the process may not have it.
         var size = mapBytes ?? dataBytesInMemory
         while true {
@@ -142,7 +175,7 @@ final class Environment: @unchecked Sendable {
                 let code = mdb_dbi_open(transaction, name, 0, &database)
                 if code == MDB_NOTFOUND {
                     if mayLack { return nil }
-                    throw StoreError(.damaged, "the table \(name) is missing: \(whatToDo)")
+                    throw StoreError(.damaged, "the table \(name) is missing")
                 }
                 try check(code, "opening the table \(name)")
                 return database
@@ -182,7 +215,48 @@ final class Environment: @unchecked Sendable {
     }
 
     func makeLaterTables() throws {
-        if tables.count < StoreTable.allCases.count { tables = try Self.makeDatabases(handle).dropLast() }
+        guard tables.count < StoreTable.allCases.count else { return }
+        tables = try Self.makeDatabases(handle).dropLast()
+        try publishCommit()
+    }
+
+    // MARK: Writing
+
+    /// Runs a write transaction. LMDB trusts the meta page, so that is verified first.
+    func write(_ body: () throws -> Void) throws {
+        do {
+            let latest: MetaPage = try integrity.readable().meta
+            // The first eight bytes are the page number, which a restart does not preserve.
+            guard try meta(of: latest.transaction).content.dropFirst(8) == latest.content.dropFirst(8) else {
+                throw StoreError(checksumOf: Int(latest.transaction % 2), in: integrity.path)
+            }
+            if let faults { try faults.whileWriting(body) } else { try body() }
+        } catch let error as StoreError where error.code == .damaged {
+            throw integrity.record(error)
+        }
+    }
+
+    /// Gives the pages of the commit that has just ended their checksums, and shows it to readers.
+    func publishCommit() throws {
+        do {
+            let view: ReadView = try takeView()
+            defer { giveBack(view) }
+            // LMDB does not count a transaction that changed nothing.
+            guard view.number != integrity.latest.meta.transaction else { return }
+            try integrity.publish(try meta(of: view.number))
+        } catch let error as StoreError {
+            // A second commit could reuse pages that readers of the published one still need.
+            throw integrity.record(error)
+        }
+    }
+
+    private func meta(of transaction: UInt64) throws -> MetaPage {
+        let page: Int = Int(transaction % 2)
+        let bytes: [UInt8]? = try? Self.read(descriptor, MetaPage.bytes, at: page * pageBytes, integrity.path)
+        guard let meta = bytes.flatMap({ MetaPage($0) }), meta.transaction == transaction else {
+            throw StoreError(checksumOf: page, in: integrity.path)
+        }
+        return meta
     }
 
     // MARK: Views
@@ -198,12 +272,6 @@ final class Environment: @unchecked Sendable {
         pool.withLock { $0.append(view) }
     }
 
-    func mappedPages() -> MappedPages? {
-        guard let view = try? takeView() else { return nil }
-        defer { giveBack(view) }
-        return MappedPages(of: view)
-    }
-
     // MARK: The point
 
     /// Makes the file be as it was at the point.
@@ -214,14 +282,7 @@ final class Environment: @unchecked Sendable {
         var status = stat()
         guard fstat(file, &status) == 0 else { throw StoreError(system: "reading", data) }
         guard UInt64(status.st_size) >= point.dataBytes, point.meta.pageBytes == getpagesize() else {
-            throw StoreError(.damaged, "\(data) is truncated: \(whatToDo)")
-        }
-        // The library takes a page for what it should be, and would look for rows anywhere.
-        for root in point.meta.roots {
-            let header = try read(file, 16, at: Int(root) * point.meta.pageBytes, data)
-            guard root <= point.meta.lastPage, point.meta.canBegin(root, with: header) else {
-                throw StoreError(.damaged, "\(data) is damaged: \(whatToDo)")
-            }
+            throw StoreError(.damaged, "\(data) is truncated")
         }
         for page in [UInt64(0), 1] {
             let bytes = point.meta.asPage(page)
@@ -247,13 +308,8 @@ final class Environment: @unchecked Sendable {
     func holdLatest() throws -> HeldView {
         let view = try takeView()
         do {
-            let offset = Int(view.number % 2) * pageBytes
-            let bytes = try Self.read(descriptor, MetaPage.bytes, at: offset, StoreDirectory.dataName)
-            guard let meta = MetaPage(bytes), meta.transaction == view.number else {
-                throw StoreError(
-                    .damaged, "the meta page of transaction \(view.number) is not at the expected position")
-            }
-            return HeldView(self, view, meta, dataBytes: try Self.dataBytes(descriptor, meta))
+            let snapshot: TreeSnapshot = try integrity.readable()
+            return HeldView(self, view, snapshot, dataBytes: try Self.dataBytes(descriptor, snapshot.meta))
         } catch {
             giveBack(view)
             throw error
@@ -284,26 +340,12 @@ final class Environment: @unchecked Sendable {
     // MARK: Size
 
     /// Bytes up to the last page in use.
-    var usedBytes: Int {
-        var information = MDB_envinfo()
-        mdb_env_info(handle, &information)
-        return (information.me_last_pgno + 1) * pageBytes
-    }
+    var usedBytes: Int { (integrity.latest.lastPage + 1) * pageBytes }
 
-    func size() throws -> DataFileSize {
-        let view = try takeView()
-        defer { giveBack(view) }
-        var pages = 2
-        // 0 is the list of free pages, 1 the list of tables.
-        for database in [0, 1] + tables + [long] {
-            var statistics = MDB_stat()
-            try check(mdb_stat(view.transaction, database, &statistics), "measuring the store")
-            pages +=
-                statistics.ms_branch_pages + statistics.ms_leaf_pages + statistics.ms_overflow_pages
-        }
+    func size() -> DataFileSize {
         var size = DataFileSize()
         (size.file, size.point) = (usedBytes, Int(pointFile.dataBytes.load(ordering: .relaxed)))
-        size.inUse = pages * pageBytes
+        size.inUse = (2 + integrity.latest.pagesInUse) * pageBytes
         return size
     }
 }

@@ -11,8 +11,10 @@ extension StoreError {
             self.init(.full, "\(call): the disk is full")
         case MDB_MAP_FULL:
             self.init(.full, "\(call): the store has reached the size limit of its memory map")
-        case MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_INVALID, MDB_VERSION_MISMATCH:
-            self.init(.damaged, "\(call): \(String(cString: mdb_strerror(code))): \(Environment.whatToDo)")
+        case MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_INVALID, MDB_VERSION_MISMATCH, MDB_MAP_RESIZED,
+            MDB_CURSOR_FULL,
+            MDB_PAGE_FULL:
+            self.init(.damaged, "\(call): \(String(cString: mdb_strerror(code)))")
         default:
             let advice = String(cString: linux_advice(code))
             self.init(.failed, "\(call): \(String(cString: mdb_strerror(code)))\(advice)")
@@ -22,7 +24,7 @@ extension StoreError {
     /// What the operating system answered to a call on the file `path`.
     init(system call: String, _ path: String, code: Int32 = errno) {
         if code == ENOENT {
-            self.init(.damaged, "\(path) is missing: \(Environment.whatToDo)")
+            self.init(.damaged, "\(path) is missing")
             return
         }
         let isFull = code == ENOSPC || code == EDQUOT || code == EFBIG

@@ -7,23 +7,14 @@ import Synchronization
 final class LMDBFile: DataFile {
     let environment: Environment
     private let options: LMDBStore.Options
-    private let mapped: MappedPages?
     /// Held while a transaction is committed, and by others for a few microseconds.
     private let reserve: Mutex<SpaceReserve>
     private let lowMark = Atomic<Bool>(false)
     private let used: Atomic<Int>
-    private let measured = Mutex<Measurement>(Measurement())
-    private let changes = Atomic<UInt64>(1)
-
-    private struct Measurement {
-        var changes: UInt64 = 0
-        var size = DataFileSize()
-    }
 
     init(_ environment: Environment, _ options: LMDBStore.Options) {
         self.environment = environment
         self.options = options
-        mapped = environment.mappedPages()
         var reserve = SpaceReserve(descriptor: environment.descriptor)
         reserve.keep(behind: environment.usedBytes)
         lowMark.store(reserve.isLow, ordering: .relaxed)
@@ -34,6 +25,10 @@ final class LMDBFile: DataFile {
     func makeView() -> any DataFileView { ReadView(environment) }
 
     func write(_ body: (any DataFileTransaction) throws -> Void) throws {
+        try environment.write { try commit(body) }
+    }
+
+    private func commit(_ body: (any DataFileTransaction) throws -> Void) throws {
         let transaction = WriteTransaction(environment)
         try transaction.begin()
         do { try body(transaction) } catch {
@@ -48,8 +43,8 @@ final class LMDBFile: DataFile {
                 guard reserve.foundNoRoom(behind: environment.usedBytes) else { throw error }
                 throw StoreError(.full, "\(error.message): the disk is full")
             }
+            try environment.publishCommit()
         }
-        changes.add(1, ordering: .releasing)
     }
 
     func writeBack() throws {
@@ -66,9 +61,10 @@ final class LMDBFile: DataFile {
 
     func makePoint(_ state: any HeldState) throws {
         guard let view = state as? HeldView else { preconditionFailure("a state of another file: \(state)") }
-        try environment.pointFile.write(view.meta, dataBytes: view.dataBytes, options)
-        mapped?.unmap(usedBytes: usedBytes)
-        changes.add(1, ordering: .releasing)
+        if let damage = environment.integrity.damage { throw damage }
+        try environment.pointFile.write(
+            view.snapshot.meta, dataBytes: view.dataBytes, digest: view.snapshot.digest, options)
+        environment.integrity.mapped.unmap(usedBytes: usedBytes)
     }
 
     // MARK: Room
@@ -99,13 +95,5 @@ final class LMDBFile: DataFile {
         }
     }
 
-    var size: DataFileSize {
-        let now = changes.load(ordering: .acquiring)
-        return measured.withLock { measured in
-            if measured.changes != now, let size = try? environment.size() {
-                measured = Measurement(changes: now, size: size)
-            }
-            return measured.size
-        }
-    }
+    var size: DataFileSize { environment.size() }
 }

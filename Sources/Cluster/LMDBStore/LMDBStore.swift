@@ -5,8 +5,7 @@ import LayeredStore
 
 /// Layered stores whose data file is LMDB's, a memory-mapped B+tree.
 ///
-/// Memory-mapped files tell of unreadable sectors by a signal that ends the process; the bytes of the data
-/// file have no checksums.
+/// LMDB has no checksums. `StoreIntegrity` keeps one for each page, and every read verifies the pages that it uses.
 public enum LMDBStore {
     public struct Options: Sendable {
         /// Off only for tests and `--unsafe-no-fsync`.
@@ -18,6 +17,8 @@ public enum LMDBStore {
         public var writeBack: @Sendable (_ descriptor: Int32) -> Int32 = { linux_write_back($0) }
         /// How large the data file may become. nil: as large as the process has addresses for, up to 1 TiB.
         public var mapBytes: Int?
+        /// Opens a store that does not match the checksum of its last flush, to salvage its data.
+        package var ignoresChecksums: Bool = false
         public var layers = LayeredStore.Options()
         public init() {}
     }

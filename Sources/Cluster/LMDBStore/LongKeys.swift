@@ -51,17 +51,20 @@ struct LongKeys {
 
     private func database(_ namespace: UInt64?) -> MDB_dbi { namespace == nil ? table : long }
 
-    func value(of key: UnsafeRawBufferPointer) throws -> UnsafeRawBufferPointer? {
+    /// `entry` looks a stored key up, in the table itself or in the table of long keys.
+    static func value(
+        of key: UnsafeRawBufferPointer,
+        entry: (_ raw: UnsafeRawBufferPointer, _ isInTable: Bool) throws -> UnsafeRawBufferPointer?
+    ) throws -> UnsafeRawBufferPointer? {
         var namespace: UInt64?
         var rest = key
         while true {
-            var value = MDB_val()
-            let isThere = try Self.withRaw(namespace, rest) {
-                try found(mdb_get(transaction, database(namespace), &$0, &value), "reading a long key")
+            let isInTable: Bool = namespace == nil
+            guard let value = try withRaw(namespace, rest, { try entry($0.bytes, isInTable) }) else {
+                return nil
             }
-            guard isThere else { return nil }
-            guard Self.isLong(rest) else { return value.bytes }
-            namespace = try value.namespace()
+            guard isLong(rest) else { return value }
+            namespace = try MDB_val(value).namespace()
             rest = Self.rest(rest)
         }
     }

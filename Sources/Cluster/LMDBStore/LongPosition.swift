@@ -4,8 +4,8 @@ import Glibc
 
 /// Where a cursor stands among long keys: the namespaces that led there, outermost first, and the whole key.
 final class LongPosition {
-    /// A cursor on the table of long keys; the owner opens, renews and closes it.
-    var cursor: OpaquePointer?
+    /// A cursor on the table of long keys; the owner renews it.
+    var cursor: EntryCursor = EntryCursor()
     private(set) var value = MDB_val()
     private var namespaces: [UInt64] = []
     private var memory = UnsafeMutableRawBufferPointer.allocate(byteCount: 2048, alignment: 8)
@@ -42,7 +42,7 @@ final class LongPosition {
             let isExact = try LongKeys.withRaw(namespace, rest) { wanted -> Bool? in
                 entry = wanted
                 guard
-                    try found(mdb_cursor_get(cursor, &entry, &stored, MDB_SET_RANGE), "seeking a long key"),
+                    try found(cursor.get(&entry, &stored, MDB_SET_RANGE), "seeking a long key"),
                     LongKeys.belongs(entry, to: namespace)
                 else { return nil }
                 return entry.mv_size == wanted.mv_size
@@ -68,7 +68,7 @@ final class LongPosition {
             var entry = MDB_val()
             var stored = MDB_val()
             let isThere = try found(
-                mdb_cursor_get(cursor, &entry, &stored, direction == .forward ? MDB_NEXT : MDB_PREV),
+                cursor.get(&entry, &stored, direction == .forward ? MDB_NEXT : MDB_PREV),
                 "moving among long keys")
             if isThere, LongKeys.belongs(entry, to: namespaces[namespaces.count - 1]) {
                 try settleOrDescend(entry, stored, direction)
@@ -89,7 +89,7 @@ final class LongPosition {
             lead[LongKeys.chunkBytes] = 0
             try LongKeys.withRaw(namespace, UnsafeRawBufferPointer(lead)) { raw in
                 var stored = MDB_val()
-                try check(mdb_cursor_get(cursor, &raw, &stored, MDB_SET_KEY), "returning to a long key")
+                try check(cursor.get(&raw, &stored, MDB_SET_KEY), "returning to a long key")
             }
         }
         return true
@@ -111,10 +111,10 @@ final class LongPosition {
             var entry = MDB_val(mv_size: 8, mv_data: number.baseAddress)
             var stored = MDB_val()
             var isThere = try found(
-                mdb_cursor_get(cursor, &entry, &stored, MDB_SET_RANGE), "seeking a long key")
+                cursor.get(&entry, &stored, MDB_SET_RANGE), "seeking a long key")
             if direction == .backward {
                 isThere = try found(
-                    mdb_cursor_get(cursor, &entry, &stored, isThere ? MDB_PREV : MDB_LAST),
+                    cursor.get(&entry, &stored, isThere ? MDB_PREV : MDB_LAST),
                     "seeking a long key")
             }
             guard isThere, LongKeys.belongs(entry, to: namespace) else {

@@ -7,7 +7,7 @@ import Glibc
 /// size would grow to that of the file, with pages that no read needs any more. Unmapped pages stay in the
 /// system's cache.
 struct MappedPages: @unchecked Sendable {
-    private let start: UnsafeMutableRawPointer
+    let start: UnsafeMutableRawPointer
 
     /// A larger file stays mapped: a point moves less of it, and requests would map the rest again.
     private static let mostBytes = 256 << 20
@@ -15,17 +15,16 @@ struct MappedPages: @unchecked Sendable {
 
     /// The library does not tell where it has mapped the file, but each page begins with its own number.
     /// Nil if that does not lead to a meta page.
-    init?(of view: ReadView) {
-        let pageBytes = view.environment.pageBytes
+    init?(in transaction: OpaquePointer?, pageBytes: Int, lastPage: Int) {
         var stored = MDB_val()
         let code = Array(Environment.longName.utf8).withUnsafeBytes { name in
             var key = MDB_val(name)
-            return mdb_get(view.transaction, Self.listOfTables, &key, &stored)
+            return mdb_get(transaction, Self.listOfTables, &key, &stored)
         }
         guard code == MDB_SUCCESS, let value = stored.mv_data else { return nil }
         let page = value - Int(bitPattern: value) % pageBytes
         let number = page.load(as: Int.self)
-        guard (2..<view.environment.usedBytes / pageBytes).contains(number) else { return nil }
+        guard (2..<lastPage + 1).contains(number) else { return nil }
         start = page - number * pageBytes
         guard MetaPage(Array(UnsafeRawBufferPointer(start: start, count: MetaPage.bytes))) != nil else {
             return nil
@@ -34,6 +33,8 @@ struct MappedPages: @unchecked Sendable {
 
     /// Readers may go on meanwhile: the system maps a page again when it is read.
     func unmap(usedBytes: Int) {
-        if usedBytes <= Self.mostBytes { madvise(start, usedBytes, MADV_DONTNEED) }
+        if usedBytes <= Self.mostBytes { unmapAll(usedBytes: usedBytes) }
     }
+
+    func unmapAll(usedBytes: Int) { madvise(start, usedBytes, MADV_DONTNEED) }
 }

@@ -17,6 +17,8 @@ import Synchronization
 ///     16   8    how many points were written before
 ///     24   8    bytes that the data file must have
 ///     32   152  meta page
+///     184  8    1 if a digest follows; releases before 0.4 write zeros here and ignore both fields
+///     192  8    digest of the pages in use (`PageChecksums`)
 ///     4092 4    check of everything before
 struct DurablePoint: Hashable {
     static let slotBytes = 4096
@@ -26,8 +28,10 @@ struct DurablePoint: Hashable {
     var sequence: UInt64
     var dataBytes: UInt64
     var meta: MetaPage
+    var digest: UInt64?
 
-    init(sequence: UInt64, dataBytes: UInt64, meta: MetaPage) {
+    init(sequence: UInt64, dataBytes: UInt64, meta: MetaPage, digest: UInt64?) {
+        self.digest = digest
         self.sequence = sequence
         self.dataBytes = dataBytes
         self.meta = meta
@@ -41,6 +45,10 @@ struct DurablePoint: Hashable {
             slot.storeBytes(of: sequence.littleEndian, toByteOffset: 16, as: UInt64.self)
             slot.storeBytes(of: dataBytes.littleEndian, toByteOffset: 24, as: UInt64.self)
             UnsafeMutableRawBufferPointer(rebasing: slot[32...]).copyBytes(from: meta.content)
+            if let digest {
+                slot.storeBytes(of: UInt64(1).littleEndian, toByteOffset: 184, as: UInt64.self)
+                slot.storeBytes(of: digest.littleEndian, toByteOffset: 192, as: UInt64.self)
+            }
             let check = CRC32C.check(UnsafeRawBufferPointer(rebasing: slot[..<(Self.slotBytes - 4)]))
             slot.storeBytes(of: check.littleEndian, toByteOffset: Self.slotBytes - 4, as: UInt32.self)
         }
@@ -62,6 +70,10 @@ struct DurablePoint: Hashable {
         }
         guard let fields, let meta = MetaPage(slot.dropFirst(32)) else { return nil }
         (sequence, dataBytes) = fields
+        digest = slot.withUnsafeBytes { slot -> UInt64? in
+            guard slot.load(fromByteOffset: 184, as: UInt64.self).littleEndian == 1 else { return nil }
+            return slot.load(fromByteOffset: 192, as: UInt64.self).littleEndian
+        }
         self.meta = meta
     }
 }
@@ -97,8 +109,9 @@ final class PointFile: @unchecked Sendable {
     deinit { if descriptor >= 0 { close(descriptor) } }
 
     /// Replaces the older slot; the data file must have been synced before.
-    func write(_ meta: MetaPage, dataBytes: UInt64, _ options: LMDBStore.Options) throws {
-        let next = DurablePoint(sequence: (point?.sequence ?? 0) + 1, dataBytes: dataBytes, meta: meta)
+    func write(_ meta: MetaPage, dataBytes: UInt64, digest: UInt64, _ options: LMDBStore.Options) throws {
+        let next = DurablePoint(
+            sequence: (point?.sequence ?? 0) + 1, dataBytes: dataBytes, meta: meta, digest: digest)
         // A new file gets both slots at once, so that no later write needs room on the disk.
         try write(
             point == nil ? next.encoded + next.encoded : next.encoded,

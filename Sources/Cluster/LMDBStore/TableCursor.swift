@@ -6,9 +6,8 @@ import LayeredStore
 final class TableCursor: DataFileCursor {
     /// The view outlives its cursors.
     private unowned(unsafe) let view: TableView
-    private let isWriting: Bool
     private let table: StoreTable
-    private var cursor: OpaquePointer?
+    private var cursor: EntryCursor = EntryCursor()
     private var raw = MDB_val()
     private var stored = MDB_val()
     /// Whether it stands on an entry of the table itself; if that leads on, `long` says where.
@@ -21,15 +20,7 @@ final class TableCursor: DataFileCursor {
 
     init(_ view: TableView, _ table: StoreTable) {
         self.view = view
-        isWriting = view.isWriting
         self.table = table
-    }
-
-    deinit {
-        // The library frees the cursors of a transaction that writes.
-        guard !isWriting else { return }
-        if let cursor { mdb_cursor_close(cursor) }
-        if let cursor = long?.cursor { mdb_cursor_close(cursor) }
     }
 
     var key: UnsafeRawBufferPointer {
@@ -49,7 +40,7 @@ final class TableCursor: DataFileCursor {
         try prepare()
         if LongKeys.isLong(key) { return try seekLong(key) }
         raw = MDB_val(key)
-        return try settle(mdb_cursor_get(cursor, &raw, &stored, MDB_SET_RANGE), .forward)
+        return try settle(cursor.get(&raw, &stored, MDB_SET_RANGE), .forward)
     }
 
     func seek(before key: UnsafeRawBufferPointer) throws -> Bool {
@@ -57,31 +48,31 @@ final class TableCursor: DataFileCursor {
         try prepare()
         if LongKeys.isLong(key) { return try seekLong(key) ? previous() : seekToLast() }
         raw = MDB_val(key)
-        let isThere = try found(mdb_cursor_get(cursor, &raw, &stored, MDB_SET_RANGE), "seeking")
+        let isThere = try found(cursor.get(&raw, &stored, MDB_SET_RANGE), "seeking")
         return try settle(
-            mdb_cursor_get(cursor, &raw, &stored, isThere ? MDB_PREV : MDB_LAST), .backward)
+            cursor.get(&raw, &stored, isThere ? MDB_PREV : MDB_LAST), .backward)
     }
 
     func seekToFirst() throws -> Bool {
         try prepare()
-        return try settle(mdb_cursor_get(cursor, &raw, &stored, MDB_FIRST), .forward)
+        return try settle(cursor.get(&raw, &stored, MDB_FIRST), .forward)
     }
 
     func seekToLast() throws -> Bool {
         try prepare()
-        return try settle(mdb_cursor_get(cursor, &raw, &stored, MDB_LAST), .backward)
+        return try settle(cursor.get(&raw, &stored, MDB_LAST), .backward)
     }
 
     func next() throws -> Bool {
         precondition(isStanding, "the cursor stands nowhere")
         if isLong, try long!.move(.forward) { return true }
-        return try settle(mdb_cursor_get(cursor, &raw, &stored, MDB_NEXT), .forward)
+        return try settle(cursor.get(&raw, &stored, MDB_NEXT), .forward)
     }
 
     func previous() throws -> Bool {
         precondition(isStanding, "the cursor stands nowhere")
         if isLong, try long!.move(.backward) { return true }
-        return try settle(mdb_cursor_get(cursor, &raw, &stored, MDB_PREV), .backward)
+        return try settle(cursor.get(&raw, &stored, MDB_PREV), .backward)
     }
 
     @inline(__always)
@@ -110,7 +101,7 @@ final class TableCursor: DataFileCursor {
         isLong = false
         let isExact = try LongKeys.withRaw(nil, key) { wanted -> Bool? in
             raw = wanted
-            guard try found(mdb_cursor_get(cursor, &raw, &stored, MDB_SET_RANGE), "seeking") else {
+            guard try found(cursor.get(&raw, &stored, MDB_SET_RANGE), "seeking") else {
                 return nil
             }
             return raw.bytes.elementsEqual(wanted.bytes)
@@ -121,7 +112,7 @@ final class TableCursor: DataFileCursor {
                 isLong = true
                 return stand(true)
             }
-            return try settle(mdb_cursor_get(cursor, &raw, &stored, MDB_NEXT), .forward)
+            return try settle(cursor.get(&raw, &stored, MDB_NEXT), .forward)
         }
         return try settle(MDB_SUCCESS, .forward)
     }
@@ -135,13 +126,7 @@ final class TableCursor: DataFileCursor {
     private func renew() throws {
         isStanding = false
         hasLongCursor = false
-        if let cursor, !isWriting {
-            try check(mdb_cursor_renew(view.transaction, cursor), "renewing a cursor")
-        } else {
-            cursor = nil
-            try check(
-                mdb_cursor_open(view.transaction, view.database(of: table), &cursor), "opening a cursor")
-        }
+        try cursor.renew(in: view, tree: Int(table.rawValue))
         period = view.period
     }
 
@@ -149,14 +134,7 @@ final class TableCursor: DataFileCursor {
         let position = long ?? LongPosition()
         long = position
         guard !hasLongCursor else { return position }
-        if let cursor = position.cursor, !isWriting {
-            try check(mdb_cursor_renew(view.transaction, cursor), "renewing a cursor")
-        } else {
-            position.cursor = nil
-            try check(
-                mdb_cursor_open(view.transaction, view.environment.long, &position.cursor),
-                "opening a cursor")
-        }
+        try position.cursor.renew(in: view, tree: Environment.longTree)
         hasLongCursor = true
         return position
     }

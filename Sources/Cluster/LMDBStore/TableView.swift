@@ -8,14 +8,15 @@ class TableView: OrderedReader {
     /// The environment outlives its views: whoever uses one holds the environment.
     unowned(unsafe) let environment: Environment
     var transaction: OpaquePointer?
-    final let isWriting: Bool
+    /// Nil in a write transaction.
+    final let pages: PageReader?
     final private(set) var period: UInt64 = 0
     private var shared: [TableCursor?]
     private var cursors: [[TableCursor]]
 
     init(_ environment: Environment, isWriting: Bool) {
         self.environment = environment
-        self.isWriting = isWriting
+        pages = isWriting ? nil : PageReader(environment.integrity)
         shared = Array(repeating: nil, count: StoreTable.allCases.count)
         cursors = Array(repeating: [], count: StoreTable.allCases.count)
     }
@@ -38,14 +39,21 @@ class TableView: OrderedReader {
     }
 
     final func value(of key: UnsafeRawBufferPointer, in table: StoreTable) throws -> UnsafeRawBufferPointer? {
-        if LongKeys.isLong(key) { return try longKeys(in: table).value(of: key) }
-        guard !key.isEmpty else { return nil }
+        guard LongKeys.isLong(key) else { return key.isEmpty ? nil : try entry(key, in: table) }
+        return try LongKeys.value(of: key) { raw, isInTable in try entry(raw, in: isInTable ? table : nil) }
+    }
+
+    /// The value that is stored under exactly this key. A nil `table` is the table of long keys.
+    @inline(__always)
+    private func entry(_ key: UnsafeRawBufferPointer, in table: StoreTable?) throws -> UnsafeRawBufferPointer?
+    {
+        if let pages {
+            return try pages.value(of: key, in: table.map { Int($0.rawValue) } ?? Environment.longTree)
+        }
         var raw = MDB_val(key)
         var value = MDB_val()
-        guard try found(mdb_get(transaction, database(of: table), &raw, &value), "reading") else {
-            return nil
-        }
-        return value.bytes
+        let database: MDB_dbi = table.map(database(of:)) ?? environment.long
+        return try found(mdb_get(transaction, database, &raw, &value), "reading") ? value.bytes : nil
     }
 
     final func cursor(in table: StoreTable) throws -> any OrderedCursor {
@@ -93,6 +101,19 @@ final class ReadView: TableView, DataFileView, @unchecked Sendable {
     var number: UInt64 { UInt64(mdb_txn_id(transaction)) }
 
     func begin() throws {
+        do {
+            try beginTransaction()
+        } catch let error as StoreError where error.code == .damaged {
+            throw environment.integrity.record(error)
+        }
+        do { try pages?.begin() } catch {
+            end()
+            throw error
+        }
+        startPeriod()
+    }
+
+    private func beginTransaction() throws {
         if hasTransaction {
             try check(mdb_txn_renew(transaction), "renewing a view")
         } else {
@@ -100,7 +121,6 @@ final class ReadView: TableView, DataFileView, @unchecked Sendable {
                 mdb_txn_begin(environment.handle, nil, UInt32(MDB_RDONLY), &transaction), "opening a view")
             hasTransaction = true
         }
-        startPeriod()
     }
 
     func end() { mdb_txn_reset(transaction) }
@@ -111,19 +131,19 @@ final class HeldView: HeldState, @unchecked Sendable {
     private let environment: Environment
     private let view: ReadView
     /// What leads to it in the file, and how much of that it needs.
-    let meta: MetaPage
+    let snapshot: TreeSnapshot
     let dataBytes: UInt64
 
-    init(_ environment: Environment, _ view: ReadView, _ meta: MetaPage, dataBytes: UInt64) {
+    init(_ environment: Environment, _ view: ReadView, _ snapshot: TreeSnapshot, dataBytes: UInt64) {
         self.environment = environment
         self.view = view
-        self.meta = meta
+        self.snapshot = snapshot
         self.dataBytes = dataBytes
     }
 
     deinit { environment.giveBack(view) }
 
-    var number: UInt64 { view.number }
+    var number: UInt64 { snapshot.meta.transaction }
 
     /// Who reads it is done; it is held on.
     func close() {}

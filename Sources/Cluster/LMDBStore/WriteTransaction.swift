@@ -10,16 +10,53 @@ final class WriteTransaction: TableView, DataFileTransaction {
     /// Stands at the row that was written last. Rows come in order, so the next is often found on the same page.
     private var writer: (table: StoreTable, cursor: OpaquePointer?)?
 
+    /// Verifies the pages that LMDB is about to search, because damaged ones could crash it.
+    private var committed: ReadView?
+    private var verifier: (table: StoreTable, cursor: TreeCursor, hasVerifiedEnd: Bool)?
+
+    /// The list of free pages can be long. The pages of it that a commit uses are verified afterwards in any case.
+    private static let listPagesToVerify: Int = 16
+
     init(_ environment: Environment) { super.init(environment, isWriting: true) }
 
     func begin() throws {
-        try check(mdb_txn_begin(environment.handle, nil, 0, &transaction), "beginning a transaction")
+        let view: ReadView = try environment.takeView()
+        committed = view
+        do {
+            for root in view.pages?.snapshot.meta.roots ?? [] {
+                var limit: Int = Self.listPagesToVerify
+                try view.pages?.verifyTree(below: Int(root), limit: &limit)
+            }
+            try check(mdb_txn_begin(environment.handle, nil, 0, &transaction), "beginning a transaction")
+        } catch {
+            endVerifying()
+            throw error
+        }
         startPeriod()
         // The library frees the cursors of a transaction that writes.
         writer = nil
     }
 
+    /// A nil `key` stands for the end of the table.
+    private func verifyPath(to key: UnsafeRawBufferPointer?, in table: StoreTable) throws {
+        if verifier?.table != table, let pages = committed?.pages {
+            verifier = (table, TreeCursor(pages, tree: Int(table.rawValue)), false)
+        }
+        if key == nil {
+            guard verifier?.hasVerifiedEnd == false else { return }
+            verifier?.hasVerifiedEnd = true
+        }
+        try verifier?.cursor.verifyPath(to: key)
+    }
+
+    private func endVerifying() {
+        verifier = nil
+        if let committed { environment.giveBack(committed) }
+        committed = nil
+    }
+
     func commit() throws {
+        endVerifying()
         defer { transaction = nil }
         let code = mdb_txn_commit(transaction)
         try check(code == EIO && isDiskFull ? ENOSPC : code, "committing")
@@ -32,6 +69,7 @@ final class WriteTransaction: TableView, DataFileTransaction {
     }
 
     func abort() {
+        endVerifying()
         mdb_txn_abort(transaction)
         transaction = nil
     }
@@ -50,6 +88,7 @@ final class WriteTransaction: TableView, DataFileTransaction {
     ) throws {
         precondition(!key.isEmpty, "a key is never empty")
         releaseCursors(of: table)
+        try verifyPath(to: flags == MDB_APPEND ? nil : key, in: table)
         if LongKeys.isLong(key) {
             changedBytes += environment.pageBytes + key.count + value.count
             return try longKeys(in: table).put(value, for: key)
@@ -68,6 +107,7 @@ final class WriteTransaction: TableView, DataFileTransaction {
     func remove(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws -> Bool {
         guard !key.isEmpty else { return false }
         releaseCursors(of: table)
+        try verifyPath(to: key, in: table)
         if LongKeys.isLong(key) {
             changedBytes += environment.pageBytes
             return try longKeys(in: table).remove(key)

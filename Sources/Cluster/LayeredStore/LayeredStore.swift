@@ -63,6 +63,8 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         views.withLock { $0.removeAll() }
     }
 
+    package var dataFile: any DataFile { file }
+
     // MARK: Reading
 
     public func read<R>(_ body: (any OrderedReader) throws -> R) throws -> R {

@@ -1,0 +1,96 @@
+import CLinux
+import Coordination
+import Glibc
+import LayeredStore
+import Synchronization
+
+/// The checksums of one open data file, the latest commit that they cover, and the first damage found in it.
+///
+/// Once damage is known, the file can no longer be read, written or flushed. The next start then finds the last
+/// flush as it was.
+package final class StoreIntegrity: @unchecked Sendable {
+    /// The path of the data file.
+    package let path: String
+    let descriptor: Int32
+    let checksums: PageChecksums
+    let mapped: MappedPages
+    private let index: Mutex<PageIndex>
+    private let state: Mutex<(snapshot: TreeSnapshot, damage: StoreError?)>
+
+    /// Reads every page in use, before LMDB does. Throws `.damaged` if they are not those of `point`. A point
+    /// that a release before 0.4 wrote has no digest, so only the structure of its trees can be checked.
+    static func verify(
+        _ point: DurablePoint, path: String, descriptor: Int32, checksums: PageChecksums
+    ) throws -> (index: PageIndex, snapshot: TreeSnapshot) {
+        var index: PageIndex = PageIndex(path: path, descriptor: descriptor, checksums: checksums)
+        let snapshot: TreeSnapshot = try index.advance(to: point.meta)
+        guard point.digest == nil || point.digest == snapshot.digest else {
+            throw StoreError(.damaged, "\(path) does not match the checksum of its last flush")
+        }
+        return (index, snapshot)
+    }
+
+    init(
+        path: String, descriptor: Int32, checksums: PageChecksums, mapped: MappedPages, index: PageIndex,
+        snapshot: TreeSnapshot
+    ) {
+        self.path = path
+        self.descriptor = descriptor
+        self.checksums = checksums
+        self.mapped = mapped
+        self.index = Mutex(index)
+        state = Mutex((snapshot, nil))
+    }
+
+    package var damage: StoreError? { state.withLock { $0.damage } }
+
+    /// The latest commit, for its size. Use `readable` to read its pages.
+    var latest: TreeSnapshot { state.withLock { $0.snapshot } }
+
+    /// The latest commit that has checksums. The caller must already have begun an LMDB read transaction, which
+    /// keeps the pages of that commit from being reused even if LMDB is one commit ahead.
+    func readable() throws -> TreeSnapshot {
+        try state.withLock { state in
+            if let damage = state.damage { throw damage }
+            return state.snapshot
+        }
+    }
+
+    /// Computes the checksums of the commit that LMDB has just written, and then shows it to readers.
+    func publish(_ meta: MetaPage) throws {
+        do {
+            try index.withLock { index in
+                let snapshot: TreeSnapshot = try index.advance(to: meta)
+                state.withLock { $0.snapshot = snapshot }
+            }
+        } catch {
+            throw record(error as? StoreError ?? StoreError(.failed, "\(error)"))
+        }
+    }
+
+    /// Those of `pages` that the latest commit uses. The caller must hold a read transaction, as for `readable`.
+    func pagesInUse(among pages: Range<Int>) throws -> [Int] {
+        let found: [Int] = index.withLock { index in pages.filter { index.pagesInUse.contains($0) } }
+        _ = try readable()
+        return found
+    }
+
+    /// Remembers the damage and returns the error to throw. It also empties the page cache of the file, so that
+    /// the next start verifies what the disk holds.
+    func record(_ error: StoreError) -> StoreError {
+        let (isFirst, usedPages): (Bool, Int) = state.withLock { state in
+            defer { state.damage = state.damage ?? error }
+            return (state.damage == nil, state.snapshot.lastPage + 1)
+        }
+        if isFirst {
+            mapped.unmapAll(usedBytes: usedPages * checksums.pageBytes)
+            linux_forget_pages(descriptor)
+        }
+        return error
+    }
+}
+
+extension LayeredStore {
+    /// Nil if the data file is not LMDB's.
+    package var integrity: StoreIntegrity? { (dataFile as? LMDBFile)?.environment.integrity }
+}
