@@ -5,6 +5,7 @@ import json
 import math
 import sys
 
+from .priority import use_idle_time_only
 from .results import Result, summary
 from .stages import LIMIT_SECONDS, LOGS, Run, Stage
 
@@ -30,6 +31,7 @@ def main() -> int:
     commands.add_parser("make", help="make a target").add_argument("target")
     stage = commands.add_parser("stage", help="run a command that runs tests")
     stage.add_argument("--limit", type=float, default=LIMIT_SECONDS, help="the time limit in seconds")
+    stage.add_argument("--idle", action="store_true", help="use only CPU time that other processes leave unused")
     stage.add_argument("name")
     stage.add_argument("command", nargs=argparse.REMAINDER)
     commands.add_parser("close", help="print the summary of all stages").add_argument("pytest_exit_code", type=int)
@@ -38,6 +40,8 @@ def main() -> int:
         print(f"=== making {options.target}", flush=True)
         return run(Stage(options.target, ("make", "--no-print-directory", options.target), math.inf, is_build=True))
     if options.verb == "stage":
+        if options.idle:
+            use_idle_time_only()
         return run(Stage(options.name, tuple(options.command), options.limit))
     return close(options.pytest_exit_code)
 
