@@ -33,8 +33,8 @@ DOCUMENTED = '[Ss]ee "A lost disk" in docs/operations'
 # By path and damage, the first that fits: what is found in the last line, or that it serves. A path is the one under the
 # data directory, "." the data directory itself.
 TABLE = [
-    # For LMDB and for people alone; they are made again.
-    (r".*/data.mdb-lock", "removed|unreadable|another's|emptied|garbage", SERVES),
+    # These are made again.
+    (r"peers", ".*", SERVES),
     (r"LOCK", "removed|emptied|garbage", SERVES),
     (r".*", "unreadable|another's", OWNER),
     (r".*", "a directory|a file", PLACE),
@@ -45,13 +45,8 @@ TABLE = [
     (r"members", "emptied|garbage", "delete only this file and start the member with its original --initial-. flags"),
     (r"identity", "removed", 'the file "identity" is missing from .*restore it unchanged'),
     (r"identity", "emptied|garbage", "identity is damaged"),
-    (r"current-store", "removed|emptied|garbage", "names the active store. Restore the file as it was"),
-    # The log that is there holds everything that the store held.
-    (r"store-1", "removed", SERVES),
-    (r"store-1", "empty", f"point is missing.*{DOCUMENTED}"),
-    # LMDB's pages have no checksums: what does not hang together is found by the read that needs it.
-    (r"store-1/data.mdb", "garbage", f"refuses: |{DOCUMENTED}"),
-    (r"store-1/.*", "removed|emptied|garbage", f"store-1/(data.mdb|point) .*{DOCUMENTED}"),
+    # The WAL holds everything that the store held. test_store_repair.py has the cases in which it does not.
+    (r"current-store|store-1|store-1/.*", "removed|empty|emptied|garbage", SERVES),
     (r"log|log/.*", "removed|empty", f"the WAL of .* is missing.*{DOCUMENTED}"),
     (r"log/.*", "emptied|garbage", f"the WAL is damaged.*{DOCUMENTED}"),
 ]

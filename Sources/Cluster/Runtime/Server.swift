@@ -15,6 +15,7 @@ import WriteAheadLog
 ///     log thread       writes and syncs the log                        (`LogThread`)
 ///     watch thread     every watcher                                   (`WatchThread`)
 ///     store thread     makes the store durable, and anew               (`StoreMaintenance`)
+///     scrub thread     verifies the store on the disk                  (`StoreScrubber`)
 ///     apply thread     batches that take long                          (`ApplyThread`)
 ///     backup thread    backups for commands on this machine            (`LocalBackups`)
 ///     event loops      the peers' connections                          (`PeerNetwork`)
@@ -34,12 +35,15 @@ public final class Server: CoordinationService, @unchecked Sendable {
     private let keeper: StoreMaintenance
     private let applyThread: ApplyThread
     private let logThread: LogThread
+    private let scrubber: StoreScrubber
+    private let integrityMetrics: IntegrityMetrics = IntegrityMetrics()
 
     private var hostThread: DedicatedThread?
     private var logDedicated: DedicatedThread?
     private var hubThread: DedicatedThread?
     private var keeperThread: DedicatedThread?
     private var applyDedicated: DedicatedThread?
+    private var scrubThread: DedicatedThread?
     private var backups: (socket: LocalBackups, thread: DedicatedThread)?
     private let isStopped = Mutex(false)
     private let lastPort = Atomic<UInt64>(0)
@@ -105,7 +109,15 @@ public final class Server: CoordinationService, @unchecked Sendable {
                 .badOptions,
                 "cannot listen for peers on \(url): https needs a peer certificate (see --peer-cert-file)")
         }
-        let directory = try DataDirectory.open(options.dataDirectory)
+        let repairs: Bool = options.waitDuringStoreRepair != nil
+        let directory = try DataDirectory.open(
+            options.dataDirectory,
+            correcting: repairs ? [DataDirectory.identityName, FirstMembers.fileName] : [])
+        for file in directory.correctedFiles {
+            report(
+                .warning, "corrected a damaged byte in \(file, as: "file") from its checksum. Check the disk")
+        }
+        integrityMetrics.repairs.add(directory.correctedFiles.count)
         self.directory = directory
         let logDirectory = options.logDirectory ?? directory.path(of: "log")
         let found = try DirectoryInventory(directory, logDirectory: logDirectory)
@@ -126,11 +138,19 @@ public final class Server: CoordinationService, @unchecked Sendable {
         }
         var ownFormation = try Server.claim(directory, identity, found)
 
-        let folders = try StoreFolders(directory, openStore: openStore)
+        let folders = try StoreFolders(directory, toleratesDamage: repairs, openStore: openStore)
+        let repair: StoreRepair = StoreRepair(
+            options: options, identity: identity, directory: directory, folders: folders,
+            fetcher: CheckpointFetcher(
+                options: options, identity: identity, formation: ownFormation, folders: folders, loop: loop,
+                instruments: instruments, report: report),
+            metrics: integrityMetrics, report: report)
         func recover(_ identity: Identity) throws -> HostRecovery {
-            try HostRecovery(
-                options: options, identity: identity, directory: directory, logDirectory: logDirectory,
-                folders: folders, ownFormation: ownFormation, report: report)
+            try repair.recovering {
+                try HostRecovery(
+                    options: options, identity: identity, directory: directory, logDirectory: logDirectory,
+                    folders: folders, ownFormation: ownFormation, report: report)
+            }
         }
         if try SoleSurvivor.isWanted(options.forcesNewCluster, in: directory, ownFormation) {
             ownFormation = try SoleSurvivor.beginAnew(
@@ -166,6 +186,11 @@ public final class Server: CoordinationService, @unchecked Sendable {
             log: recovery.log, markers: recovery.markers, host: inbox, network: network,
             instruments: instruments)
         if recovery.beginsLogRepair { instruments.logRepair.begin() }
+        scrubber = StoreScrubber(
+            store: store, interval: options.scrubInterval,
+            peers: KnownPeers(directory, own: identity.memberID),
+            board: board, host: inbox, metrics: integrityMetrics, report: report)
+        network.exporter = exporter
         do {
             try network.listen(on: listenURLs, limit: options.peerConnectionLimit)
         } catch {
@@ -227,6 +252,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         logDedicated = DedicatedThread(name: "synod-log") { log.value.run() }
         hubThread = DedicatedThread(name: "synod-watch") { hub.value.run() }
         hostThread = DedicatedThread(name: "synod-replica") { host.value.run() }
+        scrubThread = DedicatedThread(name: "synod-scrub") { [scrubber] in scrubber.run() }
         backups = LocalBackups(directory: directory.path).map { [store, families = options.families] socket in
             (socket, DedicatedThread(name: "synod-backup") { socket.run(store, families, report) })
         }
@@ -253,6 +279,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
         backups?.thread.join()
         inbox.send(.stop)
         hostThread?.join()
+        scrubber.stop()
+        scrubThread?.join()
         importer.stop()
         exporter.stop()
         logThread.stop()
@@ -271,6 +299,9 @@ public final class Server: CoordinationService, @unchecked Sendable {
         directory.close()
         try? ownLoops?.syncShutdownGracefully()
     }
+
+    /// Whether a checksum has found damage in the store, which the next start repairs. Ask before `stop`.
+    package var hasDamagedStore: Bool { store.checksumDamage != nil }
 
     /// How the cluster was formed, once that is known.
     var formation: Formation? { network.formation.known }
@@ -331,7 +362,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
 
     public var metrics: [ServiceMetric] {
         let member = board.current.member
-        return instruments.readings + [
+        return instruments.readings + integrityMetrics.readings + [
             ServiceMetric(name: "proposals_pending", value: .gauge(Double(member.pendingProposals))),
             ServiceMetric(name: "leases", value: .gauge(Double(member.leases))),
             ServiceMetric(name: "pending_events", value: .gauge(Double(feed.pendingEvents))),

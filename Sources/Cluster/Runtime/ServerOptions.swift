@@ -65,6 +65,11 @@ public struct ServerOptions: Sendable {
     public var comparisonInterval: TimeSpan? = nil
     /// The member has them do so once it has started.
     public var comparesAtStart = false
+    /// The time in which the whole store is read from the disk and verified. Nil turns the scrub off.
+    package var scrubInterval: TimeSpan? = .seconds(3600)
+    /// If set, `Server.start` repairs a damaged store instead of throwing, which may mean waiting for another
+    /// member. The closure waits for up to that many milliseconds, and returns false to cancel the start.
+    package var waitDuringStoreRepair: (@Sendable (_ milliseconds: Int) -> Bool)? = nil
     /// Makes a cluster of this member alone, with the data that it has: the others are lost for good.
     public var forcesNewCluster = false
     /// Entries that are kept behind a durable point for members that lag.
@@ -124,10 +129,17 @@ public struct ServerError: Error, Hashable, Sendable, CustomStringConvertible {
     }
     public var code: Code
     public var message: String
+    /// The WAL does not continue from the store, but would from a later one.
+    var isStoreBehindWAL: Bool = false
 
     public init(_ code: Code, _ message: String) {
         self.code = code
         self.message = message
+    }
+
+    init(storeBehindWAL message: String) {
+        self.init(.damaged, message)
+        isStoreBehindWAL = true
     }
 
     public var description: String { message }

@@ -8,13 +8,15 @@ import Glibc
 /// that has lost its memory does not pass for one that never promised anything. The names `LOCK` and `identity`
 /// are its own.
 public final class DataDirectory: @unchecked Sendable {
-    static let identityName = "identity"
+    package static let identityName = "identity"
     private static let lockName = "LOCK"
 
     public let path: String
     /// Whose directory it is; nil as long as nobody has claimed it.
     public private(set) var identity: Identity?
     private var lock: Int32
+    /// The files in which `open` has corrected a byte.
+    package private(set) var correctedFiles: [String] = []
 
     private init(_ path: String, lock: Int32) {
         self.path = path
@@ -25,7 +27,10 @@ public final class DataDirectory: @unchecked Sendable {
 
     /// Makes the directory when there is none, and takes it for this process. Throws `.inUse` while another
     /// has it.
-    public static func open(_ path: String) throws -> DataDirectory {
+    public static func open(_ path: String) throws -> DataDirectory { try open(path, correcting: []) }
+
+    /// First corrects one wrong byte in each of the named files; see `ChecksummedText`.
+    package static func open(_ path: String, correcting names: [String]) throws -> DataDirectory {
         do {
             let files = SystemFiles.shared
             try files.makeDirectory(path)
@@ -33,6 +38,13 @@ public final class DataDirectory: @unchecked Sendable {
             for name in try files.names(in: path) where name.hasSuffix(".tmp") { unlink("\(path)/\(name)") }
             // A process before this one may have died between giving a file its name and making that durable.
             try files.synchronizeDirectory(path)
+            for name in names {
+                guard let intact = try directory.read(name).flatMap(ChecksummedText.corrected) else {
+                    continue
+                }
+                try directory.replace(name, with: intact)
+                directory.correctedFiles.append(directory.path(of: name))
+            }
             if let bytes = try directory.read(identityName) {
                 directory.identity = try Identity(decoding: bytes, path: directory.path(of: identityName))
             }

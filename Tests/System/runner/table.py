@@ -122,6 +122,7 @@ WAITING = Group(
         Entry("swift-client", "System/swift_client.py --seconds 10", "libraries chubby"),
         Entry("zookeeper-takeover", "System/zookeeper_takeover.py", "zookeeper"),
         Entry("damaged-directory", "System/damaged_directory.py", "storage"),
+        Entry("store-repair", "System/test_store_repair.py", "storage cluster"),
         Entry("load-generator", "System/load_generator.py", "benchmarks", resource="load generator"),
         Entry("etcdctl", "System/etcdctl_commands.py", "etcd"),
         Entry("watches", "System/watch_guarantees.py", "etcd"),

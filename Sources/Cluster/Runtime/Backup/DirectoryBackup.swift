@@ -18,15 +18,24 @@ public enum DirectoryBackup {
         of path: String, logDirectory: String? = nil, before endSlot: UInt64? = nil,
         to write: ([UInt8]) throws -> Void
     ) throws {
+        try self.write(
+            of: path, logDirectory: logDirectory, before: endSlot, ignoringChecksums: false, to: write)
+    }
+
+    /// - Parameter ignoringChecksums: salvages a damaged store of a stopped member, with whatever is wrong in it.
+    package static func write(
+        of path: String, logDirectory: String?, before endSlot: UInt64?, ignoringChecksums: Bool,
+        to write: ([UInt8]) throws -> Void
+    ) throws {
         guard DataDirectory.isClaimed(path) else {
             throw ServerError(.foreignDirectory, "\(path) is not a member's data directory")
         }
-        if endSlot == nil, try LocalBackups.read(from: path, to: write) { return }
+        if endSlot == nil, !ignoringChecksums, try LocalBackups.read(from: path, to: write) { return }
         let directory = try DataDirectory.open(path)
         defer { directory.close() }
         var options = ServerOptions(dataDirectory: path)
         options.logDirectory = logDirectory
-        let store = try store(of: directory, options, before: endSlot)
+        let store = try store(of: directory, options, before: endSlot, ignoringChecksums)
         let view = try store.openView()
         defer { view.close() }
         if let endSlot { try expect(view, toEndBefore: endSlot, in: path) }
@@ -52,12 +61,14 @@ public enum DirectoryBackup {
 
     /// The store, with what follows in the log in memory.
     private static func store(
-        of directory: DataDirectory, _ options: ServerOptions, before endSlot: UInt64?
+        of directory: DataDirectory, _ options: ServerOptions, before endSlot: UInt64?,
+        _ ignoresChecksums: Bool
     ) throws -> any ServerStore {
         let folders = try StoreFolders(directory) { path in
             var storeOptions = LMDBStore.Options()
             // Nothing of the log may get into the file: a member that starts with it decides by itself what was chosen.
             storeOptions.layers.memoryBytes = .max
+            storeOptions.ignoresChecksums = ignoresChecksums
             return try LMDBStore.open(path, options: storeOptions)
         }
         let logDirectory = options.logDirectory ?? directory.path(of: "log")

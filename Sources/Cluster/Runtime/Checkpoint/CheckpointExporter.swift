@@ -60,11 +60,13 @@ final class CheckpointExporter: Sendable {
     }
 
     /// - Parameter route: nil where the receiver has not been reached.
-    func export(to receiver: ProcessID, by route: PeerRoute?) {
+    /// - Returns: whether a new transfer has begun.
+    @discardableResult
+    func export(to receiver: ProcessID, by route: PeerRoute?) -> Bool {
         state.withLock { state in
             // A transfer that is under way has yet to tell how it ended, and answers this request too.
             guard !state.isStopping, !state.underWay.contains(where: { $0.receiver == receiver }) else {
-                return
+                return false
             }
             let earlier = state.ended
             state.ended = []
@@ -73,6 +75,7 @@ final class CheckpointExporter: Sendable {
                 for thread in earlier { thread.join() }
             }
             state.underWay.append((receiver, thread))
+            return true
         }
     }
 

@@ -13,6 +13,7 @@ struct CheckpointArrival: Sendable {
     var moveIntoPlace: @Sendable () throws -> Void
     /// Says whether it was installed, and why not.
     var end: @Sendable (Bool, String) -> Void
+    var folder: StoreFolders.Folder?
 }
 
 /// Takes in one checkpoint at a time. The bytes arrive on an event loop, a thread of its own builds a new
@@ -122,7 +123,7 @@ final class CheckpointImporter: Sendable {
             end: { isInstalled, reason in
                 if !isInstalled { stores.discard(folder) }
                 incoming.answer(CheckpointAnswer(isInstalled: isInstalled, reason: reason))
-            })
+            }, folder: folder)
     }
 }
 

@@ -31,6 +31,8 @@ struct PeerGreeting: Hashable, Sendable {
         case roster = 5
         /// The listening side has asked for this connection, and greets in its turn; see `CallBackDesk`.
         case callBack = 6
+        /// Asks for a checkpoint on this connection; see `CheckpointFetcher`. Releases before 0.4 refuse it.
+        case checkpointRequest = 7
     }
 
     static let magic: UInt32 = 0x5045_5953

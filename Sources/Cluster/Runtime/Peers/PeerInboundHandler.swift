@@ -100,6 +100,10 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         switch (phase, kind) {
         case (.messages, .alive), (.checkpoint, .alive): break
         case (.greeting, .greeting): try onGreeting(PeerGreeting(decoding: body), context)
+        case (.greeting, .greetingAnswer):
+            guard let callBack else { throw PeerProtocolError("an unexpected frame") }
+            throw PeerProtocolError(
+                "a refusal: \(try PeerGreetingAnswer(decoding: body).reason(for: callBack))")
         case (.messages, .replica): batch.append(.replica(try ReplicaMessage(decoding: body)))
         case (.messages, .request):
             let request = try PeerRequest(decoding: body)
@@ -129,6 +133,9 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         }
         if greeting.purpose == .callBack { return try handOver(greeting, context) }
         let answer = network.judge(greeting)
+        if greeting.purpose == .checkpointRequest, answer.verdict == .welcome {
+            return sendCheckpoint(to: greeting.sender, context)
+        }
         var frame = PeerFrame.encoded(.greetingAnswer) { answer.encode(into: &$0) }
         // Before the cluster is formed no connection lasts. Members that know no such frame stop reading at the answer.
         if answer.news != nil || answer.verdict == .notFormed,
@@ -169,7 +176,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             window = ReceiveWindow(
                 limit: PeerInboundHandler.waitingBytesLimit, channel: context.channel,
                 changed: { [self] in watch.isReading = $0 })
-        case .inquiry, .roster, .callBack:
+        case .inquiry, .roster, .callBack, .checkpointRequest:
             phase = .ended
             let channel = context.channel
             written.whenComplete { _ in channel.close(promise: nil) }
@@ -195,6 +202,17 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         request.connected.succeed(context.channel)
         context.fireChannelActive()
         pipeline.syncOperations.removeHandler(self, promise: nil)
+    }
+
+    /// The connection goes to the `CheckpointExporter`, unless that is already sending to this member.
+    private func sendCheckpoint(to member: ProcessID, _ context: ChannelHandlerContext) {
+        phase = .ended
+        guard network.exporter?.export(to: member, by: .accepted(context.channel)) == true else {
+            return context.close(promise: nil)
+        }
+        network.report(.warning, "sending a checkpoint to \(member: member), whose store is damaged")
+        PeerAdmission.identify(context.channel)
+        network.onClosed(context.channel)
     }
 
     private func tellRoster(_ context: ChannelHandlerContext) {

@@ -24,6 +24,8 @@ final class PeerNetwork: @unchecked Sendable {
     let encryption: PeerEncryption?
     private let commands: CommandVersions
     let checkpoints: CheckpointImporter
+    /// Answers requests for a checkpoint. It is set before `listen`.
+    var exporter: CheckpointExporter?
     /// One for all connections, as one that was accepted may take the place of one that is dialled.
     let loop: any EventLoop
     let callBacks: CallBackDesk
@@ -102,6 +104,9 @@ final class PeerNetwork: @unchecked Sendable {
         for link in added { link.start() }
         if !ended.isEmpty { host.send(.linksChanged) }
     }
+
+    /// Accepts handshakes from this member alone, for a process that has no member list yet.
+    func admitWithoutConnecting(_ member: ProcessID) { members.withLock { $0.known = [member] } }
 
     func link(to member: ProcessID) -> PeerLink? {
         members.withLock { $0.links.first { $0.peer == member } }

@@ -7,6 +7,8 @@ enum PeerRoute: Sendable {
     case dialling(PeerURL)
     /// `reason`: see `CallBackDesk.frame`.
     case callBack(of: ProcessID, CallBackDesk, reason: String)
+    /// A connection on which the member has asked for a checkpoint.
+    case accepted(any Channel)
 
     var url: PeerURL? { if case .dialling(let url) = self { url } else { nil } }
 
@@ -23,6 +25,17 @@ enum PeerRoute: Sendable {
                 .connect(host: url.host, port: url.port)
         case .callBack(let member, let desk, let reason):
             desk.connect(to: member, for: handler(), because: reason)
+        case .accepted(let channel):
+            channel.eventLoop.submit {
+                guard channel.isActive else { throw PeerProtocolError("the connection was closed") }
+                let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
+                let listening: ChannelHandlerContext = try pipeline.context(
+                    handlerType: PeerInboundHandler.self)
+                try pipeline.addHandler(handler())
+                listening.fireChannelActive()
+                pipeline.removeHandler(context: listening, promise: nil)
+                return channel
+            }
         }
     }
 }

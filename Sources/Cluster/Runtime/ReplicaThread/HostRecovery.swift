@@ -45,13 +45,8 @@ struct HostRecovery {
                 member: identity.memberID, report: report)
         } catch let error as ReplicaRecoveryError {
             throw ServerError(
-                .damaged,
-                """
-                the WAL in \(logDirectory) does not match the store in \
-                \(directory.path(of: folders.current.name)): \(error). One of them was lost or is an older \
-                copy. Restore it as it was when the member last stopped, or replace the member. See "A lost \
-                disk" in docs/operations/README.md
-                """)
+                storeBehindWAL: "the WAL in \(logDirectory) does not match the store in "
+                    + "\(directory.path(of: folders.current.name)): \(error)")
         }
         let durable: ReplicaDurableState = recovered.durable
         if ownFormation.known == nil, durable.acceptor.promised > .none {

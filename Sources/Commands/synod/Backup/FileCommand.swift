@@ -87,6 +87,11 @@ extension FileCommand {
                 message: "--before-slot requires a slot number and the --data-dir of a stopped member",
                 exitCode: 2)
         }
+        let ignoresChecksums: Bool = GoSyntax.bool(values["ignore-checksums"]) == true
+        guard !ignoresChecksums || values.isGiven("data-dir") else {
+            throw UsageError(
+                message: "--ignore-checksums requires the --data-dir of a stopped member", exitCode: 2)
+        }
         let connection = values.isGiven("data-dir") ? nil : try BackupConnection(values)
         let sink = try BackupFile(file)
         do {
@@ -95,12 +100,15 @@ extension FileCommand {
             } else {
                 try DirectoryBackup.write(
                     of: values.given["data-dir"]!, logDirectory: values.given["wal-dir"], before: endSlot,
-                    to: sink.write)
+                    ignoringChecksums: ignoresChecksums, to: sink.write)
             }
             try sink.finish()
         } catch let error as CheckpointError {
             sink.discard()
             throw UsageError(message: "the backup failed verification: the data is \(error)")
+        } catch let error as StoreError where error.code == .damaged {
+            sink.discard()
+            throw UsageError(message: "the store is damaged: \(error). See docs/operations/damage.md")
         } catch {
             sink.discard()
             throw error

@@ -42,6 +42,12 @@ let backupFlags: [ServerFlag] = [
         name: "wal-dir", section: .member, kind: .text, standard: "",
         help: "WAL directory of the member named by --data-dir, if the WAL is outside the data directory."),
     ServerFlag(
+        name: "ignore-checksums", section: .member, kind: .bool, standard: "false",
+        help: """
+            Back up the stopped member named by --data-dir even if its store does not match its checksum. The \
+            backup may then contain wrong data. Use this only if no intact copy exists.
+            """),
+    ServerFlag(
         name: "before-slot", section: .member, kind: .unsigned, standard: "0",
         help:
             "Leave out the WAL entry at this slot and all later ones, to recover from an entry that crashes "

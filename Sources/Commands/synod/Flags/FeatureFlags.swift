@@ -18,6 +18,12 @@ let featureFlags: [ServerFlag] = [
             value on every member.
             """),
     ServerFlag(
+        name: "scrub-interval", section: .features, kind: .duration, standard: "1h",
+        help: """
+            Read the whole store from the disk and verify its checksums once in this time, at 1 to 32 MiB/s. \
+            0s turns the scrub off. Data that is read for any other reason is always verified.
+            """),
+    ServerFlag(
         name: "initial-corrupt-check", section: .features, kind: .bool, standard: "false",
         help: """
             Compare the stores of all members in the background after this member has started. A member that \

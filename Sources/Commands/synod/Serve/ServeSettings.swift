@@ -216,6 +216,10 @@ struct ServeSettings: Sendable {
             + (GoSyntax.bool(values["compact-hash-check-enabled"]) == true ? ["compact-hash-check-time"] : [])
         server.comparisonInterval = comparisons.compactMap { GoDuration.nanoseconds(values[$0]) }
             .filter { $0 > 0 }.min().map { TimeSpan(nanoseconds: UInt64($0)) }
+        guard let scrub = GoDuration.nanoseconds(values["scrub-interval"]), scrub >= 0 else {
+            throw UsageError(message: "--scrub-interval must not be negative")
+        }
+        server.scrubInterval = scrub == 0 ? nil : TimeSpan(nanoseconds: UInt64(scrub))
         if server.checkpointEntries == 0 {
             throw UsageError(message: "--snapshot-count must be >0 (set to 0)")
         }

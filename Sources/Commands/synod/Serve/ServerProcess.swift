@@ -1,9 +1,11 @@
 import CLinux
 import CommandSupport
 import Glibc
+import LMDBStore
 import NIOCore
 import NIOPosix
 import Runtime
+import Synchronization
 import TLS
 
 /// One server in this process: makes ready what the operating system gives, starts it, says where it
@@ -27,6 +29,7 @@ struct ServerProcess: Sendable {
                     + "other settings need a restart.")
         }
         prepareProcess()
+        let start: ContinuousClock.Instant = .now
 
         // The first line, so that a log says what wrote it.
         log(
@@ -39,6 +42,12 @@ struct ServerProcess: Sendable {
         options.failed = { [log] message in
             log(.fatal, LogLine(message))
             kill(getpid(), failure)
+        }
+        let repairSignal: Mutex<Int32?> = Mutex(nil)
+        options.waitDuringStoreRepair = { milliseconds in
+            guard let signal = signals.wait(milliseconds: milliseconds) else { return true }
+            repairSignal.withLock { $0 = signal }
+            return false
         }
         do {
             options.peerEncryption = try settings.peerEncryption.map {
@@ -84,8 +93,12 @@ struct ServerProcess: Sendable {
             }
             server = try Server.start(options)
         } catch {
-            log(.fatal, "cannot start: \(error, as: "error")")
             try? wait { await doors.close() }
+            if let signal = repairSignal.withLock({ $0 }) {
+                log(.info, "stopping on signal \(signal, as: "signal")")
+                return 0
+            }
+            log(.fatal, "cannot start: \(error, as: "error")")
             return 1
         }
         func open(waitingForCluster: Bool) -> Bool {
@@ -114,11 +127,17 @@ struct ServerProcess: Sendable {
             Supervisor.tell(.ready)
             signal = signals.wait()
         }
-        log(
-            .info,
-            signal == failure ? "stopping after a fatal error" : "stopping on signal \(signal!, as: "signal")"
-        )
-        Supervisor.tell(.stopping)
+        let restarts: Bool = signal == failure && server.hasDamagedStore
+        if restarts {
+            log(.warning, "restarting to repair the store")
+        } else {
+            log(
+                .info,
+                signal == failure
+                    ? "stopping after a fatal error" : "stopping on signal \(signal!, as: "signal")"
+            )
+            Supervisor.tell(.stopping)
+        }
         if signal != failure {
             signals.release()
             let limit = drainLimit
@@ -131,6 +150,7 @@ struct ServerProcess: Sendable {
         try? wait { await doors.close() }
         server.stop()
         try? loops.syncShutdownGracefully()
+        if restarts { return restartToRepairStore(startedAt: start, signals) }
         return signal == failure ? 1 : 0
     }
 
@@ -167,6 +187,7 @@ struct ServerProcess: Sendable {
 
     private func prepareProcess() {
         Glibc.signal(SIGPIPE, SIG_IGN)
+        MemoryFaults.install()
         // Reads that are too large for the event loops share these, so that a few do not wait for each other.
         NIOSingletons.blockingPoolThreadCountSuggestion = max(4, System.coreCount)
     }

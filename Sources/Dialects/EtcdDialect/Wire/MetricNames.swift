@@ -107,6 +107,18 @@ enum MetricNames {
         "storage_quota_refusals_total": .init(
             "synod_storage_quota_refusals_total",
             "Number of writes to each API that this member refused because of a storage quota."),
+        "store_repairs_total": .init(
+            "synod_store_repairs_total",
+            "Number of damaged stores and data directory files that were repaired when this process started."),
+        "store_rewritten_pages_total": .init(
+            "synod_store_rewritten_pages_total",
+            "Number of store pages that the scrub found damaged on the disk and rewrote from memory."),
+        "store_scrubs_total": .init("synod_store_scrubs_total", "Number of completed scrubs of the store."),
+        "store_scrubbed_bytes_total": .init(
+            "synod_store_scrubbed_bytes_total", "Bytes of the store that the scrub has read and verified."),
+        "store_scrub_progress": .init(
+            "synod_store_scrub_progress_ratio",
+            "Share of the store that the latest scrub has covered, from 0 to 1."),
         "checkpoints_sent_total": .init(
             "synod_checkpoints_sent_total", "Number of checkpoints sent to peers."),
         "checkpoints_installed_total": .init(

@@ -1,0 +1,22 @@
+import Coordination
+import Synchronization
+
+/// What the scrub and the repairs of the store have done since the process started.
+final class IntegrityMetrics: Sendable {
+    let repairs: Counter = Counter()
+    let rewrittenPages: Counter = Counter()
+    let scrubs: Counter = Counter()
+    let scrubbedBytes: Counter = Counter()
+    /// The share of the file that the current scrub has covered.
+    let scrubProgress: Mutex<Double> = Mutex(0)
+
+    var readings: [ServiceMetric] {
+        [
+            ServiceMetric(name: "store_repairs_total", value: .counter(Double(repairs.value))),
+            ServiceMetric(name: "store_rewritten_pages_total", value: .counter(Double(rewrittenPages.value))),
+            ServiceMetric(name: "store_scrubs_total", value: .counter(Double(scrubs.value))),
+            ServiceMetric(name: "store_scrubbed_bytes_total", value: .counter(Double(scrubbedBytes.value))),
+            ServiceMetric(name: "store_scrub_progress", value: .gauge(scrubProgress.withLock { $0 })),
+        ]
+    }
+}

@@ -1,0 +1,91 @@
+import Automata
+import Coordination
+import LMDBStore
+import LayeredStore
+
+/// The thread that reads the whole store from the disk once per `ServerOptions.scrubInterval`, so that damage is
+/// found in data that no client reads. It also stops the server if a background job has met damage, and keeps
+/// `KnownPeers` current.
+final class StoreScrubber: @unchecked Sendable {
+    private static let tick: TimeSpan = .milliseconds(500)
+    /// A scrub is spread over its interval, within these rates. The fastest leaves the disk to the WAL.
+    private static let bytesPerSecond: ClosedRange<Double> = Double(1 << 20)...Double(32 << 20)
+
+    private let stopping: Mailbox<Bool> = Mailbox(capacity: .max)
+    private let store: CurrentStore
+    private let interval: TimeSpan?
+    private let board: StatusBoard
+    private let host: Mailbox<HostInput>
+    private let metrics: IntegrityMetrics
+    private let report: Reporter
+
+    // Only the thread uses these.
+    private var peers: KnownPeers
+    private var nextPage: Int = 0
+    private var scrubStart: Instant = .zero
+    private var nextStep: Instant = .zero
+
+    init(
+        store: CurrentStore, interval: TimeSpan?, peers: KnownPeers, board: StatusBoard,
+        host: Mailbox<HostInput>,
+        metrics: IntegrityMetrics, report: Reporter
+    ) {
+        self.store = store
+        self.interval = interval
+        self.peers = peers
+        self.board = board
+        self.host = host
+        self.metrics = metrics
+        self.report = report
+    }
+
+    func stop() { stopping.send(true) }
+
+    /// The body of the thread.
+    func run() {
+        var stops: [Bool] = []
+        while stops.isEmpty {
+            peers.update(board.current.members)
+            if let interval, nextStep <= MonotonicClock.now() { step(interval) }
+            if let damage = store.checksumDamage { return host.note(failedReading: damage) }
+            let nextTick: Instant = MonotonicClock.now() + Self.tick
+            stopping.take(into: &stops, until: interval == nil ? nextTick : min(nextTick, nextStep))
+        }
+        peers.update(board.current.members)
+    }
+
+    private func step(_ interval: TimeSpan) {
+        let now: Instant = MonotonicClock.now()
+        nextStep = now + Self.tick
+        // After a failed fsync the disk is known to be wrong, and the store is being rebuilt.
+        guard let file = (try? store.store) as? LayeredStore, file.syncFailure == nil else { return }
+        if nextPage == 0 { scrubStart = now }
+        // `run` reports damage. Other errors, such as a store that has just been replaced, only delay the step.
+        guard let step = try? file.scrub(from: nextPage) else { return }
+        for page in step.rewrittenPages {
+            report(
+                .warning,
+                "page \(page, as: "page") of \(file.integrity?.path ?? "the store", as: "file") was damaged on the "
+                    + "disk and has been rewritten from memory. Check the disk")
+        }
+        metrics.rewrittenPages.add(step.rewrittenPages.count)
+        metrics.scrubbedBytes.add(step.verifiedBytes)
+        metrics.scrubProgress.withLock { $0 = step.progress }
+        nextPage = step.nextPage ?? 0
+        let wanted: Double = Double(step.fileBytes) / interval.seconds
+        let rate: Double = min(max(wanted, Self.bytesPerSecond.lowerBound), Self.bytesPerSecond.upperBound)
+        nextStep = now + TimeSpan(nanoseconds: UInt64(Double(LayeredStore.scrubStepBytes) / rate * 1e9))
+        guard step.nextPage == nil else { return }
+        metrics.scrubs.add(1)
+        nextStep = max(nextStep, scrubStart + interval)
+    }
+}
+
+extension CurrentStore {
+    /// What a checksum has found in the active store. It leaves out a store whose fsync has failed, because the
+    /// member deals with that one itself.
+    var checksumDamage: StoreError? {
+        guard let file = (try? store) as? LayeredStore, file.syncFailure == nil else { return nil }
+        return file.integrity?.damage
+    }
+}
