@@ -38,7 +38,9 @@ TABLE = [
     (r"LOCK", "removed|emptied|garbage", SERVES),
     (r".*", "unreadable|another's", OWNER),
     (r".*", "a directory|a file", PLACE),
-    (r"\.|store-1", "not writable", SERVES),
+    (r"\.", "not writable", SERVES),
+    # LMDB's lock file is created anew at each start.
+    (r"store-1", "not writable", OWNER),
     (r"log", "not writable", SERVES),
     # What the member was first told matters only when the flags say something else.
     (r"members", "removed", SERVES),
