@@ -64,7 +64,9 @@ package enum AgentCommand {
     }
 
     /// Returns when it is asked to end.
-    package static func run(_ plan: AgentPlan) throws {
+    ///
+    /// - Parameter reloader: nil for an agent that has no configuration files.
+    package static func run(_ plan: AgentPlan, reloader: ConfigurationReloader? = nil) throws {
         // Before the first thread, which would not have the mask.
         let signals = Signals([SIGTERM, SIGINT, SIGHUP])
         signal(SIGPIPE, SIG_IGN)
@@ -72,7 +74,13 @@ package enum AgentCommand {
         if plan.address.isEmpty { plan.address = ownAddress(towards: plan.servers[0].url) ?? "127.0.0.1" }
         let notice: @Sendable (String) -> Void = { writeAll("synod agent: \($0)\n", to: 2) }
         let loops = MultiThreadedEventLoopGroup.singleton
-        let (choice, marks) = (ServerChoice(plan.servers), marks(of: plan))
+        reloader?.log(info: notice, warning: notice)
+        let reload: ReloadHandler = { completion in
+            if let reloader { return reloader.reload(completion: completion) }
+            notice("reloaded nothing, because the agent has no configuration files")
+            completion(nil)
+        }
+        let (choice, marks) = (ServerChoice(plan.servers), marks(of: plan, reload: reload))
         let listening = plan
         let doors = try loops.any().makeFutureWithTask {
             // Each client has a connection to a server too.
@@ -92,13 +100,21 @@ package enum AgentCommand {
         var caller = try ConsulCaller(
             VerbLine(given: [("http-addr", address), ("token", plan.token)], words: []), environment: [:])
         caller.headers.append(ownRequestHeader)
-        let node = AgentNode(plan, by: caller, as: marks, notice: notice)
+        let api: LocalAgentAPI = LocalAgentAPI(
+            listener: own, header: ownRequestHeader, query: [marks.own], defaultToken: plan.token)
+        let node = AgentNode(plan, by: caller, as: marks, notice: notice) {
+            guard let reloader else { return }
+            let attempt: EventLoopPromise<Void> = loops.any().makePromise()
+            reloader.register(through: api) { attempt.succeed() }
+            try? attempt.futureResult.wait()
+        }
         node.begin()
         let servers: String = plan.servers.map(\.url.text).joined(separator: ", ")
         print("Serving the Consul API on \(address), forwarding to \(servers)")
         fflush(nil)
         while signals.wait() == SIGHUP {
-            notice("received SIGHUP and reloaded nothing; restart the agent to apply a changed configuration")
+            notice("received SIGHUP")
+            reload { _ in }
         }
         signal(SIGHUP, SIG_IGN)
         signals.release()
@@ -109,10 +125,10 @@ package enum AgentCommand {
         }.wait()
     }
 
-    private static func marks(of plan: AgentPlan) -> RequestRelay.Marks {
+    private static func marks(of plan: AgentPlan, reload: @escaping ReloadHandler) -> RequestRelay.Marks {
         var headers = [(RemoteAgent.nodeHeader, plan.node)]
         if !plan.token.isEmpty { headers.append((RemoteAgent.tokenHeader, plan.token)) }
-        return .init(headers: headers, token: plan.clientToken, scripts: plan.scripts)
+        return .init(headers: headers, token: plan.clientToken, scripts: plan.scripts, reload: reload)
     }
 
     private static func listen(

@@ -6,7 +6,7 @@ import TextForms
 /// What the flags and files of a Consul's agent say, as one.
 ///
 /// Of several values for a key the last counts, and lists are put together: files in their order, then `-hcl`, then flags.
-package struct AgentConfiguration {
+package struct AgentConfiguration: Sendable {
     private(set) var documents: [JSONValue] = []
 
     /// - Parameters:

@@ -14,17 +14,18 @@ final class AgentNode: Sendable {
 
     let plan: AgentPlan
     private let caller: ConsulCaller
-    /// By which the agent knows what it asks itself.
-    private let mark: String
+    /// Registers the services and checks of the configuration, and returns after the first attempt.
+    private let registerServices: @Sendable () -> Void
     private let runner: CheckRunner
     private let threads = NIOThreadPool(numberOfThreads: 4)
     private let notice: @Sendable (String) -> Void
 
     init(
         _ plan: AgentPlan, by caller: ConsulCaller, as marks: RequestRelay.Marks,
-        notice: @escaping @Sendable (String) -> Void
+        notice: @escaping @Sendable (String) -> Void, registerServices: @escaping @Sendable () -> Void
     ) {
-        (self.plan, self.caller, self.mark, self.notice) = (plan, caller, marks.own, notice)
+        (self.plan, self.caller, self.notice) = (plan, caller, notice)
+        self.registerServices = registerServices
         let threads = threads
         runner = CheckRunner(on: MultiThreadedEventLoopGroup.singleton.next(), programs: marks.programs) {
             finding in
@@ -86,18 +87,7 @@ final class AgentNode: Sendable {
             "Status": .text("passing"),
         ])
         _ = try caller.ask("agent/check/register", .PUT, body: check.encoded())
-        for (path, body) in plan.registrations {
-            let registration = try? JSONReader.value(in: Array(body.utf8))
-            let own = registration?.string("Token") ?? ""
-            let token = own.isEmpty ? plan.registrationToken : own
-            let query = [(mark, "")] + (token.isEmpty ? [] : [("token", token)])
-            do { _ = try caller.ask("agent/\(path)", .PUT, query, body: Array(body.utf8)) } catch let error
-                as UsageError
-            {
-                let name: String = registration?.string("Name") ?? ""
-                notice("cannot register \"\(name)\" from the configuration: \(error.message)")
-            }
-        }
+        registerServices()
     }
 
     // MARK: Its checks

@@ -10,7 +10,7 @@ package struct AgentPlan: Sendable {
             "join", .text,
             """
             Servers to forward requests to, separated by commas. Each is HOST, HOST:PORT or \
-            https://HOST:PORT. The default port is 8500. Required.
+            https://HOST:PORT. The default port is 8500, also for HTTPS. Required.
             """),
         .option("node", .text, "Name of this node in the catalog. Default: the host name."),
         .option(
@@ -62,10 +62,6 @@ package struct AgentPlan: Sendable {
     /// Of clients that show none.
     var clientToken = ""
     package var scripts = ConsulSettings.Scripts.none
-    /// JSON, with the path behind `/v1/agent/` that takes it.
-    package var registrations: [(path: String, body: String)] = []
-    /// The token for registrations from files that have none of their own; empty for the agent's token.
-    var registrationToken: String = ""
     package var restrictions: HTTPRestrictions = HTTPRestrictions()
     /// The values of the resource limit flags, by flag name.
     package var limits: [String: String] = [:]
@@ -114,11 +110,9 @@ package struct AgentPlan: Sendable {
             configuration.nonEmptyText(
                 "acl.tokens.agent", "acl_agent_token", "acl.tokens.default", "acl_token") ?? ""
         clientToken = configuration.nonEmptyText("acl.tokens.default", "acl_token") ?? ""
-        registrationToken = configuration.text("acl.tokens.config_file_service_registration") ?? ""
         scripts =
             configuration.isTrue("enable_script_checks")
             ? .all : configuration.isTrue("enable_local_script_checks") ? .fromFiles : .none
-        registrations = AgentSettings.registrations(in: configuration)
     }
 
     private mutating func take(servers texts: [String], authorities: String?) throws(UsageError) {

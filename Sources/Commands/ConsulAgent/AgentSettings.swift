@@ -14,8 +14,6 @@ package struct AgentSettings {
 
     package private(set) var flags: [String: String] = [:]
     package private(set) var notices: [String] = []
-    /// Services and checks that the node has from the beginning, as JSON for the path behind `/v1/agent/`.
-    package private(set) var registrations: [(path: String, body: String)] = []
     package private(set) var ownTokens: [String: String] = [:]
 
     package let security: AgentSecurity
@@ -26,7 +24,6 @@ package struct AgentSettings {
         self.configuration = configuration
         security = try AgentSecurity(configuration, isServer: true)
         let isForTrying = configuration.isTrue("dev")
-        registrations = Self.registrations(in: configuration)
         try refuse()
         try takeDirectory(isForTrying, surroundings)
         try takeClients()
@@ -107,11 +104,6 @@ package struct AgentSettings {
 
     private mutating func takeClients() throws(UsageError) {
         let http = try security.listenAddresses("http", defaultPort: 8500)
-        if http.first?.hasPrefix("unix://") == true, !registrations.isEmpty {
-            throw UsageError(
-                message: "addresses.http: a server registers its configured services and checks over TCP; "
-                    + "list 127.0.0.1 as well as the Unix socket, or register them through the API")
-        }
         flags["listen-consul"] = http.joined(separator: ",")
         flags["listen-consul-dns"] = try security.listenAddresses("dns", defaultPort: 8600).joined(
             separator: ",")

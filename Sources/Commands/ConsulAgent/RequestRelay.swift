@@ -18,6 +18,8 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
         /// Of a client that shows none.
         var token: String
         var scripts: ConsulSettings.Scripts
+        /// Runs when a server has authorized `PUT /v1/agent/reload`.
+        var reload: ReloadHandler
         /// Those that were registered here.
         let programs = ScriptPermission(trustsCatalog: false)
         /// What stands in the queries of this process itself, which asks by what its files say.
@@ -45,6 +47,9 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
     private var registration: [UInt8]?
     private var isRequestComplete: Bool = false
     private var isClientReadPaused: Bool = false
+    /// The server's response to a reload request, which is held back until the reload has finished.
+    private var reloadResponse: HTTPResponseHead?
+    private var isReloading: Bool = false
     /// The end of a response waits until the client has read enough, and the next request waits behind it.
     private var deferredEnd: EventLoopPromise<Void>?
 
@@ -106,6 +111,7 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
         switch unwrapInboundIn(data) {
         case .head(let head):
             (request, isAnswered, isRequestComplete) = (head, false, false)
+            reloadResponse = nil
             if head.headers.contains(name: "expect") {
                 context.writeAndFlush(
                     wrapOutboundOut(.head(HTTPResponseHead(version: head.version, status: .continue))),
@@ -209,6 +215,26 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
     // MARK: From the server
 
     fileprivate func onAnswer(_ part: HTTPClientResponsePart) {
+        if case .head(let head) = part, head.status == .ok, let request, request.method == .PUT,
+            RequestTarget(request.method, request.uri) == .path("/v1/agent/reload")
+        {
+            reloadResponse = head
+        }
+        guard reloadResponse != nil else { return passOn(part) }
+        guard case .end = part, let eventLoop = context?.eventLoop else { return }
+        isReloading = true
+        marks.reload { failure in eventLoop.execute { self.onReloaded(failure) } }
+    }
+
+    private func onReloaded(_ failure: String?) {
+        isReloading = false
+        guard let head = reloadResponse.take() else { return }
+        if let failure { return fail(failure) }
+        passOn(.head(head))
+        passOn(.end(nil))
+    }
+
+    private func passOn(_ part: HTTPClientResponsePart) {
         guard let context, let request else { return }
         switch part {
         case .head(let head):
@@ -243,7 +269,7 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
         guard server === channel else { return }
         server = nil
         defer { resumeClientRead() }
-        guard request != nil else { return }
+        guard request != nil, !isReloading else { return }
         guard !isAnswered else { return context?.close(promise: nil) ?? () }
         guard let repeatable, triesLeft > 0 else {
             return fail(

@@ -122,18 +122,32 @@ enum AccessVerbs {
         let roles: [String] = kind.name == "token" ? ["roles"] : []
         let merged: [String] =
             kind.name == "policy" ? [] : ["policies", "service-identities", "node-identities"] + roles
-        let merges: [ServerFlag] = merged.map { (name: String) -> ServerFlag in
+        var merges: [ServerFlag] = merged.map { (name: String) -> ServerFlag in
             let words: String = name.replacing("-", with: " ")
             return .option(
                 "merge-\(name)", .bool, "Keep the \(kind.name)'s current \(words) and add the given ones.")
         }
+        if kind.name != "policy" {
+            merges.append(
+                .option(
+                    "no-merge", .bool,
+                    "Detach everything from the \(kind.name) that this command does not specify or merge."))
+        }
         let updateDetails: String =
-            kind.name == "policy"
-            ? "Select the policy with -id or -name. Fields that you omit keep their values."
-            : """
-            Select the \(kind.name) with -id. Everything that is attached to it is replaced by what \
-            you specify, even if you specify nothing. Use the merge options to keep it.
-            """
+            switch kind.name {
+            case "policy": "Select the policy with -id or -name. Fields that you omit keep their values."
+            case "role":
+                """
+                Select the role with -id. The policies and identities that you specify are added to the \
+                current ones. Use -no-merge to replace them.
+                """
+            default:
+                """
+                Select the token with -id. The policies, roles, service identities or node identities that \
+                you specify replace the current ones of that kind, and the other kinds stay attached. Use \
+                the merge options to add to them instead.
+                """
+            }
         @Sendable func show(_ value: JSONValue) { writeAll(kind.describe(value, false), to: 1) }
         let base = "acl \(kind.name)"
         return [
@@ -142,7 +156,7 @@ enum AccessVerbs {
                 if kind.name != "token", line.text("name") ?? "" == "" {
                     throw UsageError(message: "Missing require '-name' flag")
                 }
-                let wanted = try fields(line, of: .members([]), caller)
+                let wanted = try fields(line, of: .members([]), kind)
                 let reply = try caller.ask(
                     "acl/\(kind.name)", .PUT, body: wanted.encoded(),
                     doing: "Failed to create new \(kind.name)")
@@ -171,7 +185,7 @@ enum AccessVerbs {
                 let known = try caller.json(
                     "acl/\(kind.name)/\(id)", doing: "Error when retrieving current \(kind.name)")
                 let reply = try caller.ask(
-                    "acl/\(kind.name)/\(id)", .PUT, body: try fields(line, of: known, caller).encoded(),
+                    "acl/\(kind.name)/\(id)", .PUT, body: try fields(line, of: known, kind).encoded(),
                     doing: "Error updating \(kind.name) \(id)")
                 show(try ConsulCaller.json(reply.body))
             },
@@ -216,7 +230,7 @@ enum AccessVerbs {
     // MARK: What is sent
 
     /// What there is, with what the line changes.
-    private static func fields(_ line: VerbLine, of known: JSONValue, _ caller: ConsulCaller) throws
+    private static func fields(_ line: VerbLine, of known: JSONValue, _ kind: Kind) throws
         -> JSONValue
     {
         var members = known.fields
@@ -241,23 +255,28 @@ enum AccessVerbs {
         if !line.texts("valid-datacenter").isEmpty {
             set("Datacenters", .texts(line.texts("valid-datacenter")))
         }
-        // A token or a role has the links that are named, and no others unless they are to be merged.
+        func attach(_ named: [JSONValue], as field: String, mergeFlag: String, identifiedBy keys: [String]) {
+            let current: [JSONValue] = known[field]?.elements ?? []
+            guard !current.isEmpty || !named.isEmpty else { return }
+            let mergesByDefault: Bool = kind.name == "role" || named.isEmpty
+            let merges: Bool = line.has(mergeFlag) || mergesByDefault && !line.has("no-merge")
+            // A named attachment replaces a current one that has the same values in the keys that it sets.
+            let kept: [JSONValue] = current.filter { old in
+                merges && !named.contains { new in keys.allSatisfy { new[$0] == nil || new[$0] == old[$0] } }
+            }
+            set(field, .list(kept + named))
+        }
         for (field, flag) in [("Policies", "policy"), ("Roles", "role")] {
-            let isKnown = known.fields.contains { $0.name == field }
             let named =
                 line.texts("\(flag)-id").map { JSONValue.object(["ID": .text($0)]) }
                 + line.texts("\(flag)-name").map { JSONValue.object(["Name": .text($0)]) }
-            guard isKnown || !named.isEmpty else { continue }
-            set(
-                field,
-                .list((line.has("merge-\(field.lowercased())") ? known[field]?.elements ?? [] : []) + named))
+            attach(named, as: field, mergeFlag: "merge-\(field.lowercased())", identifiedBy: ["ID", "Name"])
         }
         for (field, flag) in [("ServiceIdentities", "service"), ("NodeIdentities", "node")] {
             let named = line.texts("\(flag)-identity").map { identity($0, isOfNode: flag == "node") }
-            guard known.fields.contains(where: { $0.name == field }) || !named.isEmpty else { continue }
-            set(
-                field,
-                .list((line.has("merge-\(flag)-identities") ? known[field]?.elements ?? [] : []) + named))
+            attach(
+                named, as: field, mergeFlag: "merge-\(flag)-identities",
+                identifiedBy: ["ServiceName", "NodeName", "Datacenter"])
         }
         return .members(members)
     }

@@ -23,12 +23,17 @@ package struct ConsulCaller: Sendable {
             Address of the agent's HTTP API: HOST:PORT, a URL or unix://PATH. Default: \
             CONSUL_HTTP_ADDR, or else 127.0.0.1:8500.
             """),
-        .option("token", .text, "ACL token for the requests. Default: CONSUL_HTTP_TOKEN."),
+        .option(
+            "token", .text,
+            """
+            ACL token for the requests. Default: the content of CONSUL_HTTP_TOKEN_FILE, or else \
+            CONSUL_HTTP_TOKEN.
+            """),
         .option(
             "token-file", .text,
             """
-            File that contains the ACL token. It takes precedence over -token and \
-            CONSUL_HTTP_TOKEN. Default: CONSUL_HTTP_TOKEN_FILE.
+            File that contains the ACL token. It takes precedence over -token, \
+            CONSUL_HTTP_TOKEN_FILE and CONSUL_HTTP_TOKEN.
             """),
         .option("datacenter", .text, "Datacenter to query. Default: the agent's datacenter."),
         .option("stale", .bool, "Let any server respond from its local data, which may be stale."),
@@ -83,7 +88,9 @@ package struct ConsulCaller: Sendable {
         call.certifiedName = text("tls-server-name", "CONSUL_TLS_SERVER_NAME")
         self.call = call
         var token = text("token", "CONSUL_HTTP_TOKEN")
-        if let file = text("token-file", "CONSUL_HTTP_TOKEN_FILE") {
+        // Either flag takes precedence over both environment variables.
+        let usesTokenFlag: Bool = line.text("token") ?? "" != "" && line.text("token-file") ?? "" == ""
+        if !usesTokenFlag, let file = text("token-file", "CONSUL_HTTP_TOKEN_FILE") {
             token = trimmed(try ProcessInput.contents(file))
         }
         headers = token.map { [("X-Consul-Token", $0)] } ?? []

@@ -6,7 +6,9 @@ import TextForms
 enum KeyVerbs {
     private static let conditions: [ServerFlag] = [
         .option("cas", .bool, "Check-and-set: fail unless the key's ModifyIndex equals -modify-index."),
-        .option("modify-index", .unsigned, "ModifyIndex that the key must have for -cas. It must not be 0."),
+        .option(
+            "modify-index", .unsigned,
+            "ModifyIndex that the key must have for -cas. For kv put, 0 means that the key must not exist."),
     ]
 
     static let all: [ConsulVerb] = [
@@ -115,11 +117,13 @@ enum KeyVerbs {
     // MARK: Writing
 
     /// Nil where nothing is asked of the key.
-    private static func condition(_ line: VerbLine) throws(UsageError) -> String? {
+    ///
+    /// - Parameter allowsZero: whether the index may be 0, which means that the key must not exist.
+    private static func condition(_ line: VerbLine, allowsZero: Bool = false) throws(UsageError) -> String? {
         guard line.has("cas") else { return nil }
-        let index = line.text("modify-index") ?? "0"
-        // Zero would mean a key that is not there yet; who leaves it out has forgotten it.
-        guard index != "0" else { throw UsageError(message: "Must specify -modify-index with -cas!") }
+        guard let index = line.text("modify-index"), allowsZero || index != "0" else {
+            throw UsageError(message: "Must specify -modify-index with -cas!")
+        }
         return index
     }
 
@@ -138,7 +142,7 @@ enum KeyVerbs {
         }
         var query = line.text("flags").map { [("flags", $0)] } ?? []
         var (done, missed) = ("Data written to", "Did not write to \(key): CAS failed")
-        if let index = try condition(line) {
+        if let index = try condition(line, allowsZero: true) {
             query.append(("cas", index))
         } else if let name = ["acquire", "release"].first(where: line.has) {
             guard let session = line.text("session"), !session.isEmpty else {

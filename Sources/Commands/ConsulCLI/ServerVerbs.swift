@@ -77,10 +77,10 @@ enum ServerVerbs {
             writeAll("Graceful leave complete\n", to: 1)
         },
         ConsulVerb(
-            name: "reload", abstract: "Request a configuration reload (no effect in Synod).",
+            name: "reload", abstract: "Reload the services and checks in the agent's configuration files.",
             details: """
-                Synod accepts the request but reloads nothing. Restart the agent to apply a changed \
-                configuration.
+                If a file is invalid, the command fails and nothing changes. Other settings need a restart, \
+                and the agent's log names those that have changed.
                 """
         ) { _, caller in
             _ = try caller.ask("agent/reload", .PUT, doing: "Error reloading")

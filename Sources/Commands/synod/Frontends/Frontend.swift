@@ -39,6 +39,9 @@ protocol Frontend: Sendable {
     /// Receives the log for routine events, before `listen`. The `notice` parameters are for warnings.
     mutating func logEvents(to info: @escaping @Sendable (String) -> Void)
 
+    /// Starts a reload of the API's configuration files, for SIGHUP. Nil if the API has none to reload.
+    var reloadConfiguration: (@Sendable () -> Void)? { get }
+
     /// Takes over or refuses what the server which these clients had before has left, so that nobody who starts this program in
     /// its place finds an empty store. Called once the addresses are taken, which that server would hold if it still ran.
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws
@@ -58,6 +61,7 @@ extension Frontend {
     var administrators: (any AdministratorCheck)? { nil }
     mutating func use(_ authorizer: ClusterAuthorizer) {}
     mutating func logEvents(to info: @escaping @Sendable (String) -> Void) {}
+    var reloadConfiguration: (@Sendable () -> Void)? { nil }
     func onLogged(_ record: LogRecord) {}
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {}
 }

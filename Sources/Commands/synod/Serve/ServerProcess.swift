@@ -21,8 +21,14 @@ struct ServerProcess: Sendable {
     func run() -> Int32 {
         // Before the first thread, which would not have the mask. SIGUSR1 is the backtracer's.
         let failure = SIGUSR2
+        let reloads: [@Sendable () -> Void] = settings.frontends.compactMap(\.reloadConfiguration)
         let signals = Signals([SIGTERM, SIGINT, failure]) { [log, output] in
             for failure in output.reopenFiles() { log(.warning, LogLine(failure)) }
+            guard reloads.isEmpty else {
+                log(.info, "received SIGHUP and reopened the log files; reloading the configuration")
+                for reload in reloads { reload() }
+                return
+            }
             log(
                 .info,
                 "received SIGHUP and reopened the log files. Certificates are reloaded when their files change; "

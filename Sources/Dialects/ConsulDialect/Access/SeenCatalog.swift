@@ -7,6 +7,8 @@ struct SeenCatalog {
     var rights: AccessRights
     /// `all` charges its reads to this budget.
     let budget: RequestBudget
+    /// The view without metering, for the `CatalogIndex`.
+    let view: any OrderedReader
 
     /// - Parameter secret: the client's token; empty if it has none, and nil if ACLs do not apply to it.
     init(_ view: any OrderedReader, for secret: String?, _ access: AccessDesk, within budget: RequestBudget)
@@ -15,6 +17,7 @@ struct SeenCatalog {
         all = CatalogReader(MeteredView(view, charging: budget))
         rights = try secret.map { [all] in try access.rights(of: $0, in: all) } ?? .unlimited
         self.budget = budget
+        self.view = view
     }
 
     // MARK: Keys
@@ -78,7 +81,14 @@ struct SeenCatalog {
     func checks(of node: String, where isWanted: (CatalogCheck) -> Bool = { _ in true }) throws
         -> [(check: CatalogCheck, service: CatalogService?)]
     {
-        try all.checks(of: node).filter(isWanted).compactMap { check in
+        try readable(try all.checks(of: node).filter(isWanted), of: node)
+    }
+
+    /// Those of a node's checks that the client may read, each with its service.
+    func readable(_ checks: [CatalogCheck], of node: String) throws
+        -> [(check: CatalogCheck, service: CatalogService?)]
+    {
+        try checks.compactMap { check in
             guard !check.serviceID.isEmpty else {
                 return rights.allows(.read, .node, node) ? (check, nil) : nil
             }

@@ -20,6 +20,7 @@ final class RequestBudget {
     let maxResponseBytes: Int
     /// Stays set, so that the caller notices it even if a handler has swallowed the error.
     private(set) var exceeded: Limit?
+    private(set) var isOnEventLoop: Bool = false
     private let allowance: WorkAllowance
     private var loadableBytes: Int
     private var steps: Int = 0
@@ -27,6 +28,7 @@ final class RequestBudget {
     /// The budget on an event loop. It draws on `allowance`, by which the loop limits all reads of one turn.
     convenience init(onEventLoop allowance: WorkAllowance) {
         self.init(allowance, loadableBytes: .max, maxResponseBytes: Self.eventLoopBytes)
+        isOnEventLoop = true
     }
 
     init(_ allowance: WorkAllowance, loadableBytes: Int, maxResponseBytes: Int) {

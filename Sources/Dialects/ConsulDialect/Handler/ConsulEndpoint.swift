@@ -16,6 +16,8 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var hasMembers = false
     /// Of the members, as they were at an index of the catalog's.
     private var memberNodes: (index: Int64, nodes: [(node: CatalogNode, status: String?)])?
+    private var nextIndexUpdate: Instant = Instant.zero
+    private var isIndexJobRunning: Bool = false
     private var hasAccessLists = false
     private var schedule = CheckSchedule()
     private var checksIndex: Int64 = -1
@@ -118,7 +120,8 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
         }
         let now = Instant(nanoseconds: eventLoop.now.uptimeNanoseconds)
         if let command = clock.onLook(look, at: now) { shell.submit(.command(command.command)) }
-        if look != nil, now >= nextLookAtMembers { lookAfterMembers(status, at: now) }
+        if look != nil, now >= nextLookAtMembers { lookAfterMembers(at: now) }
+        if now >= nextIndexUpdate { updateIndex(at: now) }
         if runsChecks { lookAfterChecks(at: now) }
         shell.flushAfterTurn()
     }
@@ -191,21 +194,45 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
         return (missing ?? []).map { MemberNodes.registration(of: $0, isThere: true) }
     }
 
-    private func lookAfterMembers(_ status: ServiceStatus, at now: Instant) {
-        nextLookAtMembers = now + .milliseconds(500)
-        let nodes = try? service.read { view -> [(node: CatalogNode, status: String?)]? in
-            let reader = CatalogReader(view)
-            let index = try max(reader.nodesIndex(), reader.checksIndex())
-            // Nobody of this family has come to the cluster: it is to have no revision of theirs.
-            guard index > 0 else { return nil }
-            if let memberNodes, memberNodes.index == index { return memberNodes.nodes }
-            let nodes = try reader.nodes().filter(MemberNodes.isMember).map { node in
-                (node, try reader.registeredCheck(MemberNodes.check, on: node.name)?.status)
-            }
-            memberNodes = (index, nodes)
-            return nodes
+    /// Keeps an index that is in use close to the store, so that a request has few changes left to apply.
+    private func updateIndex(at now: Instant) {
+        guard !isIndexJobRunning, !shell.isClosed else { return }
+        nextIndexUpdate = now + .milliseconds(500)
+        guard (try? service.read(server.index.isBehind)) == true else { return }
+        isIndexJobRunning = true
+        server.runIndexJob(on: eventLoop) { index, view in
+            try index.update(from: view, within: .unlimited)
+        } completion: { [self] _ in
+            isIndexJobRunning = false
         }
-        guard let nodes = nodes ?? nil else { return }
+    }
+
+    private static func versionOfMemberNodes(in view: any OrderedReader) throws -> Int64 {
+        try max(CatalogReader(view).nodesIndex(), CatalogReader(view).checksIndex())
+    }
+
+    private func lookAfterMembers(at now: Instant) {
+        guard !isIndexJobRunning, !shell.isClosed else { return }
+        nextLookAtMembers = now + .milliseconds(500)
+        // Nobody of this family has come to the cluster: it is to have no revision of theirs.
+        guard let version = try? service.read(Self.versionOfMemberNodes), version > 0 else { return }
+        if let memberNodes, memberNodes.index == version { return updateMembers(memberNodes.nodes) }
+        isIndexJobRunning = true
+        server.runIndexJob(on: eventLoop) { index, view in
+            (index: try Self.versionOfMemberNodes(in: view), nodes: try index.memberNodes(in: view))
+        } completion: { [self] found in
+            isIndexJobRunning = false
+            guard let found, !shell.isClosed else { return }
+            memberNodes = found
+            updateMembers(found.nodes)
+            shell.flushAfterTurn()
+        }
+    }
+
+    private func updateMembers(_ nodes: [(node: CatalogNode, status: String?)]) {
+        let status: ServiceStatus = service.status
+        guard status.leaderID == status.memberID else { return }
+        let now: Instant = Instant(nanoseconds: eventLoop.now.uptimeNanoseconds)
         let reached = status.reachedMembers + [status.memberID]
         for command in members.onLook(status.members, reached: reached, nodes: nodes, at: now) {
             shell.submit(.command(command.command))

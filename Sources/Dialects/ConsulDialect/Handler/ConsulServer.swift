@@ -24,6 +24,8 @@ public struct ConsulSettings: Sendable {
     public let logReaders = LogReaders()
     /// Ends the process, as an operator would.
     public var stop: @Sendable () -> Void = {}
+    /// Serves `PUT /v1/agent/reload`. If nil, that request succeeds without effect.
+    package var reload: ReloadHandler?
     /// Of a key, and of the operations of a transaction together.
     public var maxBodyBytes = 512 << 10
     public var requestLimits: RequestLimits = RequestLimits()
@@ -47,6 +49,7 @@ public final class ConsulServer: Sendable {
     /// A pool of its own, so that finished responses do not wait in memory behind all queued reads.
     private let compression: ReadPool
     let pool: RequestPool
+    let index: CatalogIndex = CatalogIndex()
     /// The bytes that all snapshot uploads in progress have reserved.
     let snapshotUploadBytes: Mutex<Int> = Mutex(0)
     private static var concurrentReads: Int { 4 }
@@ -100,6 +103,7 @@ public final class ConsulServer: Sendable {
     public func stop() async {
         timekeeper.withLock { $0?.cancel() }
         await endpoints.eachInTurn { $0.close() }
+        await awaitIndexJobs()
     }
 
     private func endpoint(on eventLoop: any EventLoop) -> ConsulEndpoint {

@@ -30,7 +30,7 @@ extension ConsulServer {
         {
             let answers = NameAnswers(
                 // A DNS query has no token.
-                reader: try SeenCatalog(view, for: "", access, within: budget), access: access,
+                reader: try SeenCatalog(view, for: "", access, within: budget), index: index, access: access,
                 datacenter: settings.datacenter, own: settings.nodeName,
                 serial: UInt32(truncatingIfNeeded: time(nil)))
             let answer = try answers.answer(to: question)

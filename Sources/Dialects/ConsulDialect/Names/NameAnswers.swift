@@ -5,6 +5,7 @@ import NIOCore
 /// Answers questions about names by the catalog.
 struct NameAnswers {
     let reader: SeenCatalog
+    let index: CatalogIndex
     let access: AccessDesk
     let datacenter: String
     /// The node that answers.
@@ -78,7 +79,7 @@ struct NameAnswers {
     }
 
     /// Nil where the text is a host's name.
-    private static func address(_ text: String) -> [UInt8]? {
+    static func address(_ text: String) -> [UInt8]? {
         guard let address = try? SocketAddress(ipAddress: text, port: 0) else { return nil }
         switch address {
         case .v4(let address): return withUnsafeBytes(of: address.address.sin_addr) { Array($0) }
@@ -182,12 +183,11 @@ struct NameAnswers {
 
     private func owner(of address: [UInt8], _ question: DomainQuestion) throws -> DomainAnswer {
         var answer = DomainAnswer()
-        if let node = try reader.nodes().first(where: { Self.address($0.address) == address }) {
+        if let node = try index.node(withAddress: address, in: reader) {
             answer.found = [.init(DomainRecord(question.name, .pointer(name(of: node))))]
             return answer
         }
-        let services = try reader.allServices().map(\.service)
-        guard let service = services.first(where: { Self.address($0.address) == address }) else {
+        guard let service = try index.service(withAddress: address, in: reader) else {
             return nothing(.noSuchName)
         }
         let name = DomainName([service.name, "service", datacenter] + NameMeaning.domain.labels)

@@ -16,7 +16,8 @@ extension ConsulCall {
                 let members = endpoint.service.status.members.filter {
                     reader.rights.allows(.read, .node, $0.name)
                 }
-                let agents = try RemoteAgent.nodes(in: reader, besides: endpoint.service.status.members)
+                let agents = try RemoteAgent.nodes(
+                    in: reader, using: endpoint.server.index, besides: endpoint.service.status.members)
                 return .json(
                     .list(
                         try members.map { try member($0, suffix, in: reader) }
@@ -30,7 +31,7 @@ extension ConsulCall {
                 throw ConsulFault(
                     "joining by gossip is not supported; add a server with `etcdctl member add`")
             }
-            respond(ConsulAnswer())
+            reloadConfiguration()
         case .host:
             try rights().demand(.read, .operators)
             showHost()

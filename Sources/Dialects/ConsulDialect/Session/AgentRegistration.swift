@@ -36,27 +36,12 @@ extension ConsulCall {
     }
 
     private func offer(in fields: RequestFields) throws(ConsulFault) -> Offer {
-        var service = try fields.service()
-        guard !service.name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }
-        if fields.value["Weights"] != nil, fields.value["Weights"] != .null, service.weights.passing < 1 {
-            throw ConsulFault(.badRequest, "Invalid Weights: Passing must be greater than 0")
-        }
-        service.completeAddresses()
-        var values: [JSONValue] = []
-        for name in ["Check", "Checks"] { values += fields.all(name) }
-        var checks: [CatalogCheck] = []
-        for (number, value) in values.enumerated() {
-            var check = try RequestFields(value).agentCheck()
-            try demandScripts(for: check)
-            if check.id.isEmpty {
-                check.id = "service:\(service.id)" + (values.count > 1 ? ":\(number + 1)" : "")
-            }
-            if check.name.isEmpty { check.name = "Service '\(service.name)' check" }
-            check.serviceID = service.id
-            checks.append(check)
-        }
-        return (service, checks)
+        let offer: Offer = try fields.agentService()
+        for check in offer.checks { try demandScripts(for: check) }
+        return offer
     }
+
+    private var keepsStatus: Bool { query.contains(AgentDefinition.keepStatusParameter) }
 
     /// What registers it, where the client may.
     private func commands(for offer: Offer, _ reader: SeenCatalog) throws -> [CatalogCommand] {
@@ -75,7 +60,8 @@ extension ConsulCall {
         // What is known of how well it is stays known.
         let kept = try checks.map { check in
             var check = check
-            if !check.hasStatus, let before = try reader.all.registeredCheck(check.id, on: nodeName),
+            if !check.hasStatus || keepsStatus,
+                let before = try reader.all.registeredCheck(check.id, on: nodeName),
                 CatalogNames.areSame(before.serviceID, service.id)
             {
                 (check.status, check.output) = (before.status, before.output)
@@ -132,14 +118,13 @@ extension ConsulCall {
     }
 
     func registerCheck() throws(ConsulFault) {
-        let fields = try fields()
-        var check = try fields.agentCheck(isAlone: true)
+        var check = try fields().separateCheck()
         try demandScripts(for: check)
-        if check.id.isEmpty { check.id = check.name }
-        check.serviceID = try fields.text("ServiceID") ?? ""
-        // Where it is alone its times are told.
-        if check.interval.isEmpty { check.interval = "0s" }
-        if check.timeout.isEmpty { check.timeout = "0s" }
+        if keepsStatus,
+            let before = try now({ [check] in try $0.all.registeredCheck(check.id, on: nodeName) })
+        {
+            (check.status, check.output) = (before.status, before.output)
+        }
         if endpoint.server.access.settings.isOn {
             let registered = check
             try now { seen in
@@ -220,6 +205,40 @@ extension CatalogService {
 }
 
 extension RequestFields {
+    /// The body of `agent/service/register`, without its sidecar.
+    func agentService() throws(ConsulFault) -> (service: CatalogService, checks: [CatalogCheck]) {
+        var service = try self.service()
+        guard !service.name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }
+        if value["Weights"] != nil, value["Weights"] != .null, service.weights.passing < 1 {
+            throw ConsulFault(.badRequest, "Invalid Weights: Passing must be greater than 0")
+        }
+        service.completeAddresses()
+        var values: [JSONValue] = []
+        for name in ["Check", "Checks"] { values += all(name) }
+        var checks: [CatalogCheck] = []
+        for (number, value) in values.enumerated() {
+            var check = try RequestFields(value).agentCheck()
+            if check.id.isEmpty {
+                check.id = "service:\(service.id)" + (values.count > 1 ? ":\(number + 1)" : "")
+            }
+            if check.name.isEmpty { check.name = "Service '\(service.name)' check" }
+            check.serviceID = service.id
+            checks.append(check)
+        }
+        return (service, checks)
+    }
+
+    /// The body of `agent/check/register`.
+    func separateCheck() throws(ConsulFault) -> CatalogCheck {
+        var check = try agentCheck(isAlone: true)
+        if check.id.isEmpty { check.id = check.name }
+        check.serviceID = try text("ServiceID") ?? ""
+        // Where it is alone its times are told.
+        if check.interval.isEmpty { check.interval = "0s" }
+        if check.timeout.isEmpty { check.timeout = "0s" }
+        return check
+    }
+
     /// - Parameter isAlone: not a part of a service, which may give it its name.
     fileprivate func agentCheck(isAlone: Bool = false) throws(ConsulFault) -> CatalogCheck {
         var check = try self.check()

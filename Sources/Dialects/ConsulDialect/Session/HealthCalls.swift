@@ -34,11 +34,10 @@ extension ConsulCall {
         case .checks(let status):
             guard !status.isEmpty else { throw ConsulFault(.badRequest, "Missing check state") }
             let (filter, meta) = (try filter(of: Self.sampleCheck), wantedMeta)
+            let catalogIndex: CatalogIndex = endpoint.server.index
             try find { reader, _ in
-                var found: [JSONValue] = []
-                for node in try reader.nodes() where Self.has(node, meta) {
-                    found += try Self.checks(of: node, in: reader) { status == "any" || $0.status == status }
-                }
+                let checks = try catalogIndex.checks(withStatus: status, in: reader) { Self.has($0, meta) }
+                let found: [JSONValue] = checks.map { .check($0.check, on: $0.node, of: $0.service) }
                 let index = try reader.all.checksIndex()
                 return Finding(
                     answer: .json(.list(try filter.select(found, in: reader))), index: index,
@@ -49,10 +48,8 @@ extension ConsulCall {
         }
     }
 
-    private static func checks(
-        of node: CatalogNode, in reader: SeenCatalog, where isWanted: (CatalogCheck) -> Bool = { _ in true }
-    ) throws -> [JSONValue] {
-        try reader.checks(of: node.name, where: isWanted).map {
+    private static func checks(of node: CatalogNode, in reader: SeenCatalog) throws -> [JSONValue] {
+        try reader.checks(of: node.name).map {
             .check($0.check, on: node.name, of: $0.service)
         }
     }

@@ -55,8 +55,9 @@ extension ConsulCall {
     }
 
     func showMetrics() throws(ConsulFault) {
+        let totals: IndexContents.Totals = try now { try endpoint.server.index.totals(in: $0) }
         let readings =
-            try now { try AgentMetrics.readings(of: endpoint.service, in: $0.all) }
+            AgentMetrics.readings(of: endpoint.service, totals: totals)
             + AgentMetrics.readings(of: endpoint.server.pool.counters)
         guard query.values("format").first == "prometheus" else {
             return respond(.json(AgentMetrics.json(readings)))
@@ -96,7 +97,7 @@ enum AgentMetrics {
         ]
     }
 
-    static func readings(of service: any CoordinationService, in reader: CatalogReader) throws -> [Reading] {
+    static func readings(of service: any CoordinationService, totals: IndexContents.Totals) -> [Reading] {
         let status = service.status
         let leads = status.leaderID != 0 && status.leaderID == status.memberID
         var readings = [
@@ -111,12 +112,10 @@ enum AgentMetrics {
                 Reading(
                     name: "consul.raft.leader.lastContact", value: .gauge(Double(contact.nanoseconds) / 1e6)))
         }
-        let nodes = try reader.nodes()
-        let instances = try nodes.reduce(0) { try $0 + reader.services(of: $1.name).count }
         readings += [
-            Reading(name: "consul.state.nodes", value: .gauge(Double(nodes.count))),
-            Reading(name: "consul.state.service_instances", value: .gauge(Double(instances))),
-            Reading(name: "consul.session_ttl.active", value: .gauge(Double(try reader.sessions().count))),
+            Reading(name: "consul.state.nodes", value: .gauge(Double(totals.nodes))),
+            Reading(name: "consul.state.service_instances", value: .gauge(Double(totals.serviceInstances))),
+            Reading(name: "consul.session_ttl.active", value: .gauge(Double(totals.sessions))),
         ]
         for metric in service.metrics {
             guard let name = names[metric.name] else { continue }

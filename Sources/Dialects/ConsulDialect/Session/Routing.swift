@@ -42,7 +42,7 @@ extension ConsulRoute {
     /// move to the pool.
     var needsEventLoop: Bool {
         switch self {
-        case .key, .operators(.snapshot), .agent(.monitor), .agent(.leave): true
+        case .key, .operators(.snapshot), .agent(.monitor), .agent(.leave), .agent(.reload): true
         default: false
         }
     }

@@ -1,3 +1,4 @@
+import ConsulCLI
 import Testing
 
 @testable import CommandSupport
@@ -72,9 +73,10 @@ import Testing
         let text =
             #"service { name = "web" port = 80 } services = [{name = "db"}] check { name = "c" ttl = "9s" } watches = []"#
         let settings = try settings("-dev", "-hcl", text)
-        #expect(
-            settings.registrations.map(\.path) == ["service/register", "service/register", "check/register"])
-        #expect(settings.registrations[0].body == #"{"name":"web","port":80}"#)
+        let registrations = AgentSettings.registrations(
+            in: try AgentConfiguration(["-hcl", text], read: { _ in "" }, names: { _ in [] }))
+        #expect(registrations.map(\.path) == ["service/register", "service/register", "check/register"])
+        #expect(registrations[0].body == #"{"name":"web","port":80}"#)
         #expect(settings.notices == ["watches has no effect in Synod"])
     }
 
@@ -95,11 +97,19 @@ import Testing
             return try AgentPlan(configuration, hostName: "edge.example.org")
         }
         let joined = try plan(
-            "-retry-join=10.0.0.1:8301", "-retry-join=b.example.org", "-client=0.0.0.0", "-dns-port=-1",
-            "-hcl", #"service { name = "web" }"#)
+            "-retry-join=10.0.0.1:8301", "-retry-join=b.example.org", "-client=0.0.0.0", "-dns-port=-1")
         #expect(joined.servers.map(\.url.text) == ["http://10.0.0.1:8500", "http://b.example.org:8500"])
         #expect(joined.node == "edge.example.org" && joined.clients.map(\.text) == ["http://0.0.0.0:8500"])
-        #expect(joined.names.isEmpty && joined.registrations.map(\.path) == ["service/register"])
+        #expect(joined.names.isEmpty)
         #expect(throws: UsageError.self) { try plan("-data-dir=/d") }
+    }
+
+    @Test("--join defaults to port 8500 with either scheme, as in release 0.3")
+    func joinPort() throws {
+        let line = VerbLine(
+            given: [("join", "a.example,https://b.example,https://c.example:8501")], words: [])
+        #expect(
+            try AgentPlan(line, hostName: "host").servers.map(\.url.text)
+                == ["http://a.example:8500", "https://b.example:8500", "https://c.example:8501"])
     }
 }

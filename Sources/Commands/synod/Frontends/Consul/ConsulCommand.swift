@@ -67,11 +67,15 @@ enum ConsulCommand {
     private static func start(_ arguments: [String]) -> Int32 {
         let serve = ServeCommand(personality: .consul)
         do throws(UsageError) {
-            let configuration = try AgentConfiguration(
-                arguments, read: ProcessInput.contents, names: files(in:))
-            guard configuration.isTrue("dev") || configuration.isTrue("server") else {
+            let read: @Sendable () throws(UsageError) -> AgentConfiguration = { () throws(UsageError) in
+                try AgentConfiguration(arguments, read: ProcessInput.contents, names: files(in:))
+            }
+            let configuration = try read()
+            guard configuration.isServer else {
                 let plan = try AgentPlan(configuration, hostName: AgentSettings.Surroundings.system.hostName)
-                do { try AgentCommand.run(plan) } catch {
+                let reloader: ConfigurationReloader = ConfigurationReloader(
+                    running: configuration, allowsScripts: plan.scripts != .none, read: read)
+                do { try AgentCommand.run(plan, reloader: reloader) } catch {
                     throw error as? UsageError ?? UsageError(message: reason(of: error))
                 }
                 return 0
@@ -84,7 +88,8 @@ enum ConsulCommand {
                     agent.security.serverName.map { [$0] } ?? []
                 settings.adjust(ConsulFrontend.self) { frontend in
                     frontend.server.access.ownTokens = agent.ownTokens
-                    frontend.registrations = agent.registrations
+                    frontend.reloader = ConfigurationReloader(
+                        running: configuration, allowsScripts: frontend.server.scripts != .none, read: read)
                     frontend.restrictions = agent.security.restrictions
                 }
             }

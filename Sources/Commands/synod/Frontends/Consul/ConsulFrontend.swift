@@ -26,8 +26,9 @@ struct ConsulFrontend: Frontend {
     let needsNames: Bool
     var server = ConsulSettings()
     var restrictions: HTTPRestrictions = HTTPRestrictions()
-    /// What the node has from the beginning; see `AgentSettings`.
-    var registrations: [(path: String, body: String)] = []
+    /// Nil unless the server was started from Consul's configuration.
+    var reloader: ConfigurationReloader?
+    private var info: @Sendable (String) -> Void = { _ in }
 
     var isWanted: Bool { needsAddresses && !addresses.isEmpty || !secureAddresses.isEmpty }
 
@@ -131,6 +132,20 @@ struct ConsulFrontend: Frontend {
 
     mutating func use(_ authorizer: ClusterAuthorizer) { server.authorizer = authorizer }
 
+    mutating func logEvents(to info: @escaping @Sendable (String) -> Void) {
+        self.info = info
+        server.reload = { [reloader] completion in
+            if let reloader { return reloader.reload(completion: completion) }
+            info("reloaded nothing, because the server was not started from Consul's configuration files")
+            completion(nil)
+        }
+    }
+
+    var reloadConfiguration: (@Sendable () -> Void)? {
+        guard let reloader else { return nil }
+        return { reloader.reload { _ in } }
+    }
+
     func onLogged(_ record: LogRecord) {
         let level: LogReaders.Level =
             switch record.level {
@@ -152,6 +167,7 @@ struct ConsulFrontend: Frontend {
     func listen(
         on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void
     ) async throws -> any FrontDoor {
-        try await ConsulListener.listen(self, on: loops, notice: notice)
+        reloader?.log(info: info, warning: notice)
+        return try await ConsulListener.listen(self, on: loops, notice: notice)
     }
 }

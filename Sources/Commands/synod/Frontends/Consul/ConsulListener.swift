@@ -1,4 +1,5 @@
 import CommandSupport
+import ConsulAgent
 import ConsulDialect
 import Coordination
 import Listening
@@ -13,7 +14,6 @@ struct ConsulListener: FrontDoor {
     private let names: NameListener?
     private let slot: ServerSlot<ConsulServer>
     private let settings: ConsulFrontend
-    private let notice: @Sendable (String) -> Void
 
     /// Throws `DoorError`. A standard address that is somebody else's is not listened on, and `notice` is told so.
     static func listen(
@@ -54,8 +54,7 @@ struct ConsulListener: FrontDoor {
                 }
             }
             return ConsulListener(
-                clients: clients, secureClients: secureClients, names: names, slot: slot, settings: settings,
-                notice: notice)
+                clients: clients, secureClients: secureClients, names: names, slot: slot, settings: settings)
         } catch {
             await clients?.stop(grace: .zero)
             await secureClients?.stop(grace: .zero)
@@ -106,15 +105,12 @@ struct ConsulListener: FrontDoor {
         try await clients?.accept()
         try await secureClients?.accept()
         try await names?.open()
-        if let address = clients?.localAddresses.first {
-            for complaint in await server.register(settings.registrations, at: address, on: loop) {
-                notice("cannot register a service or check from the configuration: \(complaint)")
-            }
-        } else if !settings.registrations.isEmpty {
-            notice(
-                "cannot register the services and checks from the configuration, because the Consul HTTP port "
-                    + "is disabled"
-            )
+        guard let reloader = settings.reloader else { return }
+        let api: LocalAgentAPI? = clients?.localAddresses.first.map {
+            LocalAgentAPI(listener: $0, header: server.ownRequestHeader)
+        }
+        await withCheckedContinuation { (attempt: CheckedContinuation<Void, Never>) in
+            reloader.register(through: api) { attempt.resume() }
         }
     }
 

@@ -1,0 +1,53 @@
+import CommandSupport
+import ConsulDialect
+
+extension AgentConfiguration {
+    static let registrationTokenKey: String = "acl.tokens.config_file_service_registration"
+    private static let reloadableKeys: Set<String> = [
+        "service", "services", "check", "checks", registrationTokenKey,
+    ]
+
+    package var isServer: Bool { isTrue("dev") || isTrue("server") }
+
+    /// Throws if an agent would refuse to start with these settings.
+    func validate() throws(UsageError) {
+        let hostName: String = AgentSettings.Surroundings.system.hostName
+        if isServer {
+            let surroundings: AgentSettings.Surroundings = AgentSettings.Surroundings(
+                hostName: hostName, temporaryDirectory: { () throws(UsageError) in "" })
+            _ = try AgentSettings(self, surroundings)
+        } else {
+            _ = try AgentPlan(self, hostName: hostName)
+        }
+    }
+
+    /// The sorted keys, such as `ports.http`, whose values differ from `running` and which a reload cannot apply.
+    func keysNeedingRestart(since running: AgentConfiguration) -> [String] {
+        let (old, new): ([String: [JSONValue]], [String: [JSONValue]]) = (
+            running.fixedSettings, fixedSettings
+        )
+        return Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.map(Secrets.keyName).sorted()
+    }
+
+    /// The effective value of each key, regardless of the file that sets it.
+    private var fixedSettings: [String: [JSONValue]] {
+        var settings: [String: [JSONValue]] = [:]
+        func collect(_ value: JSONValue, at path: String) {
+            guard !Self.reloadableKeys.contains(path) else { return }
+            switch value {
+            case .null: break
+            case .members(let members):
+                for member in members {
+                    collect(member.value, at: path.isEmpty ? member.name : "\(path).\(member.name)")
+                }
+            case .list(let elements):
+                // HCL may write a block as a list of one block.
+                if elements.count == 1, case .members = elements[0] { return collect(elements[0], at: path) }
+                if !elements.isEmpty { settings[path, default: []] += elements }
+            default: settings[path] = [value]
+            }
+        }
+        for document in documents { collect(document, at: "") }
+        return settings
+    }
+}

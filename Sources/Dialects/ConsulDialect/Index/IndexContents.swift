@@ -1,0 +1,159 @@
+import Coordination
+
+/// The data of a `CatalogIndex`: for each search term, the nodes, services and checks that match it.
+struct IndexContents: Sendable {
+    enum Term: Hashable, Sendable {
+        /// Nodes that have at least one check.
+        case anyCheck
+        /// Checks with this status.
+        case status(String)
+        /// Nodes with this IP address.
+        case nodeAddress([UInt8])
+        /// Services with this IP address.
+        case serviceAddress([UInt8])
+        /// Nodes that have a client agent, or had one.
+        case clientAgent
+        /// Nodes of current and former members of the cluster.
+        case member
+    }
+
+    /// The matches on one node.
+    struct Posting: Sendable {
+        /// The node's key in the store, which determines the order of responses.
+        let key: [UInt8]
+        /// The IDs of the matching services or checks, in the order of the store. If nil, any may match.
+        let ids: [String]?
+
+        /// The node's name in lowercase.
+        var node: String { String(decoding: key.dropLast(), as: UTF8.self) }
+    }
+
+    /// Everything that the index knows about one node.
+    struct NodeEntry: Sendable {
+        let key: [UInt8]
+        /// The IDs are empty for a term that matches the node itself.
+        private(set) var terms: [Term: [String]] = [:]
+        private(set) var serviceCount: Int = 0
+
+        init(_ node: CatalogNode, in reader: CatalogReader) throws {
+            key = CatalogNames.identity(of: node.name)
+            if let address = NameAnswers.address(node.address) { terms[.nodeAddress(address)] = [] }
+            if MemberNodes.isMember(node) { terms[.member] = [] }
+            for service in try reader.services(of: node.name) {
+                serviceCount += 1
+                guard !service.address.isEmpty, let address = NameAnswers.address(service.address) else {
+                    continue
+                }
+                terms[.serviceAddress(address), default: []].append(service.id)
+            }
+            let checks: [CatalogCheck] = try reader.checks(of: node.name)
+            if !checks.isEmpty { terms[.anyCheck] = [] }
+            for check in checks {
+                terms[.status(check.status), default: []].append(check.id)
+                if check.span > 0, CatalogNames.areSame(check.id, RemoteAgent.check) {
+                    terms[.clientAgent] = []
+                }
+            }
+        }
+    }
+
+    struct Totals: Equatable, Sendable {
+        var nodes: Int = 0
+        var serviceInstances: Int = 0
+        var sessions: Int = 0
+    }
+
+    /// The point in the store's history that the contents describe.
+    struct Position: Sendable {
+        /// The revision of the last change of a node, service, check or session.
+        let version: Int64
+        /// The store's revision. Nothing in the index has changed between `version` and it.
+        var revision: Int64
+    }
+
+    /// The number of node updates that are remembered for readers of older views.
+    static let recentUpdateLimit: Int = 1024
+
+    var position: Position
+    private(set) var totals: Totals = Totals()
+    private var nodes: [[UInt8]: NodeEntry] = [:]
+    /// Each list is sorted by key.
+    private var postings: [Term: [Posting]] = [:]
+    /// Oldest first. It is complete for versions after `oldestVersion`.
+    private var recentUpdates: [(version: Int64, key: [UInt8])] = []
+    private var oldestVersion: Int64
+
+    /// Reads the whole catalog.
+    init(_ reader: CatalogReader, at position: Position) throws {
+        self.position = position
+        oldestVersion = position.version
+        totals.sessions = try reader.sessions().count
+        for node in try reader.nodes() {
+            let entry: NodeEntry = try NodeEntry(node, in: reader)
+            replace(entry.key, with: entry)
+        }
+    }
+
+    /// Moves to a later position.
+    ///
+    /// - Parameter changed: every node that has changed since the current position, with nil if it is gone.
+    mutating func advance(to position: Position, changed: [(key: [UInt8], entry: NodeEntry?)], sessions: Int)
+    {
+        self.position = position
+        totals.sessions = sessions
+        for (key, entry) in changed {
+            replace(key, with: entry)
+            recentUpdates.append((position.version, key))
+        }
+        guard recentUpdates.count > 2 * Self.recentUpdateLimit else { return }
+        let excess: Int = recentUpdates.count - Self.recentUpdateLimit
+        oldestVersion = recentUpdates[excess - 1].version
+        recentUpdates.removeFirst(excess)
+    }
+
+    /// A superset of the matches at `version`, which must not be later than the contents. Returns nil if the
+    /// version is too old.
+    func candidates(for term: Term, at version: Int64) -> [Posting]? {
+        guard version >= oldestVersion else { return nil }
+        var found: [Posting] = postings[term] ?? []
+        // A node that has changed since then may have matched in any way.
+        for update in recentUpdates.reversed() {
+            guard update.version > version else { break }
+            Self.set(Posting(key: update.key, ids: nil), in: &found)
+        }
+        return found
+    }
+
+    private mutating func replace(_ key: [UInt8], with entry: NodeEntry?) {
+        let old: NodeEntry? = nodes[key]
+        nodes[key] = entry
+        totals.nodes = nodes.count
+        totals.serviceInstances += (entry?.serviceCount ?? 0) - (old?.serviceCount ?? 0)
+        for (term, _) in old?.terms ?? [:] where entry?.terms[term] == nil {
+            let index: Int = Self.lowerBound(of: key, in: postings[term] ?? [])
+            postings[term]?.remove(at: index)
+            if postings[term]?.isEmpty == true { postings[term] = nil }
+        }
+        for (term, ids) in entry?.terms ?? [:] {
+            Self.set(Posting(key: key, ids: ids.isEmpty ? nil : ids), in: &postings[term, default: []])
+        }
+    }
+
+    private static func set(_ posting: Posting, in list: inout [Posting]) {
+        let index: Int = lowerBound(of: posting.key, in: list)
+        if index < list.count, list[index].key == posting.key {
+            list[index] = posting
+        } else {
+            list.insert(posting, at: index)
+        }
+    }
+
+    private static func lowerBound(of key: [UInt8], in list: [Posting]) -> Int {
+        var (low, high): (Int, Int) = (0, list.count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if list[middle].key.lexicographicallyPrecedes(key) { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+}

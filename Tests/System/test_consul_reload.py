@@ -1,0 +1,175 @@
+"""Servers and client agents reload the services and checks in their configuration files."""
+
+import contextlib
+import json
+import signal
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from harness import places
+from harness.consul import Client
+from harness.servers import free_port, until
+from harness.terminal import Terminal
+
+ROOT_TOKEN = "0c6f2a0e-5b1d-4c3e-9a77-1f2e3d4c5b6a"
+
+
+class Agent:
+    """`synod consul agent` with a configuration directory of its own."""
+
+    def __init__(self, folder: Path, **settings: Any) -> None:
+        self.folder, self.port = folder, free_port()
+        self.api = Client(self.port, ROOT_TOKEN if "acl" in settings else "")
+        self.settings = {"node_name": folder.name, "data_dir": str(folder / "data"), "bind_addr": "127.0.0.1",
+                         "ports": {"http": self.port, "server": free_port(), "dns": -1}, **settings}
+        (folder / "conf").mkdir(parents=True)
+        self.write("agent", self.settings)
+
+    def write(self, name: str, content: Any) -> None:
+        (self.folder / "conf" / f"{name}.json").write_text(content if isinstance(content, str) else json.dumps(content))
+
+    def remove(self, name: str) -> None:
+        (self.folder / "conf" / f"{name}.json").unlink()
+
+    @contextlib.contextmanager
+    def running(self) -> Iterator[Terminal]:
+        with Terminal(str(self.folder), places.synod(), "consul", "agent", "-config-dir=conf") as log:
+            log.wait("ready to serve" if "server" in self.settings else "registered this machine")
+            yield log
+
+    def reload(self) -> tuple[int, Any]:
+        return self.api.ask("PUT", "agent/reload")[:2]
+
+    def ports(self) -> dict[str, int]:
+        return {name: service["Port"] for name, service in self.api.get("agent/services").items()}
+
+    def statuses(self) -> dict[str, str]:
+        return {name: check["Status"] for name, check in self.api.get("agent/checks").items()}
+
+
+@pytest.fixture(params=["server", "client"])
+def agent(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Agent]:
+    """An agent that has not started yet. A client agent's server runs."""
+    server = Agent(tmp_path / "server", server=True)
+    if request.param == "server":
+        yield server
+        return
+    with server.running():
+        yield Agent(tmp_path / "client", retry_join=[f"http://127.0.0.1:{server.port}"])
+
+
+def test_a_reload_adds_changes_and_removes_only_what_the_files_define(agent: Agent) -> None:
+    kept = {"id": "kept", "ttl": "1h", "status": "critical"}
+    agent.write("web", {"service": {"name": "web", "port": 80, "checks": [kept, {"id": "dropped", "ttl": "1h"}]}})
+    agent.write("old", {"service": {"name": "old", "port": 1, "check": {"ttl": "1h"}}, "check": {"name": "gone", "ttl": "1h"}})
+    agent.write("disk", {"check": {"name": "disk", "ttl": "1h"}})
+    with agent.running() as log:
+        agent.api.put("agent/service/register", {"Name": "api", "Port": 2})
+        agent.api.put("agent/check/register", {"Name": "extra", "ServiceID": "web", "TTL": "1h", "Status": "warning"})
+        for check in ("kept", "disk"):
+            agent.api.put(f"agent/check/pass/{check}")
+        session = agent.api.put("session/create", {"Checks": ["disk"]})["ID"]
+        agent.write("web", {"service": {"name": "web", "port": 81, "checks": [kept]}})
+        agent.remove("old")
+        assert agent.reload()[0] == 200
+        assert agent.ports() == {"web": 81, "api": 2}
+        assert agent.statuses() == {"kept": "passing", "disk": "passing", "extra": "warning"}
+        assert agent.api.get(f"session/info/{session}")
+
+        agent.write("new", {"service": {"name": "new", "port": 3, "check": {"tcp": f"127.0.0.1:{agent.port}", "interval": "1s"}}})
+        log.process.send_signal(signal.SIGHUP)
+        until(20, lambda: agent.statuses().get("service:new") == "passing", "SIGHUP does not start the new check")
+
+        agent.remove("new")
+        subprocess.run([places.synod(), "consul", "reload", f"-http-addr=127.0.0.1:{agent.port}"], check=True, timeout=60)
+        assert agent.ports() == {"web": 81, "api": 2}
+        assert not any("need a restart" in line for line in log.lines)
+
+
+def test_an_invalid_file_changes_nothing_and_other_settings_are_named(agent: Agent) -> None:
+    agent.write("old", {"service": {"name": "old", "port": 1}})
+    with agent.running() as log:
+        agent.remove("old")
+        agent.write("new", {"service": {"name": "new", "port": 2}})
+        for content, named in (
+            ('{"service": {', "wrong.json"),
+            ({"service": {"name": "bad", "port": "80"}}, "Port is not an integer"),
+            ({"check": {"name": "bad", "tcp": "127.0.0.1:1"}}, "Interval must be"),
+            ({"check": {"name": "bad", "args": ["true"], "interval": "1s"}}, "Scripts are disabled"),
+            ({"check": {"name": "bad", "ttl": "1h", "service_id": "old"}}, "no longer configured"),
+            ({"acl": {"default_polcy": "deny"}}, "acl.default_polcy"),
+        ):
+            agent.write("wrong", content)
+            status, text = agent.reload()
+            assert status == 500 and named in text
+            log.wait(f"nothing has changed.*{named}")
+            assert agent.ports() == {"old": 1}
+        agent.write("wrong", {"log_level": "debug", "acl": {"tokens": {"replication": "hunter2"}}})
+        assert agent.reload()[0] == 200
+        assert agent.ports() == {"new": 2}
+        log.wait("need a restart: acl.tokens.replication, log_level$")
+        assert not any("hunter2" in line for line in log.lines)
+
+
+def test_a_restart_removes_what_is_no_longer_configured(agent: Agent) -> None:
+    agent.write("old", {"service": {"name": "old", "port": 1}})
+    agent.write("web", {"service": {"name": "web", "port": 80, "check": {"ttl": "1h"}}})
+    with agent.running():
+        agent.api.put("agent/service/register", {"Name": "api", "Port": 2})
+    agent.remove("old")
+    agent.write("web", {"service": {"name": "web", "port": 80}})
+    with agent.running():
+        until(20, lambda: (agent.ports(), agent.statuses()) == ({"web": 80, "api": 2}, {}), "the old definitions remain")
+
+
+def test_a_client_agent_applies_a_reload_when_its_server_returns(tmp_path: Path) -> None:
+    server = Agent(tmp_path / "server", server=True)
+    client = Agent(tmp_path / "client", retry_join=[f"http://127.0.0.1:{server.port}"], enable_local_script_checks=True)
+    with server.running() as first, client.running() as log:
+        first.kill()
+        client.write("web", {"service": {"name": "web", "check": {"args": ["true"], "interval": "1s"}}})
+        log.process.send_signal(signal.SIGHUP)
+        log.wait("from the configuration; retrying")
+        with server.running():
+            until(20, lambda: client.statuses() == {"service:web": "passing"}, "the script check does not run")
+
+
+def test_a_reload_obeys_acls(tmp_path: Path) -> None:
+    acl = {"enabled": True, "default_policy": "deny"}
+    server = Agent(tmp_path / "server", server=True, acl={**acl, "tokens": {"initial_management": ROOT_TOKEN}})
+    with server.running():
+        def token(**identities: Any) -> str:
+            return str(server.api.put("acl/token", identities)["SecretID"])
+
+        node_token = token(NodeIdentities=[{"NodeName": "client", "Datacenter": "dc1"}])
+        web_token = token(ServiceIdentities=[{"ServiceName": "web"}])
+        client = Agent(tmp_path / "client", retry_join=[f"http://127.0.0.1:{server.port}"], acl={"tokens": {"agent": node_token}})
+        with client.running():
+            for agent in (server, client):
+                agent.write("web", {"service": {"name": "web", "port": 80, "token": web_token, "check": {"ttl": "1h"}}})
+                assert Client(agent.port).ask("PUT", "agent/reload")[0] == 403
+                assert agent.ports() == {}
+                assert agent.reload()[0] == 200
+                assert (agent.folder / "data" / "synod-registrations.json").stat().st_mode & 0o077 == 0
+
+                # A service whose new definition is refused keeps its old check.
+                agent.write("web", {"service": {"name": "web", "port": 81}})
+                status, text = agent.reload()
+                assert status == 500 and 'cannot register service "web"' in text
+                assert (agent.ports(), list(agent.statuses())) == ({"web": 80}, ["service:web"])
+
+                # Only the token of the deleted file may deregister the service.
+                agent.remove("web")
+                assert agent.reload()[0] == 200
+                assert agent.ports() == {}
+
+
+def test_a_server_with_only_a_unix_socket_registers_its_services(tmp_path: Path) -> None:
+    address = f"unix://{tmp_path}/http"
+    server = Agent(tmp_path / "server", server=True, addresses={"http": address}, service={"name": "web"})
+    with server.running():
+        command = [places.synod(), "consul", "catalog", "services", f"-http-addr={address}"]
+        assert subprocess.run(command, check=True, capture_output=True, text=True, timeout=60).stdout.split() == ["consul", "web"]
