@@ -1,4 +1,4 @@
-# Prometheus alert rules for Synod. They use etcd's metric names, so they also work for etcd clusters.
+# Prometheus alert rules for Synod. Those on etcd's metric names also work for etcd clusters.
 # Give each cluster its own scrape job. docs/operations/monitoring.md explains each alert.
 groups:
   - name: synod
@@ -24,6 +24,34 @@ groups:
           description: >-
             So many members are down that writes have stopped, or that one more failure stops them. Start or replace the
             members that are down, and do not restart any other member.
+      - alert: SynodToleratesNoFailure
+        expr: synod_failure_tolerance == 0 and synod_voters >= 3
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} sees no voter to spare"
+          description: >-
+            Writes have stopped, or one more failure stops them. Voters are down, unreachable from this member, or
+            without their vote. Bring them back, and do not restart any other member.
+      - alert: SynodMemberHasNoVote
+        expr: max by (job) (synod_members_without_vote) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A member of {{ $labels.job }} is running without its vote"
+          description: >-
+            A member lost its data directory and has not got its vote back. The errors column of etcdctl endpoint status
+            names it. Check that it is catching up, that all voters run release 0.4 or later, and that
+            --auto-restore-votes is on. Otherwise replace the member.
+      - alert: SynodCertificateExpires
+        expr: synod_certificate_expiry_days < 14
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate {{ $labels.file }} on {{ $labels.instance }} expires soon"
+          description: >-
+            It has {{ $value | humanize }} days left, after which new TLS connections fail. Replace the file; the server
+            reloads it without a restart.
       - alert: SynodChangesLeaders
         expr: increase(etcd_server_leader_changes_seen_total[15m]) >= 4
         for: 5m

@@ -320,13 +320,8 @@ def lost_disk(folder, options):
         wiped.stop()
         shutil.rmtree(wiped.directory)
         new.members[0].gateway.put("while/away", "v", timeout=20)
-        # As another cluster: the flags alone do not know of the backup.
         wiped.start()
-        until(20, lambda: "belongs to cluster" in text(wiped), f"{wiped.name} does not say why it is refused")
-        wiped.kill()
-        shutil.rmtree(wiped.directory)
-        new.flags.append("--initial-cluster-state=existing")
-        wiped.start()
+        new.wait_ready(members=[wiped])
         until(20, lambda: wiped.gateway.range("while/away", serializable=True, timeout=2).get("kvs"),
               f"{wiped.name} does not follow")
         expect(rows(wiped, revision) == rows(new.members[0], revision), "it has not all that was restored")

@@ -4,7 +4,8 @@
     lost_disk.py
 
 Nothing that a majority has acknowledged is lost as long as no more than a minority lost its disk: a member that
-comes back empty follows, and has no vote. What is missing beside an identity keeps a member from starting, and the
+comes back empty follows, and with --auto-restore-votes=false it stays without a vote.
+What is missing beside an identity keeps a member from starting, and the
 last line of its log says what is missing. A cluster forms once all its first members are there, and two clusters
 that were formed apart do not mix, whatever their flags.
 """
@@ -48,7 +49,7 @@ def acknowledged_by_two(cluster, count=20):
 
 
 def wiped_member():
-    with Cluster("synod", 3) as cluster:
+    with Cluster("synod", 3, flags=["--auto-restore-votes=false"]) as cluster:
         leader, wiped, away = acknowledged_by_two(cluster)
         shutil.rmtree(wiped.directory)
         away.start()
@@ -90,7 +91,7 @@ def wiped_leader():
         first.kill()
         shutil.rmtree(first.directory)
         first.start()
-        until(20, lambda: "has no vote" in log(first), f"{first.name} does not say that it lost its vote")
+        until(20, lambda: "its vote is restored" in log(first), f"{first.name} does not get its vote back")
         until(20, lambda: keys(first, serializable=True) == 20, f"{first.name} does not follow")
 
 
@@ -183,7 +184,7 @@ def waits_for_all():
 def main():
     report = Report("lost disk")
     report.check("a member that lost its disk has no vote, and nothing acknowledged is lost", wiped_member)
-    report.check("so is the member that formed the cluster", wiped_leader)
+    report.check("the member that formed the cluster does not form it again, and gets its vote back", wiped_leader)
     report.check("a member without its log does not start, nor with an empty --wal-dir", lost_log)
     report.check("a member without its identity does not start", lost_identity)
     report.check("a store is made anew from a log that holds everything, and one that is not named is not thrown away", lost_store)

@@ -107,6 +107,8 @@ def metrics():
     names = {name for text in asked for name in re.findall(r"\b(?:etcd|synod|process|grpc)_\w+(?=[{\[) ]|$)", text)}
     labels = set(re.findall(r"(\w+)!?=~?\"|by \((\w+)\)", " ".join(asked)))
     names -= {label for pair in labels for label in pair}
+    # Only a server with TLS reports it; test_vote_restoration.py checks that.
+    names.remove("synod_certificate_expiry_days")
     expect(len(names) > 15, f"only {names}")
     with Cluster("synod", 3) as cluster:
         member = cluster.members[0]

@@ -239,7 +239,7 @@ def joining(kind):
 
 
 def replacing(kind):
-    """A server that lost its disk has no vote, and gets one again as a new member under its old number."""
+    """A server that lost its disk gets its vote back, and can also be added again under its old number."""
     with ensemble(kind, 3, reconfigEnabled="true") as cluster:
         cluster.wait_ready()
         first, lost, other = cluster.members
@@ -251,7 +251,7 @@ def replacing(kind):
         lost.start()
         cluster.wait_ready(members=[first])
         if kind != "apache":
-            until(20, lambda: "this member has no vote" in lost.log_tail(), "it says that it has no vote")
+            until(20, lambda: "its vote is restored" in lost.log_tail(), "it says that it has its vote again")
         one.retry(one.reconfig, joining=None, leaving="2", new_members=None)
         if kind != "apache":
             until(20, lambda: not lost.running, "it stops")

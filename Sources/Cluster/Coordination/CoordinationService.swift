@@ -228,6 +228,8 @@ public struct ServiceStatus: Sendable {
     public var configurationEpoch: UInt64 = 0
     /// Other members with which this process is connected.
     public var reachedMembers: [UInt64] = []
+    /// Voters that run with another disk than the configured one and so cannot vote. This process may be among them.
+    public var membersWithoutVote: [UInt64] = []
     public var storeBytes: Int = 0
     public var storeBytesInUse: Int = 0
     public var isLearner = false

@@ -32,6 +32,8 @@ public struct MemberCore: Automaton, Sendable {
         public var checkpointEntries = 100_000
         /// The member takes back its own alarm for want of room once there is some again.
         public var disarmsNoSpace = false
+        /// As leader, the member restores the vote of a voter that has caught up on a new disk.
+        public var restoresVotes: Bool = true
         /// So often the leader has the members compare their stores; nil: never.
         public var comparisonInterval: TimeSpan?
         /// The member has them do so once it has started.

@@ -356,13 +356,16 @@ public final class Server: CoordinationService, @unchecked Sendable {
         status.isLearner = state.isLearner
         status.configurationEpoch = state.epoch
         status.reachedMembers = network.links.filter(\.isConnected).map(\.peer.rawValue)
+        status.membersWithoutVote = network.membersWithoutVote(
+            in: state.configuration, own: identity.memberID)
         status.alarms = state.member.alarms
         return status
     }
 
     public var metrics: [ServiceMetric] {
         let member = board.current.member
-        return instruments.readings + integrityMetrics.readings + [
+        let health: [ServiceMetric] = QuorumHealth(status).metrics + options.processMetrics()
+        return instruments.readings + integrityMetrics.readings + health + [
             ServiceMetric(name: "proposals_pending", value: .gauge(Double(member.pendingProposals))),
             ServiceMetric(name: "leases", value: .gauge(Double(member.leases))),
             ServiceMetric(name: "pending_events", value: .gauge(Double(feed.pendingEvents))),

@@ -61,6 +61,10 @@ public struct ServerOptions: Sendable {
     public var checkpointEntries = 100_000
     /// The member takes back its own alarm NOSPACE once there is room again; otherwise an operator does.
     public var disarmsNoSpace = false
+    /// As leader, the server restores the vote of a member that has caught up on a new data directory.
+    public var restoresVotes: Bool = true
+    /// Metrics of the surrounding process, which the server reports with its own. Called on any thread.
+    public var processMetrics: @Sendable () -> [ServiceMetric] = { [] }
     /// So often the leader has the members compare their stores; nil: never.
     public var comparisonInterval: TimeSpan? = nil
     /// The member has them do so once it has started.

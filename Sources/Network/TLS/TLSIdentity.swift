@@ -10,6 +10,7 @@ import Synchronization
 final class TLSIdentity: Sendable {
     private struct State {
         var context: NIOSSLContext
+        var expiries: [CertificateExpiry]
         var judge: ClientJudge
         var stamps: [FileStamp?]
     }
@@ -51,10 +52,18 @@ final class TLSIdentity: Sendable {
         // Looked at first: what is changed meanwhile is read anew.
         let stamps = Self.settled(Self.stamps(settings))
         own = try Own(settings)
+        let (context, expiries) = try Self.context(settings, side, own)
         state = Mutex(
             State(
-                context: try Self.context(settings, side, own), judge: try ClientJudge(settings.clientLimits),
+                context: context, expiries: expiries, judge: try ClientJudge(settings.clientLimits),
                 stamps: stamps))
+        CertificateExpiry.register(self)
+    }
+
+    /// Of the certificates that a new connection would use.
+    var expiries: [CertificateExpiry] {
+        _ = current
+        return state.withLock { $0.expiries }
     }
 
     /// What a new connection begins with, and what its client's certificate is held against.
@@ -65,7 +74,7 @@ final class TLSIdentity: Sendable {
             state.stamps = Self.settled(stamps)
             do throws(TLSFailure) {
                 let judge = try ClientJudge(settings.clientLimits)
-                state.context = try Self.context(settings, side, own)
+                (state.context, state.expiries) = try Self.context(settings, side, own)
                 state.judge = judge
                 return (state.context, judge, nil)
             } catch { return (state.context, state.judge, error) }
@@ -102,8 +111,13 @@ final class TLSIdentity: Sendable {
 
     private static func context(
         _ settings: TLSSettings, _ side: Side, _ own: Own
-    ) throws(TLSFailure) -> NIOSSLContext {
+    ) throws(TLSFailure) -> (NIOSSLContext, [CertificateExpiry]) {
         let identity = try identity(settings, own)
+        let file: String =
+            if case .stored(let store, _) = settings.identity { store.path } else { "self-signed" }
+        var expiries: [CertificateExpiry?] = [
+            CertificateExpiry(identity.certificates, file: file, kind: .identity)
+        ]
         let (certificates, key) = (
             identity.certificates.map { NIOSSLCertificateSource.certificate($0) },
             NIOSSLPrivateKeySource.privateKey(identity.key)
@@ -133,9 +147,11 @@ final class TLSIdentity: Sendable {
         let suites = settings.cipherSuites?.compactMap(CipherSuites.named) ?? []
         if !suites.isEmpty { configuration.cipherSuiteValues = suites }
         if configuration.certificateVerification != .none, let authorities = settings.authorities {
-            configuration.trustRoots = .certificates(try StoreContent(authorities).certificates)
+            let roots: [NIOSSLCertificate] = try StoreContent(authorities).certificates
+            configuration.trustRoots = .certificates(roots)
+            expiries.append(CertificateExpiry(roots, file: authorities.path, kind: .ca))
         }
-        do { return try NIOSSLContext(configuration: configuration) } catch {
+        do { return (try NIOSSLContext(configuration: configuration), expiries.compactMap { $0 }) } catch {
             throw TLSFailure(
                 description:
                     "\(settings.files.last ?? ""): the private key does not match the certificate (\(error))"

@@ -7,6 +7,7 @@ public enum ConfigurationChange: Hashable, Sendable {
     /// taken when it is promoted.
     case add(ProcessID, asLearner: Bool, disk: DiskID? = nil)
     case remove(ProcessID)
+    /// A voter that is replaced with itself keeps its ID and from then on votes with `disk`.
     case replace(ProcessID, with: ProcessID, disk: DiskID? = nil)
     case promote(ProcessID)
     case setQuorums(QuorumSystem)
@@ -19,7 +20,7 @@ extension Configuration {
     /// or its place in the grid. A grid grows only by `setQuorums` after its members are learners.
     ///
     /// A process becomes a voter together with the disk that it then has, in an entry that is chosen without
-    /// its vote; a voter's disk never changes. `learnerDisk` is what the subject, a learner so far, has said.
+    /// its vote. The same holds when a voter's disk is replaced. `learnerDisk` is what the subject, a learner so far, has said.
     public func applying(
         _ change: ConfigurationChange, learnerDisk: DiskID? = nil
     ) throws(ConfigurationError) -> Configuration {
@@ -46,6 +47,12 @@ extension Configuration {
             voters.removeAll { $0 == process }
             learners.removeAll { $0 == process }
             quorums = quorums.removing(process)
+        case .replace(let old, let new, let disk?) where old == new && isVoter(old):
+            guard disk != self.disk(of: old) else {
+                throw ConfigurationError(.wrongSubject, "\(old) already votes with this disk")
+            }
+            disks.removeAll { $0.process == old }
+            disks.append(MemberDisk(old, disk))
         case .replace(let old, let new, let disk):
             guard isMember(old) else { throw ConfigurationError(.wrongSubject, "\(old) is no member") }
             guard !isVoter(new), !isLearner(new) || isVoter(old) else {

@@ -61,7 +61,7 @@ struct FormationTests {
 
     @Test("a member that lost its disk has no vote beside one that was away, so nothing acknowledged is lost")
     func wipedMember() throws {
-        let cluster = TestCluster(size: 3)
+        let cluster = TestCluster(size: 3) { $0.restoresVotes = false }
         try cluster.startAll()
         let leader = try #require(cluster.leader())
         let others = cluster.names.filter { $0 != leader }
@@ -120,7 +120,7 @@ struct FormationTests {
         "directories of a version that knew no formations go on, and who comes back empty among them has no vote"
     )
     func firstFormat() throws {
-        let cluster = TestCluster(size: 3)
+        let cluster = TestCluster(size: 3) { $0.restoresVotes = false }
         for name in cluster.names {
             let own = try Identity(cluster.options(name), owner: nil)
             let directory = try DataDirectory.open("\(cluster.directory)/\(name)")
@@ -150,6 +150,12 @@ struct FormationTests {
             Issue.record("the two have chosen something")
         }
         #expect(!isThere("m", at: cluster.servers[wiped]!))
+
+        cluster.stopAll()
+        for name in cluster.names { try cluster.start(name) { $0.restoresVotes = true } }
+        #expect(eventually(within: 20) { cluster.hasLogged("\(wiped) info this member has caught up") })
+        cluster.stop(leader)
+        #expect(putEventually("n", at: cluster.servers[wiped]!))
     }
 
     @Test("what is missing beside an identity stops the start, and the message names it")

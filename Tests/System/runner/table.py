@@ -131,6 +131,7 @@ WAITING = Group(
         Entry("log-disks", "System/log_disks.py", "storage"),
         Entry("full-disk", "System/full_disk.py", "storage"),
         Entry("lost-disk", "System/lost_disk.py", "storage cluster"),
+        Entry("vote-restoration", "System/test_vote_restoration.py", "storage cluster"),
         Entry("membership", "System/membership.py", "cluster"),
         Entry("moved-members", "System/moved_members.py", "cluster"),
         Entry("etcd-takeover", "System/etcd_takeover.py", "etcd"),

@@ -35,6 +35,19 @@ extension MemberCore {
                 && replica.mayPromote(ProcessID($0.id), having: chosenAtLastBeat)
         }
         if let next { propose(.promote(ProcessID(next.id)), .own(.promote), &outputs) }
+        restoreVote(having: chosenAtLastBeat, &outputs)
+    }
+
+    /// Proposes that a voter which has caught up on a new disk votes with that disk. Any voter may lead later, so all
+    /// of them must be able to tell the two disks apart.
+    private mutating func restoreVote(having slot: Slot, _ outputs: inout [MemberOutput]) {
+        guard settings.restoresVotes else { return }
+        let others: [ProcessID] = replica.configuration.voters.filter { $0 != me }
+        guard vocabulary.supportsDiskReplacement(others) else { return }
+        for voter in others where reached.contains(voter) {
+            guard let change = replica.voteRestoration(for: voter, having: slot) else { continue }
+            return propose(change, .own(.promote), &outputs)
+        }
     }
 
     /// Behind everything that gathered before it.

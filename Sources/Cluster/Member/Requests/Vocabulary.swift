@@ -6,8 +6,11 @@ import Paxos
 public struct MemberVersions: Hashable, Sendable {
     public var process: ProcessID
     public var commands: CommandVersions
+    /// Whether the member stays safe when a configuration gives a voter another disk.
+    public var supportsDiskReplacement: Bool
 
-    public init(_ process: ProcessID, _ commands: CommandVersions) {
+    public init(_ process: ProcessID, _ commands: CommandVersions, supportsDiskReplacement: Bool = false) {
+        self.supportsDiskReplacement = supportsDiskReplacement
         self.process = process
         self.commands = commands
     }
@@ -29,6 +32,10 @@ struct Vocabulary: Hashable, Sendable {
         heard.contains {
             !$0.commands.understands(version: version, of: space) && configuration.isMember($0.process)
         }
+    }
+
+    func supportsDiskReplacement(_ members: [ProcessID]) -> Bool {
+        members.allSatisfy { member in heard.contains { $0.process == member && $0.supportsDiskReplacement } }
     }
 
     func isUnderstood(version: UInt8, of space: SpaceID, by members: [ProcessID]) -> Bool {

@@ -141,6 +141,7 @@ extension Leadership {
     /// Takes what a process says of its vote.
     mutating func note(_ standing: ReplicaMessage.Standing, at index: Int) {
         if peers[index].standing?.disk != standing.disk { peers[index].followedUpTo = .zero }
+        if peers[index].standing?.disk != standing.disk { peers[index].followedRound = 0 }
         peers[index].standing = standing
         // What this disk accepted at this ballot while it only followed, it has accepted.
         if standing.isVote { tally.record(peers[index].process, upTo: peers[index].followedUpTo) }
@@ -160,6 +161,8 @@ extension Leadership {
     mutating func noteAnswer(_ answer: ReplicaMessage.HeartbeatAnswer, at index: Int) {
         if answer.standing.isVote {
             peers[index].answeredRound = max(peers[index].answeredRound, answer.round)
+        } else {
+            peers[index].followedRound = max(peers[index].followedRound, answer.round)
         }
         peers[index].chosenUpTo = max(peers[index].chosenUpTo, answer.chosenUpTo)
         peers[index].accepted = answer.acceptedUpTo

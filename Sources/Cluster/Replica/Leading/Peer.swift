@@ -27,6 +27,8 @@ struct Peer: Hashable, Sendable {
     var standing: ReplicaMessage.Standing?
     /// What it has accepted without its acceptances counting.
     var followedUpTo: Slot = .zero
+    /// The last round that its present disk answered without a vote.
+    var followedRound: UInt64 = 0
     /// What it had reached at the last heartbeat.
     var reachedAtPulse: Slot?
     /// A checkpoint is not sent because of what it said in answer to rounds up to this one.

@@ -31,10 +31,11 @@ extension Replica {
         _ accepted: ReplicaMessage.Accepted, from process: ProcessID, _ outputs: inout [ReplicaOutput]
     ) {
         guard leadership?.ballot == accepted.ballot, let index = leadership!.peer(process) else { return }
-        note(accepted.standing, knowing: accepted.upTo, at: index)
+        let standing: ReplicaMessage.Standing = verified(accepted.standing, from: process)
+        note(standing, knowing: accepted.upTo, at: index)
         // A process may know more to be chosen than a leader that waits to enter the next configuration.
         let upTo = min(accepted.upTo, acceptedUpTo)
-        leadership!.noteAccepted(upTo, isVote: accepted.standing.isVote, at: index)
+        leadership!.noteAccepted(upTo, isVote: standing.isVote, at: index)
         choose(&outputs)
         replicate(index, fresh: nil, &outputs)
     }

@@ -64,6 +64,8 @@ extension Replica {
     ) {
         guard leadership?.ballot == answer.ballot, let index = leadership!.peer(process) else { return }
         let isFirst = leadership!.peers[index].accepted == nil
+        var answer: ReplicaMessage.HeartbeatAnswer = answer
+        answer.standing = verified(answer.standing, from: process)
         note(answer.standing, knowing: answer.chosenUpTo, at: index)
         leadership!.noteAnswer(answer, at: index)
         leadership!.confirmRounds(in: configuration, at: now)

@@ -56,6 +56,8 @@ extension Replica {
     private func isSuitable(_ change: ConfigurationChange) -> Bool {
         switch change {
         case .promote(let process): isNearlyCaughtUp(process)
+        case .replace(let old, let new, let disk) where old == new:
+            disk != nil && disk == replacementDisk(of: old)
         case .replace(let old, let new, _):
             configuration.voters != [old] && !hasLeft(new)
                 && (!configuration.isVoter(old) || !configuration.isLearner(new) || isNearlyCaughtUp(new))
@@ -93,7 +95,10 @@ extension Replica {
 
     /// Called once at the end of the step in which another configuration came into force.
     mutating func onConfigurationChanged(_ outputs: inout [ReplicaOutput]) {
-        if isLeader {
+        if isLeader, hasLostItsVote {
+            // Its own promise and acceptances would count in place of those of the disk that replaced it.
+            stepDown(&outputs)
+        } else if isLeader {
             enterConfiguration(&outputs)
         } else if let preparing {
             if takesPart {

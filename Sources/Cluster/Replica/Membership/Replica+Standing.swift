@@ -7,7 +7,7 @@ import Paxos
 /// that disk, and a process whose disk is another follows like a learner: it stands for nothing, promises
 /// nothing, and its acceptances and answers to rounds are marked as none that count. So a process that lost
 /// its disk and comes back under its old name contradicts nothing that the lost disk had promised; to the
-/// quorums it is a voter that is down.
+/// quorums it is a voter that is down, until a later configuration names its new disk.
 extension Replica {
     /// Whether this process votes, as far as it knows. One whose configuration is behind may be asked to
     /// promise all the same, by somebody who knows a later one.

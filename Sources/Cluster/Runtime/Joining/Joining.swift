@@ -38,6 +38,25 @@ public enum Joining {
     public static func look(_ options: ServerOptions, unreached: (String) -> Void = { _ in }) throws
         -> Finding
     {
+        let own: [String] = try options.advertisePeerURLs.map { try PeerURL($0).description }
+        return finding(among: try rosters(options, unreached: unreached), at: own)
+    }
+
+    /// Whether a member with an empty directory has to join although its options describe a bootstrap. That is so when
+    /// the cluster is running and has removed this initial member, or was restored from a backup, which gave it another
+    /// ID. Blocks for two seconds at most. Throws `ServerError.badOptions`.
+    package static func isRequired(_ options: ServerOptions) throws -> Bool {
+        let identity: Identity = try Identity(options, owner: nil)
+        let running: [Roster] = try rosters(options) { _ in }.filter { $0.epoch > 0 }
+        if let latest = running.filter({ $0.clusterID == identity.clusterID }).max(by: { $0.epoch < $1.epoch }
+        ) {
+            return !latest.members.contains { $0.id == identity.memberID }
+        }
+        // Member IDs are derived from the peer URLs and the token, so only a cluster with these options has the same.
+        return running.contains { $0.members.map(\.id) == identity.members.map(\.id) }
+    }
+
+    private static func rosters(_ options: ServerOptions, unreached: (String) -> Void) throws -> [Roster] {
         let own = try options.advertisePeerURLs.map { try PeerURL($0).description }
         let others = try options.initialCluster.flatMap(\.peerURLs).map { try PeerURL($0) }
             .filter { !own.contains($0.description) }
@@ -55,7 +74,7 @@ public enum Joining {
                 unreached("cannot get the member list from \(url): \(reason(of: error))")
             }
         }
-        return finding(among: rosters, at: own)
+        return rosters
     }
 
     /// Who has been away knows less: the latest configuration counts.

@@ -40,8 +40,7 @@ final class PeerConnection: @unchecked Sendable {
         var budget: SendBudget
         var isConnected = false
         /// As the peer said when it was last reached; nil before.
-        var commands: CommandVersions?
-        var version: UInt16 = PeerGreeting.baseVersion
+        var welcome: PeerGreetingAnswer?
         var route: PeerRoute?
         var isFlushScheduled = false
         var dropped: UInt64 = 0
@@ -134,9 +133,12 @@ final class PeerConnection: @unchecked Sendable {
     /// Whether messages have somewhere to go at this moment. Any thread.
     var isConnected: Bool { queue.withLock { $0.isConnected } }
     /// Which commands the peer understands, as it said when it was last reached; nil before. Any thread.
-    var commands: CommandVersions? { queue.withLock { $0.commands } }
+    var commands: CommandVersions? { welcome.map { $0.commands ?? .base } }
+
+    /// The peer's handshake response when it was last reached; nil before. Any thread.
+    var welcome: PeerGreetingAnswer? { queue.withLock { $0.welcome } }
     /// The peer protocol version of the latest connection. Any thread.
-    var version: UInt16 { queue.withLock { $0.version } }
+    var version: UInt16 { queue.withLock { $0.welcome?.agreedVersion ?? PeerGreeting.baseVersion } }
 
     /// How the peer was last reached; nil before. Any thread.
     var route: PeerRoute? { queue.withLock { $0.route } }
@@ -259,8 +261,7 @@ final class PeerConnection: @unchecked Sendable {
         route.url?.description ?? "the address of its reverse connection"
     }
 
-    func onWelcome(_ channel: any Channel, by route: PeerRoute, _ commands: CommandVersions, version: UInt16)
-    {
+    func onWelcome(_ channel: any Channel, by route: PeerRoute, _ welcome: PeerGreetingAnswer?) {
         attempts -= 1
         guard !isClosed, self.channel == nil else {
             channel.close(promise: nil)
@@ -279,8 +280,7 @@ final class PeerConnection: @unchecked Sendable {
         queue.withLock { queue in
             queue.reset()
             queue.isConnected = true
-            queue.commands = commands
-            queue.version = version
+            queue.welcome = welcome
             queue.route = route
             queue.isFlushScheduled = false
         }

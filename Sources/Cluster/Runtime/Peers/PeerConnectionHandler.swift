@@ -12,8 +12,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
     private var isRefused = false
     private var reader = PeerFrameReader()
     private var isWelcome = false
-    private var commands = CommandVersions.base
-    private var version: UInt16 = PeerGreeting.baseVersion
+    private var welcome: PeerGreetingAnswer?
     private var hasEnded = false
     private var reason = "the connection was closed"
     private var watch = SilenceWatch()
@@ -61,8 +60,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
                 return
             }
             isWelcome = true
-            commands = answer.commands ?? .base
-            version = answer.agreedVersion
+            welcome = answer
         case (.alive, true): break
         case (.callBack, _):
             connection.onAskedToCallBack(route, because: String(decoding: body, as: UTF8.self))
@@ -77,7 +75,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
         ticks = context.eventLoop.scheduleRepeatedTask(initialDelay: tick, delay: tick) { _ in
             self.onTick(channel)
         }
-        connection.onWelcome(channel, by: route, commands, version: version)
+        connection.onWelcome(channel, by: route, welcome)
     }
 
     private func onTick(_ channel: any Channel) {

@@ -45,7 +45,8 @@ struct PeerGreeting: Hashable, Sendable {
     ///     3   a checkpoint's head says its format, its tables and the versions of its spaces; the answer to a
     ///         greeting says which commands its sender understands
     ///     4   a member calls back when it is asked to
-    ///     5   a promise may say that its sender has lost votes to damage in its WAL
+    ///     5   the answer to a greeting names its sender's disk, and a configuration may replace a voter's disk;
+    ///         a promise may say that its sender has lost votes to damage in its WAL
     static let latestVersion: UInt16 = 5
 
     var version = PeerGreeting.baseVersion
@@ -149,6 +150,8 @@ struct PeerGreetingAnswer: Hashable, Sendable {
     var news: FormationMessage?
     /// Which commands the listening side understands; told to whom welcome is and knows version 3.
     var commands: CommandVersions?
+    /// The listening side's disk. It follows `commands`, and is sent only to a peer of version 5 or later.
+    var disk: DiskID?
 
     /// To a peer of another version the answer ends where that of the first version did, so that it is
     /// understood.
@@ -162,7 +165,9 @@ struct PeerGreetingAnswer: Hashable, Sendable {
         var encoded: [UInt8] = []
         news?.encode(into: &encoded)
         bytes.appendCounted(encoded)
-        if let commands { bytes += commands.encoded }
+        guard let commands else { return }
+        bytes += commands.encoded
+        if let disk { bytes.appendLittleEndian(disk.rawValue) }
     }
 
     init(verdict: Verdict, clusterID: UInt64, member: ProcessID) {
@@ -186,7 +191,13 @@ struct PeerGreetingAnswer: Hashable, Sendable {
             if !encoded.isEmpty {
                 news = try encoded.withUnsafeBytes { try FormationMessage(decoding: $0) }
             }
-            if reader.remaining > 0 { commands = try CommandVersions(decoding: reader.rest()) }
+            if reader.remaining > 0 {
+                let count: UInt8 = try reader.byte()
+                var list: [UInt8] = [count]
+                for _ in 0..<2 * Int(count) { list.append(try reader.byte()) }
+                commands = try list.withUnsafeBytes { try CommandVersions(decoding: $0) }
+            }
+            if reader.remaining > 0 { disk = DiskID(try reader.littleEndian(UInt64.self)) }
         }
         try reader.end()
     }

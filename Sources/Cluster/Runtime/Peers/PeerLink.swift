@@ -114,6 +114,9 @@ final class PeerLink: @unchecked Sendable {
     /// Which commands the peer understands, as it said when it was last reached; nil before. Any thread.
     var commands: CommandVersions? { urgent.commands }
 
+    /// The peer's handshake response when it was last reached; nil before. Any thread.
+    var welcome: PeerGreetingAnswer? { urgent.welcome }
+
     /// How the peer was last reached; nil before. Any thread.
     var route: PeerRoute? { urgent.route }
 

@@ -139,6 +139,7 @@ final class PeerNetwork: @unchecked Sendable {
             answer.verdict = .strangeSender
         }
         if answer.verdict == .welcome, greeting.latest >= 3 { answer.commands = commands }
+        if answer.verdict == .welcome, greeting.latest >= 5 { answer.disk = formation.disk }
         return answer
     }
 

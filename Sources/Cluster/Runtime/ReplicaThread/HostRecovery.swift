@@ -128,6 +128,7 @@ struct HostRecovery {
         settings.pendingBytesLimit = options.pendingBytesLimit
         settings.autoCompaction = options.autoCompaction
         settings.checkpointEntries = options.checkpointEntries
+        settings.restoresVotes = options.restoresVotes
         settings.disarmsNoSpace = options.disarmsNoSpace
         settings.comparisonInterval = options.comparisonInterval
         settings.comparesAtStart = options.comparesAtStart

@@ -40,6 +40,7 @@ extension ReplicaThread {
             members = shown
             let isLearner = roster.members.contains { $0.id == identity.memberID && $0.isLearner }
             board.update { ($0.members, $0.isLearner, $0.epoch) = (shown, isLearner, roster.epoch) }
+            publishConfiguration()
             network.roster = roster
         case .link(let known, let isFormed):
             report.names.use(known)
@@ -47,6 +48,22 @@ extension ReplicaThread {
         case .askForRoster: network.askForRoster()
         case .report(let what): say(what)
         case .endAsRemoved: onFailure(Self.removal)
+        }
+    }
+
+    /// A restored vote is logged by its owner and by the leader.
+    private func publishConfiguration() {
+        let old: Configuration = board.current.configuration
+        let new: Configuration = member.replica.configuration
+        board.update { $0.configuration = new }
+        for voter in new.voters where old.isVoter(voter) && old.disk(of: voter) != new.disk(of: voter) {
+            if voter == identity.memberID, member.replica.takesPart {
+                report(.info, "this member has caught up and its vote is restored")
+            } else if member.replica.isLeader {
+                report(
+                    .info,
+                    "restored the vote of \(member: voter), which has caught up on a new data directory")
+            }
         }
     }
 
@@ -83,6 +100,22 @@ extension ReplicaThread {
                 line = line + (index > 0 ? ", " : "") + "\(member: member, as: "waiting-for")"
             }
             report(.info, line)
+        case .lostOwnVote where options.restoresVotes:
+            report(
+                .warning,
+                """
+                this member has no vote: its data directory is not the one it joined the cluster with. It \
+                serves only serializable reads until it has caught up and the leader restores its vote. That \
+                needs a quorum of the other voters, and release 0.4 or later on all voters. See "A lost \
+                disk" in docs/operations/README.md
+                """)
+        case .lostVote(let member) where options.restoresVotes:
+            report(
+                .warning,
+                """
+                \(member: member) has no vote: it restarted with a different data directory. Its vote is \
+                restored when it has caught up and all voters have been seen running release 0.4 or later
+                """)
         case .lostOwnVote:
             report(
                 .error,

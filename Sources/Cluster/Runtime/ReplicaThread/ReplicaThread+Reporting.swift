@@ -8,7 +8,12 @@ import Replica
 extension ReplicaThread {
     func onLinksChanged() {
         let links = network.links
-        tell(.understood(links.compactMap { link in link.commands.map { MemberVersions(link.peer, $0) } }))
+        let versions: [MemberVersions] = links.compactMap { link in
+            link.welcome.map {
+                MemberVersions(link.peer, $0.commands ?? .base, supportsDiskReplacement: $0.version >= 5)
+            }
+        }
+        tell(.understood(versions))
         tell(.reached(links.filter(\.isConnected).map(\.peer)))
     }
 

@@ -9,6 +9,7 @@ final class StatusBoard: Sendable {
     struct State {
         var member = MemberGlance()
         var members: [ServiceMember] = []
+        var configuration: Configuration = .unknown
         var isLearner = false
         var epoch: UInt64 = 0
         var isRunning = true

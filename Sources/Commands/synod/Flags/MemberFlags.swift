@@ -74,6 +74,12 @@ let memberFlags: [ServerFlag] = [
             quota and there is free disk space.
             """),
     ServerFlag(
+        name: "auto-restore-votes", section: .member, kind: .bool, standard: "true",
+        help: """
+            Restore the vote of a member that restarts with an empty data directory, once it has caught \
+            up. The leader's setting decides, so give all members the same value.
+            """),
+    ServerFlag(
         name: "backend-batch-interval", section: .member, kind: .duration, standard: "0",
         help: "Maximum time before a backend transaction is committed.",
         standing: .accepted(because: "the store commits once for each batch of applied entries")),

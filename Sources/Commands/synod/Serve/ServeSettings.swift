@@ -226,6 +226,7 @@ struct ServeSettings: Sendable {
         server.catchUpEntries = try values.number("snapshot-catchup-entries")
         let quota = Int(values["quota-backend-bytes"]) ?? 0
         server.limits.quotaBytes = quota == 0 ? 2 << 30 : max(quota, 0)
+        server.restoresVotes = GoSyntax.bool(values["auto-restore-votes"]) != false
         server.disarmsNoSpace = GoSyntax.bool(values["auto-disarm-nospace"]) == true
         try takeAPIQuotas(values)
     }

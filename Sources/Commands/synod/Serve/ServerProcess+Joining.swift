@@ -23,9 +23,13 @@ extension ServerProcess {
     ///
     /// - Returns: a signal that came meanwhile.
     func waitForPlace(_ options: inout ServerOptions, _ signals: Signals) throws -> Int32? {
-        guard options.clusterState == .existing || settings.joinsWhatRuns, options.initialCluster.count > 1,
-            !DataDirectory.isClaimed(options.dataDirectory)
-        else { return nil }
+        guard options.initialCluster.count > 1, !DataDirectory.isClaimed(options.dataDirectory) else {
+            return nil
+        }
+        if options.clusterState == .new, !settings.joinsWhatRuns {
+            guard try Joining.isRequired(options) else { return nil }
+            options.clusterState = .existing
+        }
         var told: Joining.Finding?
         var toldReasons: Set<String> = []
         while true {

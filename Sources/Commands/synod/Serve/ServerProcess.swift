@@ -45,6 +45,7 @@ struct ServerProcess: Sendable {
         for notice in settings.notices { log(.warning, LogLine(notice)) }
         var options = settings.server
         options.log = output.write
+        options.processMetrics = { CertificateMetrics.current() }
         options.failed = { [log] message in
             log(.fatal, LogLine(message))
             kill(getpid(), failure)
@@ -179,7 +180,9 @@ struct ServerProcess: Sendable {
             let isKnown =
                 settings.server.advertiseClientURLs.isEmpty
                 || status.members.contains { $0.id == status.memberID && !$0.clientURLs.isEmpty }
-            if status.leaderID != 0, isKnown {
+            // A member without its vote accepts connections, but is not ready.
+            let awaitsVote: Bool = limit == nil && status.membersWithoutVote.contains(status.memberID)
+            if status.leaderID != 0, isKnown, !awaitsVote {
                 return nil
             }
             if let signal = signals.wait(milliseconds: limit == nil ? 20 : 5) { return signal }

@@ -44,7 +44,7 @@ extension ConsulCall {
                 return JSONValue.object([
                     "ID": .text(id), "Node": .text(member.name), "Address": .text(address),
                     "Leader": .flag(member.id == status.leaderID), "ProtocolVersion": .text("3"),
-                    "Voter": .flag(!member.isLearner),
+                    "Voter": .flag(status.hasVote(member)),
                 ])
             }
             return .json(.object(["Servers": .list(servers), "Index": .number(0)]))
@@ -79,7 +79,7 @@ extension ConsulCall {
     private func transferLeader() throws(ConsulFault) {
         try rights().demand(.write, .operators)
         let status = endpoint.service.status
-        let others = status.members.filter { $0.id != status.leaderID && !$0.isLearner }
+        let others = status.members.filter { $0.id != status.leaderID && status.hasVote($0) }
         let wanted = query.contains("id") ? try namedMember() : others.randomElement()
         guard let wanted else { throw ConsulFault("cannot find peer") }
         ask(.moveLeader(to: ProcessID(wanted.id))) { .json(.object(["Success": .flag(true)])) }
@@ -154,16 +154,18 @@ extension ConsulCall {
             let servers = try status.members.map { member in
                 let (id, address) = try server(member, reader)
                 let check = try reader.all.registeredCheck(MemberNodes.check, on: member.name)
-                let isWell = leads ? reached.contains(member.id) : check?.status != CatalogCheck.critical
+                let isAlive: Bool =
+                    leads ? reached.contains(member.id) : check?.status != CatalogCheck.critical
+                let isWell: Bool = isAlive && !status.membersWithoutVote.contains(member.id)
                 return (
                     isWell,
                     JSONValue.object([
                         "ID": .text(id), "Name": .text(member.name), "Address": .text(address),
-                        "SerfStatus": .text(isWell ? "alive" : "failed"),
+                        "SerfStatus": .text(isAlive ? "alive" : "failed"),
                         "Version": .text(ConsulServer.version),
                         "Leader": .flag(member.id == status.leaderID), "LastContact": .text("0s"),
                         "LastTerm": .number(2), "LastIndex": .number(status.revision),
-                        "Healthy": .flag(isWell), "Voter": .flag(!member.isLearner),
+                        "Healthy": .flag(isWell), "Voter": .flag(status.hasVote(member)),
                         "StableSince": .text(Timestamp.text(Timestamp.now)),
                     ])
                 )
@@ -173,7 +175,7 @@ extension ConsulCall {
             var answer = ConsulAnswer.json(
                 .object([
                     "Healthy": .flag(isWell),
-                    "FailureTolerance": .number(max(0, well - servers.count / 2 - 1)),
+                    "FailureTolerance": .number(QuorumHealth(status).failureTolerance),
                     "Servers": .list(servers.map(\.1)),
                 ]))
             answer.status = isWell ? .ok : .tooManyRequests

@@ -45,6 +45,10 @@ extension UnaryCall {
         for alarm in status.alarms {
             response.errors.append("memberID:\(alarm.member) alarm:\(alarm.kind.name) ")
         }
+        for member in status.membersWithoutVote {
+            response.errors.append(
+                "memberID:\(member) has no vote, failure tolerance:\(QuorumHealth(status).failureTolerance) ")
+        }
         try respond(response, revision: status.revision)
     }
 

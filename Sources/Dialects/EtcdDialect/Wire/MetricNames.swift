@@ -119,6 +119,21 @@ enum MetricNames {
         "store_scrub_progress": .init(
             "synod_store_scrub_progress_ratio",
             "Share of the store that the latest scrub has covered, from 0 to 1."),
+        "voters": .init(
+            "synod_voters",
+            "Number of configured voters, including those that are down or have lost their vote."),
+        "healthy_voters": .init(
+            "synod_healthy_voters",
+            "Number of voters that have their vote and are this member or connected to it."),
+        "members_without_vote": .init(
+            "synod_members_without_vote",
+            "Number of running voters that cannot vote because they lost their data directory."),
+        "failure_tolerance": .init(
+            "synod_failure_tolerance",
+            "Number of further voters that can fail before writes stop, as this member sees it."),
+        "certificate_expiry_days": .init(
+            "synod_certificate_expiry_days",
+            "Days until the TLS certificates loaded from each file expire. Negative after they have expired."),
         "checkpoints_sent_total": .init(
             "synod_checkpoints_sent_total", "Number of checkpoints sent to peers."),
         "checkpoints_installed_total": .init(

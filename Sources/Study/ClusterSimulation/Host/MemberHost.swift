@@ -188,7 +188,9 @@ struct MemberHost: SimulatedProcess {
         outputs.append(.setTimer(.beat, after: Self.beat...Self.beat))
         tell(.start, &outputs)
         let others = settings.processes.filter { $0 != settings.replica.process }
-        tell(.understood(others.map { MemberVersions($0, CommandVersions()) }), &outputs)
+        tell(
+            .understood(others.map { MemberVersions($0, CommandVersions(), supportsDiskReplacement: true) }),
+            &outputs)
         tell(.reached(others), &outputs)
         watchPlace(.membersChanged, &outputs)
         watchPlace(.start, &outputs)

@@ -13,7 +13,14 @@ struct AcceptanceWitness {
     private struct Vote {
         let ballot: Ballot
         let entry: Entry
-        var acceptors: [ProcessID]
+        var acceptors: [Voter]
+    }
+
+    /// A process with one of its disks.
+    private struct Voter: Equatable {
+        let process: ProcessID
+        let disk: DiskID?
+        let isIgnored: Bool
     }
 
     private struct Writer {
@@ -24,6 +31,7 @@ struct AcceptanceWitness {
         /// The highest ballot that is durably promised, in whatever life of the process.
         var promised = Ballot.none
         var isIgnored = false
+        var disk: DiskID?
     }
 
     /// What is chosen, from slot 1 on, and at which ballot it was first.
@@ -49,8 +57,11 @@ struct AcceptanceWitness {
     /// acceptor.
     mutating func forget(_ process: ProcessID) { writers.removeAll { $0.process == process } }
 
-    /// The process has another disk than the one with which it takes part, and its acceptances choose nothing.
+    /// The process has another disk than the first configuration names, and its acceptances choose nothing there.
     mutating func ignore(_ process: ProcessID) { writers[writer(process)].isIgnored = true }
+
+    /// The process writes to this disk from now on.
+    mutating func identify(_ process: ProcessID, disk: DiskID) { writers[writer(process)].disk = disk }
 
     /// The process has started from its disk, where these records were found.
     mutating func onStarted(_ process: ProcessID, from records: [ReplicaRecord]) {
@@ -149,15 +160,18 @@ struct AcceptanceWitness {
             writers[index].promised = max(writers[index].promised, acceptance.ballot)
             for (offset, entry) in acceptance.entries.enumerated() {
                 let slot = acceptance.first.advanced(by: offset)
-                if slot > lastChosen, !writers[index].isIgnored {
-                    vote(writers[index].process, entry, in: slot, at: acceptance.ballot)
+                if slot > lastChosen {
+                    let writer: Writer = writers[index]
+                    let voter: Voter = Voter(
+                        process: writer.process, disk: writer.disk, isIgnored: writer.isIgnored)
+                    vote(voter, entry, in: slot, at: acceptance.ballot)
                 }
             }
         case .started, .chosen, .floor: break
         }
     }
 
-    private mutating func vote(_ acceptor: ProcessID, _ entry: Entry, in slot: Slot, at ballot: Ballot) {
+    private mutating func vote(_ acceptor: Voter, _ entry: Entry, in slot: Slot, at ballot: Ballot) {
         if let index = votes[slot]?.firstIndex(where: { $0.ballot == ballot }) {
             if votes[slot]![index].acceptors.contains(acceptor) { return }
             votes[slot]![index].acceptors.append(acceptor)
@@ -169,7 +183,7 @@ struct AcceptanceWitness {
     private mutating func advance() {
         while let some = votes[lastChosen.next],
             let quorum = some.first(where: {
-                follows($0.entry) && configuration.isPhase2Quorum($0.acceptors)
+                follows($0.entry) && configuration.isPhase2Quorum($0.acceptors.filter(counts).map(\.process))
             })
         {
             votes[lastChosen.next] = nil
@@ -179,6 +193,14 @@ struct AcceptanceWitness {
             removed = (removed + configuration.voters + configuration.learners).filter { !next.isMember($0) }
             configuration = next
         }
+    }
+
+    /// The disks of the first configuration are settled only when the cluster forms. Later ones are in the log.
+    private func counts(_ voter: Voter) -> Bool {
+        guard configuration.epoch > 1, let disk = configuration.disk(of: voter.process) else {
+            return !voter.isIgnored
+        }
+        return voter.disk == disk
     }
 
     /// What an earlier configuration's leader proposed to follow it was not chosen by that, or this one would not be in

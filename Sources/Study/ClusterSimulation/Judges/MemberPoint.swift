@@ -43,6 +43,7 @@ public enum MemberPoint: String, Hashable, Sendable, CaseIterable {
     case newMemberCaughtUp = "new member caught up from an empty disk"
     case readAtLearner = "linearizable read answered at a learner"
     case votelessReplaced = "member without a vote replaced"
+    case voteRestored = "vote restored to a member on a new disk"
     case diskLost = "member came back with an empty disk, without a vote"
     case lostStoreMadeAnew = "lost store made anew from the log"
     case storeMissed = "start refused for want of a store that the log cannot replace"

@@ -60,6 +60,7 @@ struct MembershipJudge {
         }
         if !joined.isEmpty, !left.isEmpty { return .memberReplaced }
         if let first = joined.first { return new.isLearner(first) ? .learnerAdded : .voterAdded }
+        if old.voters == new.voters, old.disks != new.disks { return .voteRestored }
         return left.isEmpty ? nil : .memberRemoved
     }
 }

@@ -6,6 +6,7 @@ import Simulation
 final class DiskNames {
     private var random: SeededRandom
     private var names: [(process: ProcessID, disk: DiskID)] = []
+    private var replaced: [ProcessID] = []
 
     init(seed: UInt64) { random = SeededRandom(seed: seed ^ 0x6469_736b) }
 
@@ -15,5 +16,11 @@ final class DiskNames {
         return names[names.count - 1].disk
     }
 
-    func replace(_ process: ProcessID) { names.removeAll { $0.process == process } }
+    func replace(_ process: ProcessID) {
+        names.removeAll { $0.process == process }
+        replaced.append(process)
+    }
+
+    /// Grows from one disk of a process to the next, like the clock from which a server takes it.
+    func incarnationFloor(of process: ProcessID) -> UInt64 { UInt64(replaced.count { $0 == process }) << 20 }
 }

@@ -64,6 +64,7 @@ struct MemberPlan {
         member.limits.quotaBytes = hasQuota ? random.number(in: 1_500...8_000) : 0
         member.disarmsNoSpace = hasQuota && member.limits.quotaBytes.isMultiple(of: 2)
         if random.coin() { member.pendingRequestLimit = random.number(in: 4...40) }
+        member.restoresVotes = troubles.changes != .repairs || options.seed.isMultiple(of: 2)
         member.comparisonInterval = troubles.comparisonInterval
         if random.chance(300_000) { member.autoCompaction = .revision(Int64(random.number(in: 5...60))) }
         host = MemberHost.Settings(

@@ -13,6 +13,8 @@ struct MemberRoster {
     var leftOut: [ProcessID] = []
     /// Whose votes are gone with their disks, or with what their logs held.
     private(set) var voteless: [ProcessID] = []
+    /// Those of `voteless` that have an empty disk in place of the lost one.
+    private(set) var onNewDisks: [ProcessID] = []
     /// Whose next start must be refused, as what a log held that was durable is gone.
     private var mustRefuse: [ProcessID] = []
     /// Whose next start may be refused: the log may still hold everything that a lost store held.
@@ -67,8 +69,15 @@ struct MemberRoster {
 
     /// The member is given an empty disk.
     mutating func replaceDisk(of process: ProcessID) {
+        if !onNewDisks.contains(process) { onNewDisks.append(process) }
         mustRefuse.removeAll { $0 == process }
         mayRefuse.removeAll { $0 == process }
+    }
+
+    /// A configuration names the member's new disk, so the cluster can lose another one.
+    mutating func regainVote(_ process: ProcessID) {
+        onNewDisks.removeAll { $0 == process }
+        voteless.removeAll { $0 == process }
     }
 
     /// It has made its lost store anew, so that nothing of its promises is missing.

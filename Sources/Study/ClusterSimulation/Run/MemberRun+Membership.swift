@@ -26,6 +26,8 @@ extension MemberRun {
     func isVoteOwed(by leader: ProcessID) -> Bool {
         let known = cluster[leader]?.member?.applier.members ?? []
         let configuration = judge.membership.configuration
+        let isVoteLost: Bool = members.contains { cluster[$0]?.member?.replica.hasLostItsVote == true }
+        if plan.host.member.restoresVotes, isVoteLost { return true }
         return configuration.learners.contains { learner in
             // Flexible quorums fit one number of voters only.
             !roster.voteless.contains(learner) && (try? configuration.applying(.promote(learner))) != nil
@@ -109,6 +111,10 @@ extension MemberRun {
     mutating func noteChanges(by process: ProcessID) {
         guard judge.membership.changes > notedChanges else { return }
         notedChanges = judge.membership.changes
+        for member in roster.onNewDisks
+        where judge.membership.configuration.disk(of: member) == disks.disk(of: member) {
+            roster.regainVote(member)
+        }
         guard let point = judge.membership.latestChange else { return statistics.note(.quorumsChanged) }
         statistics.note(point)
         let now = judge.membership.configuration

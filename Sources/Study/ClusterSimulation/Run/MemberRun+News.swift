@@ -34,6 +34,7 @@ extension MemberRun {
                     .agreement, "\(process) leads, and \(other) knows \(slot) to be chosen, which cannot be")
             case .found(let records):
                 shown[process] = nil
+                witness.identify(process, disk: disks.disk(of: process))
                 witness.onStarted(process, from: records)
                 try onStarted(process)
             case .wrote(let record): try witness.onWrote(process, record)

@@ -170,6 +170,7 @@ public struct MemberRun {
         ) { process, _, disk in
             var settings = plan.host
             settings.replica.process = process
+            settings.replica.incarnationFloor = names.incarnationFloor(of: process)
             settings.drawnDisk = names.disk(of: process)
             settings.startTime = clock.next()
             settings.watches = watches.plan

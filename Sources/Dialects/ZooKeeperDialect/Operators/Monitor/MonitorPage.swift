@@ -44,10 +44,13 @@ struct MonitorPage {
     private static func quorum(_ report: ServerReport) -> [MonitorReading] {
         guard report.role != .standalone else { return [] }
         let doing = [ServerReport.Role.leader: "leading", .follower: "following", .observer: "observing"]
-        let voters = report.status.members.filter { !$0.isLearner }.count
+        let health: QuorumHealth = QuorumHealth(report.status)
         var readings = [
             MonitorReading("peer_state", .text("\(doing[report.role] ?? "looking") - broadcast")),
-            MonitorReading("quorum_size", .gauge(Int64(voters))),
+            MonitorReading("quorum_size", .gauge(Int64(health.voters))),
+            MonitorReading("healthy_voters", .gauge(Int64(health.healthyVoters))),
+            MonitorReading("members_without_vote", .gauge(Int64(health.membersWithoutVote))),
+            MonitorReading("failure_tolerance", .gauge(Int64(health.failureTolerance))),
         ]
         if report.role == .leader {
             // Who is connected is sent everything that is chosen.
@@ -55,7 +58,8 @@ struct MonitorPage {
             let observers = connected.filter(\.isLearner).count
             readings += [
                 MonitorReading("learners", .gauge(Int64(connected.count))),
-                MonitorReading("synced_followers", .gauge(Int64(connected.count - observers))),
+                MonitorReading(
+                    "synced_followers", .gauge(Int64(connected.count(where: report.status.hasVote)))),
                 MonitorReading("synced_observers", .gauge(Int64(observers))),
             ]
         }

@@ -1,0 +1,28 @@
+/// How close the cluster is to losing its quorum, as one member sees it. Every API reports these same numbers.
+package struct QuorumHealth: Hashable, Sendable {
+    /// The configured voters, including those that are down or have lost their vote.
+    package let voters: Int
+    /// Voters that have their vote and are this member or connected to it.
+    package let healthyVoters: Int
+    package let membersWithoutVote: Int
+    /// How many more voters can fail before writes stop. It is 0 while this member knows no leader.
+    package let failureTolerance: Int
+
+    package init(_ status: ServiceStatus) {
+        let configured: [ServiceMember] = status.members.filter { !$0.isLearner }
+        voters = configured.count
+        healthyVoters = configured.count { member in
+            status.hasVote(member)
+                && (member.id == status.memberID || status.reachedMembers.contains(member.id))
+        }
+        membersWithoutVote = status.membersWithoutVote.count
+        failureTolerance = status.leaderID == 0 ? 0 : max(0, healthyVoters - (voters / 2 + 1))
+    }
+}
+
+extension ServiceStatus {
+    /// False for a learner, and for a voter that runs with another disk than the configured one.
+    package func hasVote(_ member: ServiceMember) -> Bool {
+        !member.isLearner && !membersWithoutVote.contains(member.id)
+    }
+}
