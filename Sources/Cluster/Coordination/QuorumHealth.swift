@@ -5,6 +5,8 @@ package struct QuorumHealth: Hashable, Sendable {
     /// Voters that have their vote and are this member or connected to it.
     package let healthyVoters: Int
     package let membersWithoutVote: Int
+    /// Whether this member is a voter that has its vote.
+    package let hasVote: Bool
     /// How many more voters can fail before writes stop. It is 0 while this member knows no leader.
     package let failureTolerance: Int
 
@@ -16,6 +18,7 @@ package struct QuorumHealth: Hashable, Sendable {
                 && (member.id == status.memberID || status.reachedMembers.contains(member.id))
         }
         membersWithoutVote = status.membersWithoutVote.count
+        hasVote = configured.contains { $0.id == status.memberID && status.hasVote($0) }
         failureTolerance = status.leaderID == 0 ? 0 : max(0, healthyVoters - (voters / 2 + 1))
     }
 }

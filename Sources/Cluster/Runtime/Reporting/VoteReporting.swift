@@ -23,6 +23,7 @@ extension QuorumHealth {
             ServiceMetric(name: "voters", value: .gauge(Double(voters))),
             ServiceMetric(name: "healthy_voters", value: .gauge(Double(healthyVoters))),
             ServiceMetric(name: "members_without_vote", value: .gauge(Double(membersWithoutVote))),
+            ServiceMetric(name: "has_vote", value: .gauge(hasVote ? 1 : 0)),
             ServiceMetric(name: "failure_tolerance", value: .gauge(Double(failureTolerance))),
         ]
     }

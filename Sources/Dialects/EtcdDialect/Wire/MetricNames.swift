@@ -128,6 +128,9 @@ enum MetricNames {
         "members_without_vote": .init(
             "synod_members_without_vote",
             "Number of running voters that cannot vote because they lost their data directory."),
+        "has_vote": .init(
+            "synod_has_vote",
+            "Whether this member can vote (1), or is a learner or has lost its data directory (0)."),
         "failure_tolerance": .init(
             "synod_failure_tolerance",
             "Number of further voters that can fail before writes stop, as this member sees it."),
