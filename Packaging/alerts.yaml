@@ -52,6 +52,32 @@ groups:
           description: >-
             It has {{ $value | humanize }} days left, after which new TLS connections fail. Replace the file; the server
             reloads it without a restart.
+      - alert: SynodRepairedDamage
+        expr: >-
+          (synod_store_repairs_total > 0 and time() - process_start_time_seconds < 3600)
+          or increase(synod_store_rewritten_pages_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired a damaged store"
+          description: >-
+            The member found damage in its files during the last hour and repaired it. Its log names the file. Check the
+            disk and the memory of its machine.
+      - alert: SynodWALRepairWaits
+        expr: synod_wal_repair_pending > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot finish the repair of its WAL"
+          description: >-
+            The member's WAL was damaged, and it has not got the missing entries from the other members. Start the members
+            that are down.
+      - alert: SynodScrubStalls
+        expr: increase(synod_store_scrubs_total[1d]) == 0 and synod_store_scrubbed_bytes_total offset 1d > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not verified its whole store for a day"
+          description: >-
+            Damage in data that nobody reads would go unnoticed. Check --scrub-interval and the speed of the disk.
       - alert: SynodChangesLeaders
         expr: increase(etcd_server_leader_changes_seen_total[15m]) >= 4
         for: 5m

@@ -1,10 +1,12 @@
 """docs/reference/metrics.md: the metrics that a cluster of three members reports, checked against the sources."""
 
 import re
+import tempfile
 import time
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 
+from harness.certificates import Authority
 from harness.gateway import Gateway
 from harness.servers import Cluster, free_port
 
@@ -81,11 +83,12 @@ def defined() -> dict[str, set[str]]:
     return {"etcd": etcd, "zookeeper": zookeeper, "consul": set(consul_names())}
 
 
-def scrape() -> dict[str, Metrics]:
+def scrape(authority: Authority) -> dict[str, Metrics]:
     """Reads each API's page on the leader and on the followers, until every metric of the sources has appeared."""
     expected = defined()
     found: dict[str, Metrics] = {api: {} for api in PATHS}
-    cluster = Cluster("synod", 3)
+    # Only a server with TLS reports when its certificates expire.
+    cluster = Cluster("synod", 3, peer_encryption=authority)
     ports: list[tuple[str, int]] = []
     for member in cluster.members:
         zookeeper, consul = free_port(), free_port()
@@ -163,7 +166,10 @@ def etcd_sections(metrics: Metrics) -> list[str]:
 
 
 def page() -> str:
-    found = scrape()
+    with tempfile.TemporaryDirectory(prefix="synod-metrics-") as folder:
+        authority = Authority(folder)
+        authority.sign("member")
+        found = scrape(authority)
     etcd = found["etcd"]
     own = {api: [metric for name, metric in found[api].items() if name not in etcd] for api in ("zookeeper", "consul")}
     renamed = {"synod_" + instrument: name for instrument, name in etcd_names().items()}
