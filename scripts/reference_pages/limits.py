@@ -103,6 +103,10 @@ def storage(flags: Flags) -> list[Limit]:
             f"{size(constant(COORDINATION + 'CoordinationService.swift', 'commandBytes'))}, or twice the largest "
             "request size if that is more",
         ),
+        Limit(
+            "Time that `synod backup --data-dir` waits for a silent member",
+            duration(constant("Cluster/Runtime/Backup/LocalBackups.swift", "silenceLimitSeconds")),
+        ),
         Limit("Writes that wait for the WAL's disk", size(constant("Cluster/Member/Store/LogBacklog.swift", "limitBytes"))),
         Limit(
             "Time that a request waits for the cluster",
