@@ -63,7 +63,7 @@ import Testing
             let error = error as? WriteAheadLogError
             return error?.code == .damaged && error!.message.contains(fixture.directory.path(name))
                 && error!.message.contains("byte 4096")
-                && error!.message.contains("Restore the data directory as it was")
+                && error!.message.contains("Replace the member")
         }
     }
 
