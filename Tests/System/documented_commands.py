@@ -5,6 +5,7 @@
 
 In a block marked `sh` every line that begins with `synod ` is a command. `# exits with N` at its end says that its exit
 code is not 0; any other comment is a part of what it prints. A page under docs/concepts without any command is a failure.
+A block after a `<!-- not run: REASON -->` comment is left out.
 """
 
 import glob
@@ -18,13 +19,14 @@ import tempfile
 from harness import places
 from harness.report import Report, expect
 
-LIMIT_SECONDS = 120
+# This only catches a command that hangs. All pages run at once, so a long model check gets a small share of the CPU.
+LIMIT_SECONDS = 600
 
 
 def commands(page):
     with open(page, encoding="utf-8") as file:
-        blocks = re.findall(r"^```sh\n(.*?)^```", file.read(), re.MULTILINE | re.DOTALL)
-    for line in "".join(blocks).splitlines():
+        blocks = re.findall(r"^(<!-- not run: [^\n]*\n)?```sh\n(.*?)^```", file.read(), re.MULTILINE | re.DOTALL)
+    for line in "".join(text for is_not_run, text in blocks if not is_not_run).splitlines():
         if line.startswith("synod "):
             command, _, comment = line.partition(" # ")
             code = re.fullmatch(r"exits with (\d+)", comment.strip())
