@@ -135,8 +135,8 @@ def lost_store():
         member.stop()
         os.unlink(os.path.join(member.directory, "current-store"))
         member.start()
-        expect(member.process.wait(20) == 1, f"it ended with {member.process.returncode}")
-        expect("current-store is missing" in last_line(member), last_line(member))
+        until(20, lambda: keys(member) == 1, "the store is not rebuilt when the file that names it is missing")
+        expect("current-store is missing" in log(member), log(member))
 
 
 def formed_apart():
@@ -187,7 +187,7 @@ def main():
     report.check("the member that formed the cluster does not form it again, and gets its vote back", wiped_leader)
     report.check("a member without its log does not start, nor with an empty --wal-dir", lost_log)
     report.check("a member without its identity does not start", lost_identity)
-    report.check("a store is made anew from a log that holds everything, and one that is not named is not thrown away", lost_store)
+    report.check("a store is made anew from a log that holds everything, also when nothing names the active store", lost_store)
     report.check("clusters that were formed apart do not mix, and both say so", formed_apart)
     report.check("a cluster forms once all its first members are there, in whatever order", waits_for_all)
     return report.close()

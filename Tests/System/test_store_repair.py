@@ -210,6 +210,20 @@ def test_single_server_rebuilds_from_its_wal_or_names_the_damage(tmp_path):
         member.start()
         wait_for_balance(member)
         member.stop()
+
+        # A store that nothing names is the only copy, and must survive.
+        pointer = Path(member.directory, "current-store")
+        intact = pointer.read_bytes()
+        for damage, message in [(pointer.unlink, "current-store is missing"), (lambda: pointer.write_text("3\n"), "as store-3")]:
+            damage()
+            member.start()
+            assert member.process.wait(30) == 1
+            assert message in member.log_tail(1)
+        pointer.write_bytes(intact)
+        member.start()
+        wait_for_balance(member)
+        member.stop()
+
         change_balance(member)
         member.start()
         assert member.process.wait(30) == 1
