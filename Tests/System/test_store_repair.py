@@ -14,6 +14,7 @@ from harness.servers import Cluster, until
 
 GOOD, CHANGED = b"balance=1000;marker", b"balance=9000;marker"
 FLAGS = ["--snapshot-count=5", "--snapshot-catchup-entries=2", "--election-timeout=500", "--heartbeat-interval=50"]
+FLUSHES = "synod_store_sync_seconds_count"
 
 
 def log(member):
@@ -58,11 +59,11 @@ def flush(cluster):
         cluster.members[0].gateway.put("other", "x")
         return all(GOOD in data_file(member).read_bytes() for member in cluster.members)
     until(60, is_flushed, "the stores are not flushed")
-    flushes = [metric(member, "synod_store_sync_seconds_count") for member in cluster.members]
+    flushes = [metric(member, FLUSHES) for member in cluster.members]
 
     def has_flushed_again():
         cluster.members[0].gateway.put("other", "x")
-        return all(metric(member, "synod_store_sync_seconds_count") > count
+        return all(metric(member, FLUSHES) > count
                    for member, count in zip(cluster.members, flushes, strict=True))
     until(60, has_flushed_again, "the flush does not end")
 
@@ -72,13 +73,12 @@ def drop_first_entries(cluster, member):
     member.stop()
     other = next(other for other in cluster.members if other is not member)
     until(30, lambda: other.gateway.put("other", "x", timeout=2), "no leader")
-    flush_count = "synod_store_sync_seconds_count"
     running = [one for one in cluster.members if one.running]
-    before = [metric(one, flush_count) for one in running]
+    before = [metric(one, FLUSHES) for one in running]
 
     def is_trimmed():
         other.gateway.put("other", "x")
-        return all(metric(one, flush_count) > count + 2 for one, count in zip(running, before, strict=True))
+        return all(metric(one, FLUSHES) > count + 2 for one, count in zip(running, before, strict=True))
     until(60, is_trimmed, "the other members do not flush")
     member.start()
     wait_for_balance(member)

@@ -43,7 +43,7 @@ struct SimulatedLog<Message> {
     private let log: WriteAheadLog
     private var segments = LogSegments()
     private var markers: LogMarkers = LogMarkers()
-    /// What is left to do for the record that was appended last, when the disk had no room for it.
+    /// The marker action for the last record, if it is still pending because the disk was full.
     private var dueAction: LogMarkers.Action?
     private var queued: [Work] = []
     /// What the turn that was asked for will carry out.
