@@ -5,6 +5,8 @@ import Glibc
 /// A directory for one test, deleted when the test lets go of it.
 final class TestDirectory {
     let path: String
+    /// The log that was opened last, while the test holds it.
+    weak var openLog: WriteAheadLog?
 
     init() {
         var template = Array("/tmp/synod-log-XXXXXX".utf8CString)
@@ -48,8 +50,11 @@ struct LogFixture {
     }
 
     func open() throws -> (log: WriteAheadLog, records: [[UInt8]]) {
+        // A log that is still open may rename its spare segment while the new one deletes temporary files.
+        directory.openLog?.settle()
         var records: [[UInt8]] = []
         let log = try WriteAheadLog.open(directory.path, options: options) { records.append([UInt8]($0)) }
+        directory.openLog = log
         return (log, records)
     }
 
