@@ -28,7 +28,7 @@ run: release
 # changed by two at once is checked wherever tests run; here the checks would take a twentieth of the processor's time.
 # Swift's own libraries are a part of the program, which runs where there is no Swift, and calls them without a detour.
 # Toolchains for Linux check their own intermediate code after every pass. The checks change no instruction and take
-# three tenths of the time; the builds of the tests and of `make simulate` keep them.
+# three tenths of the time; `make check` and `make simulate` keep them.
 UNVERIFIED = $(foreach flag,-sil-verify-none -disable-sil-ownership-verifier -disable-ast-verifier -disable-llvm-verify,\
 	-Xswiftc -Xfrontend -Xswiftc $(flag))
 # The program exports no symbols: their table would take 4 MB of the file and 2 MB of memory.
@@ -50,8 +50,9 @@ test:
 	@scripts/test
 
 # The Swift tests, to be run. By name, as a build of everything makes the tools of other packages too, which takes minutes.
+# The index for editors and the compiler's checks of itself would add two fifths to the time.
 tests: bootstrap
-	$(SWIFT_BUILD) --product synodPackageTests $(DEBUG_FLAGS)
+	$(SWIFT_BUILD) --product synodPackageTests $(DEBUG_FLAGS) $(UNVERIFIED) --disable-index-store
 
 # Other people's clients and suites, each whole: `make test` runs a fair part of those that take long.
 CONFORMANCE = differential client_suites etcd_end_to_end patroni kubernetes etcd_programs consul_programs zookeeper_programs zookeeper_differential zookeeper_suites zookeeper_tools zookeeper_curator

@@ -16,6 +16,7 @@ import time
 from harness import explorers, peers, places, servers
 from harness.browser import Browser
 from harness.report import Report, Skip, expect
+from harness.swift_flags import FAST_BUILD
 from harness.terminal import Terminal
 
 EXAMPLES = os.path.join(places.ROOT, "Examples")
@@ -44,14 +45,14 @@ def run(name):
     if name == "Leader":
         # It needs servers, with which swift_client.py runs it.
         subprocess.run(
-            ["swift", "build", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name)],
+            ["swift", "build", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name), *FAST_BUILD],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True, timeout=900)
         return "built"
     if not uses_sockets(name):
         # Without even looking at what needs a network.
         environment["SYNOD_CORE"] = "1"
     done = subprocess.run(
-        ["swift", "run", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name)],
+        ["swift", "run", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name), *FAST_BUILD],
         env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=900)
     expect(done.returncode == 0, f"exit code {done.returncode}:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
     lines = done.stdout.strip().splitlines()

@@ -13,6 +13,7 @@ from harness.cells import Cell
 from harness.gateway import decode
 from harness.report import Report, expect
 from harness.servers import free_port, until
+from harness.swift_flags import FAST_BUILD
 from harness.terminal import Terminal
 
 RELEASED = os.path.join(places.ROOT, "Tests", "Compatibility")
@@ -32,7 +33,7 @@ VERDICTS = {
 
 def build():
     done = subprocess.run(
-        ["swift", "build", "--package-path", RELEASED, "--scratch-path", SCRATCH], stdin=subprocess.DEVNULL,
+        ["swift", "build", "--package-path", RELEASED, "--scratch-path", SCRATCH, *FAST_BUILD], stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900)
     errors = [line for line in done.stdout.splitlines() if "error:" in line]
     expect(done.returncode == 0, "\n".join(errors) or done.stdout[-2000:])

@@ -18,6 +18,7 @@ import pytest
 from generator import command as generator
 from harness import places
 from harness.servers import free_port
+from harness.swift_flags import FAST_BUILD
 
 ROOT = Path(places.ROOT)
 BENCHMARKS = ROOT / "Benchmarks"
@@ -118,7 +119,7 @@ def script(name, *words, **options):
 
 def build(package):
     done = subprocess.run(
-        ["swift", "build", "--package-path", BENCHMARKS / package, "--scratch-path", SCRATCH], check=False,
+        ["swift", "build", "--package-path", BENCHMARKS / package, "--scratch-path", SCRATCH, *FAST_BUILD], check=False,
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=1200)
     assert done.returncode == 0, done.stdout[-3000:]
 

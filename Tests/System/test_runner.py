@@ -111,3 +111,12 @@ def test_the_closing_line_adds_up_all_stages():
     lines = results.summary([results.Result("a", 2, 0, 1, 5, 1), results.Result("b", 3, 1, 0, 9, 4)]).splitlines()
     assert [line.split() for line in lines[1:3]] == [["b", "9", "4"], ["a", "5", "1"]]
     assert lines[3:] == ["failed: b", "5 passed, 1 failed, 1 skipped"]
+
+
+@pytest.mark.parametrize("log, expected", [
+    ("✔ one\n✘ two\n  the reason\n" + "✔ more\n" * 100, "✘ two\n  the reason"),
+    ("source\n" * 100 + "E   AssertionError: why\n", "E   AssertionError: why"),
+    ("early\n" + "late\n" * 40, "\n".join(["late"] * 40)),
+])
+def test_the_excerpt_of_a_log_shows_its_failure(log, expected):
+    assert results.failure_excerpt(log) == expected

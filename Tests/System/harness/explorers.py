@@ -9,6 +9,7 @@ import xml.etree.ElementTree
 
 from harness.browser import SCREENS, Browser
 from harness.report import expect
+from harness.swift_flags import FAST_BUILD
 
 
 def explore(package, scratch, code):
@@ -19,7 +20,7 @@ def explore(package, scratch, code):
     # The examples share what is built, and SwiftPM would take the plan of one for that of the other.
     done = subprocess.run(
         ["swift", "build", "--package-path", package, "--scratch-path", scratch, "--product", name,
-         "--disable-build-manifest-caching"], env=environment,
+         "--disable-build-manifest-caching", *FAST_BUILD], env=environment,
         stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=900)
     expect(done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:])
     fetched = os.listdir(os.path.join(scratch, "checkouts"))

@@ -6,7 +6,7 @@ import math
 import sys
 
 from .priority import use_idle_time_only
-from .results import Result, summary
+from .results import Result, failure_excerpt, summary
 from .stages import LIMIT_SECONDS, LOGS, Run, Stage
 
 
@@ -21,6 +21,11 @@ def close(pytest_exit_code: int) -> int:
     # pytest could not be installed, crashed, or did not get to run its stages.
     if pytest_exit_code != 0 and not any(result.failed for result in results):
         results.append(Result("pytest", failed=1))
+    # A viewer of CI output may show only its end.
+    for result in results:
+        log = LOGS / f"{result.name}.log"
+        if result.failed and log.exists():
+            print(f"=== the failures of {result.name}", failure_excerpt(log.read_text(encoding="utf-8", errors="replace")), sep="\n")
     print(summary(results))
     return 1 if any(result.failed for result in results) else 0
 

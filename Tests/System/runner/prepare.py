@@ -14,13 +14,6 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 sys.path[:1] = [str(ROOT / "Tests/System"), str(ROOT / "Tests/Conformance")]
 
-# Scratch folder, packages and options, as the scripts use them. The examples in one folder share their dependencies.
-BUILDS = [
-    (".build-examples", ["Tests/Compatibility", "Benchmarks/Groups", "Benchmarks/Clients", "Benchmarks/Transport"], []),
-    (".build-examples-study", ["Examples/FlawedLock"], ["--product", "FlawedLock"]),
-    ("Benchmarks/Load/.build", ["Benchmarks/Load"], ["-c", "release"]),
-]
-
 
 def downloads() -> None:
     import client_suites
@@ -44,9 +37,18 @@ def downloads() -> None:
 
 
 def builds() -> None:
+    from harness.swift_flags import FAST_BUILD
+
+    # Scratch folder, packages and options, as the scripts use them. The examples in one folder share their dependencies.
+    plan = [
+        (".build-examples", ["Tests/Compatibility", "Benchmarks/Groups", "Benchmarks/Clients", "Benchmarks/Transport"], FAST_BUILD),
+        (".build-examples-study", ["Examples/FlawedLock"], ["--product", "FlawedLock", *FAST_BUILD]),
+        ("Benchmarks/Load/.build", ["Benchmarks/Load"], ["-c", "release"]),
+    ]
     # At the lowest priority, these builds get the CPU time that Synod's own builds leave unused.
     os.nice(19)
-    for scratch, packages, options in BUILDS:
+    os.environ["LD_PRELOAD"] = "libjemalloc.so.2"
+    for scratch, packages, options in plan:
         if (ROOT / scratch).exists():
             continue
         for package in packages:

@@ -4,6 +4,7 @@ import re
 from dataclasses import dataclass
 
 SLOWEST_SHOWN = 15
+EXCERPT_LINES = 40
 
 
 @dataclass
@@ -36,6 +37,13 @@ def unfinished(log: str) -> list[str]:
     started = re.findall(r'^◇ Test (".*") started\.$', log, re.MULTILINE)
     finished = re.findall(r'^[✔✘] Test (".*") (?:with .* )?(?:passed|failed) after', log, re.MULTILINE)
     return sorted(set(started) - set(finished))
+
+
+def failure_excerpt(log: str) -> str:
+    """The log from its first failure on, without the tests that started or passed. Without a marked failure, its end."""
+    lines = [line[:300] for line in log.splitlines() if not line.startswith(("◇", "✔"))]
+    first = next((index for index, line in enumerate(lines) if line.startswith(("✘", "E  "))), None)
+    return "\n".join(lines[-EXCERPT_LINES:] if first is None else lines[first:first + EXCERPT_LINES])
 
 
 def summary(results: list[Result]) -> str:

@@ -21,7 +21,7 @@ LIMIT_SECONDS = 600
 GRACE_SECONDS = 30
 POLL_SECONDS = 0.05
 # Build progress, and the lines that Swift Testing prints for tests that start or pass.
-NOISE = re.compile(r"◇|\[\d+/\d+\]|✔ (Test|Suite) ")
+NOISE = re.compile(r'◇|\[\d+/\d+\]|✔ (Test|Suite) |.*" started\.$')
 
 
 @dataclass(frozen=True)
