@@ -1,9 +1,9 @@
 # run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs | reference
-# Also faults, torture, bit-flips, fuzz, overload and upgrade, and the targets that these depend on.
+# Also long-tests, faults, torture, bit-flips, fuzz, overload and upgrade, and the targets that these depend on.
 # `check` and `test` never change tracked files; `format` and `reference` do.
 
 .DEFAULT_GOAL := run
-.PHONY: run package test tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips group-faults fuzz overload upgrade format docs reference bootstrap release
+.PHONY: run package test tests long-tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips group-faults fuzz overload upgrade format docs reference bootstrap release
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
@@ -53,6 +53,10 @@ test:
 # The index for editors and the compiler's checks of itself would add two fifths to the time.
 tests: bootstrap
 	$(SWIFT_BUILD) --product synodPackageTests $(DEBUG_FLAGS) $(UNVERIFIED) --disable-index-store
+
+# The full forms of tests that `make test` shortens.
+long-tests: release
+	$(SHIPPED) python3 -u Tests/System/documented_commands.py --long
 
 # Other people's clients and suites, each whole: `make test` runs a fair part of those that take long.
 CONFORMANCE = differential client_suites etcd_end_to_end patroni kubernetes etcd_programs consul_programs zookeeper_programs zookeeper_differential zookeeper_suites zookeeper_tools zookeeper_curator

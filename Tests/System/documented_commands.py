@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """The commands that the pages in docs/ show, run as printed.
 
-    documented_commands.py [PAGE …]
+    documented_commands.py [--long] [PAGE …]
 
 In a block marked `sh` every line that begins with `synod ` is a command. `# exits with N` at its end says that its exit
 code is not 0; any other comment is a part of what it prints. A page under docs/concepts without any command is a failure.
-A block after a `<!-- not run: REASON -->` comment is left out.
+A block after a `<!-- not run: REASON -->` comment is left out. A command that ends with `# may take a minute` runs only
+with --long, which `make long-tests` passes.
 """
 
 import glob
@@ -21,6 +22,7 @@ from harness.report import Report, expect
 
 # This only catches a command that hangs. All pages run at once, so a long model check gets a small share of the CPU.
 LIMIT_SECONDS = 600
+LONG_COMMENT = "may take a minute"
 
 
 def commands(page):
@@ -29,6 +31,10 @@ def commands(page):
     for line in "".join(text for is_not_run, text in blocks if not is_not_run).splitlines():
         if line.startswith("synod "):
             command, _, comment = line.partition(" # ")
+            if comment == LONG_COMMENT:
+                if "--long" in sys.argv:
+                    yield command, 0, ""
+                continue
             code = re.fullmatch(r"exits with (\d+)", comment.strip())
             yield (command, int(code[1]), "") if code else (command, 0, comment.strip())
 
@@ -54,7 +60,8 @@ def run(page):
 
 
 def main():
-    pages = sys.argv[1:] or sorted(glob.glob(os.path.join(places.ROOT, "docs", "**", "*.md"), recursive=True))
+    pages = [word for word in sys.argv[1:] if word != "--long"]
+    pages = pages or sorted(glob.glob(os.path.join(places.ROOT, "docs", "**", "*.md"), recursive=True))
     report = Report("documented commands")
     report.check_together(
         (os.path.relpath(page, places.ROOT), run, os.path.abspath(page)) for page in pages
