@@ -18,6 +18,8 @@ import WriteAheadLog
 ///     scrub thread     verifies the store on the disk                  (`StoreScrubber`)
 ///     apply thread     batches that take long                          (`ApplyThread`)
 ///     backup thread    backups for commands on this machine            (`LocalBackups`)
+///     join thread      adds the servers that ask to join               (`MemberAdmission`)
+///     leave thread     `synod leave` on this machine                   (`LeaveSocket`)
 ///     event loops      the peers' connections                          (`PeerNetwork`)
 public final class Server: CoordinationService, @unchecked Sendable {
     public let options: ServerOptions
@@ -36,6 +38,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
     private let applyThread: ApplyThread
     private let logThread: LogThread
     private let scrubber: StoreScrubber
+    private let departure: MemberDeparture
     private let integrityMetrics: IntegrityMetrics = IntegrityMetrics()
 
     private var hostThread: DedicatedThread?
@@ -45,6 +48,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
     private var applyDedicated: DedicatedThread?
     private var scrubThread: DedicatedThread?
     private var backups: (socket: LocalBackups, thread: DedicatedThread)?
+    private var joinThread: DedicatedThread?
+    private var leaving: (socket: LeaveSocket, thread: DedicatedThread)?
     private let isStopped = Mutex(false)
     private let lastPort = Atomic<UInt64>(0)
 
@@ -119,6 +124,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         }
         integrityMetrics.repairs.add(directory.correctedFiles.count)
         self.directory = directory
+        departure = try MemberDeparture(directory, report: report, left: options.left)
         let logDirectory = options.logDirectory ?? directory.path(of: "log")
         let found = try DirectoryInventory(directory, logDirectory: logDirectory)
         try found.judge()
@@ -191,6 +197,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             peers: KnownPeers(directory, own: identity.memberID),
             board: board, host: inbox, metrics: integrityMetrics, report: report)
         network.exporter = exporter
+        network.admission = MemberAdmission(options, identity: identity, board: board, report: report)
         do {
             try network.listen(on: listenURLs, limit: options.peerConnectionLimit)
         } catch {
@@ -244,6 +251,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
                 segments: recovery.segments, directory: directory, ownFormation: ownFormation,
                 founding: Founding(settings: founding, formation: ownFormation.known), report: report))
         host.value.replayMarker = replayMarker
+        host.value.departure = departure
         let log = UnsafeTransfer(logThread)
         let keeper = keeper
         let applyThread = applyThread
@@ -255,6 +263,13 @@ public final class Server: CoordinationService, @unchecked Sendable {
         scrubThread = DedicatedThread(name: "synod-scrub") { [scrubber] in scrubber.run() }
         backups = LocalBackups(directory: directory.path).map { [store, families = options.families] socket in
             (socket, DedicatedThread(name: "synod-backup") { socket.run(store, families, report) })
+        }
+        joinThread = DedicatedThread(name: "synod-join") { [self] in network.admission?.run(self, network) }
+        leaving = LeaveSocket(directory: directory.path).map { socket in
+            let thread: DedicatedThread = DedicatedThread(name: "synod-leave") { [self] in
+                socket.run(report) { try departure.leave(self, on: network.loop) }
+            }
+            return (socket, thread)
         }
     }
 
@@ -279,6 +294,12 @@ public final class Server: CoordinationService, @unchecked Sendable {
         backups?.thread.join()
         inbox.send(.stop)
         hostThread?.join()
+        // These two may wait for a request, which the replica thread has answered by now.
+        network.admission?.stop()
+        leaving?.socket.stop()
+        joinThread?.join()
+        leaving?.thread.join()
+        leaving = nil
         scrubber.stop()
         scrubThread?.join()
         importer.stop()

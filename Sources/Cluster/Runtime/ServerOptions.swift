@@ -54,6 +54,10 @@ public struct ServerOptions: Sendable {
     public var clusterState = ClusterState.new
     /// What `Joining.look` has found for a member that joins; nil where the server is to look itself.
     public var place: Joining.Place? = nil
+    /// If set, `ClusterSearch` completes these options before the server starts.
+    package var join: JoinOptions? = nil
+    /// Called once, on any thread, when the member has left its cluster by `synod leave`. `stop` must follow.
+    package var left: @Sendable () -> Void = {}
 
     public var heartbeatInterval = TimeSpan.milliseconds(100)
     public var electionTimeout = TimeSpan.milliseconds(1000)

@@ -51,8 +51,7 @@ package enum AgentHelp {
         uses 127.0.0.1.
         """,
         "bootstrap-expect": """
-        Number of servers in the cluster. A server does not start if -retry-join lists fewer. \
-        Default: 1.
+        Number of servers that bootstrap a new cluster. Use the same number on all servers.
         """,
         "client": """
         Addresses of the HTTP, HTTPS and DNS listeners, separated by spaces. Default: \
@@ -85,15 +84,15 @@ package enum AgentHelp {
         "join": "Alias of -retry-join.",
         "log-level": "Log level of a server: trace, debug, info, warn or error. Default: info.",
         "node": """
-        Name of this node. Default: the host name. In a cluster of several servers, a server's \
-        name comes from its -retry-join entry.
+        Name of this node. Default: the host name. If -retry-join lists all servers, a server's \
+        name comes from its entry there.
         """,
         "recursor": """
         DNS server to which a server forwards queries for other domains. Can be repeated.
         """,
         "retry-join": """
-        Address of a server. Can be repeated. Every server must list all servers, including \
-        itself, with the same spelling.
+        Address or DNS name of a server. Can be repeated. A server needs -advertise or -bind \
+        unless every server lists all servers, including itself, with the same spelling.
         """,
         "server": "Run as a server instead of a client agent.",
         "server-port": "Port on which the servers communicate with each other. Default: 8300.",

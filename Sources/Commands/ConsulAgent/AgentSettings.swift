@@ -152,7 +152,7 @@ package struct AgentSettings {
     // MARK: The other servers
 
     private static let joinRemedy: String =
-        "on every server, list all servers, including itself, with the same spelling"
+        "set advertise_addr or bind_addr, or list all servers on every server with the same spelling"
 
     /// As the configuration names them, without a port.
     private var servers: [String] {
@@ -173,6 +173,16 @@ package struct AgentSettings {
         func isOwn(_ server: String) -> Bool {
             [advertised, node, "127.0.0.1", "localhost"].contains(server)
                 || server.prefix { $0 != "." } == node
+        }
+        let isListed: Bool =
+            servers.count == 1
+            ? isOwn(servers[0])
+            : servers.contains { $0 == advertised || $0 == node || $0.prefix { $0 != "." } == node }
+        let listsAllServers: Bool = isListed && servers.count >= expected
+        if !listsAllServers, !servers.isEmpty || expected > 1,
+            !["0.0.0.0", "::", "[::]"].contains(advertised)
+        {
+            return try takeJoin(node: node, bound: bound, advertised: advertised, port: port)
         }
         if servers.count == 1, !isOwn(servers[0]) {
             throw UsageError(
@@ -220,6 +230,22 @@ package struct AgentSettings {
         if name(own) != node {
             notices.append("using the node name \(name(own)) from retry_join instead of \(node)")
         }
+    }
+
+    /// For a list that does not name the initial members: it has only other servers, or one DNS name for all.
+    private mutating func takeJoin(node: String, bound: String, advertised: String, port: Int)
+        throws(UsageError)
+    {
+        let scheme: String = try takePeerEncryption() ? "https" : "http"
+        func url(_ address: String) -> String {
+            let host: String = ServerURL.unbracketed(address)
+            return "\(scheme)://\(host.contains(":") ? "[\(host)]" : host):\(port)"
+        }
+        flags["name"] = node
+        flags["listen-peer-urls"] = url(bound)
+        flags["initial-advertise-peer-urls"] = url(advertised)
+        flags["join"] = servers.map(url).joined(separator: ",")
+        flags["bootstrap-expect"] = configuration.text("bootstrap_expect")
     }
 
     /// The first setting that requires servers to verify each other's certificates; nil if there is none.

@@ -69,8 +69,8 @@ enum ServerVerbs {
         ConsulVerb(
             name: "leave", abstract: "Shut down the agent gracefully.",
             details: """
-                A Synod server remains a member of the cluster. To remove it, use consul operator raft \
-                remove-peer.
+                A Synod server remains a member of the cluster. To remove it, use synod leave or \
+                consul operator raft remove-peer.
                 """
         ) { _, caller in
             _ = try caller.ask("agent/leave", .PUT, doing: "Error leaving")

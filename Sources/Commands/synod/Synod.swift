@@ -90,6 +90,9 @@ struct Subcommand: Sendable {
                 name: "serve", abstract: "Start a server. Takes etcd's flags and Synod's own.",
                 run: { ServeCommand(personality: .synod).run($0) }),
             Subcommand(
+                name: "leave", abstract: LeaveCommand.configuration.abstract,
+                run: { LeaveCommand.run(arguments: $0) }),
+            Subcommand(
                 name: "zookeeper", abstract: ZooKeeperCommand.abstract, run: { ZooKeeperCommand.run($0) }),
             Subcommand(name: "agent", abstract: AgentCommand.abstract, run: { AgentCommand.run($0) }),
             Subcommand(

@@ -36,6 +36,8 @@ private enum PeerBodies {
         case .answer: _ = try PeerAnswer(decoding: body)
         case .renewals: _ = try PeerRenewals(decoding: body)
         case .roster: _ = try Roster(decoding: body)
+        case .joinRequest: _ = try JoinRequest(decoding: body)
+        case .joinAnswer: _ = try JoinAnswer(decoding: body)
         case .checkpointHead: _ = try CheckpointHead(decoding: body)
         case .checkpointAnswer: _ = try CheckpointAnswer(decoding: body)
         case .replica:
@@ -63,6 +65,9 @@ private enum PeerBodies {
         var roster = Roster()
         roster.members = [.init(id: one, name: "a", peerURLs: ["b"], isLearner: false)]
         roster.removed = [two]
+        var report = BootstrapAgreement.Report(
+            candidate: JoinCandidate(name: "a", peerURLs: ["http://a:1"]), token: 1, expected: 3)
+        report.proposal = [report.candidate]
         let head = try ImportedStore.sample().read { try CheckpointHead(of: $0) }
         return [
             sample(.greeting, PeerGreeting(purpose: .bulk, clusterID: 1, sender: one, receiver: two).encode),
@@ -70,6 +75,9 @@ private enum PeerBodies {
             sample(.request, PeerRequest(number: 1, question: .renew(LeaseID(2))).encode),
             sample(.answer, PeerAnswer(number: 1, content: .timeToLive(remaining: 2, granted: 3)).encode),
             sample(.renewals, PeerRenewals([LeaseID(1)]).encode),
+            sample(.joinRequest, JoinRequest(report: report).encode),
+            sample(
+                .joinAnswer, JoinAnswer.running(clusterID: 1, leaderURLs: ["http://a:1"], reason: "b").encode),
             sample(.checkpointHead) { $0 += head.encoded() },
             sample(.checkpointAnswer, CheckpointAnswer(isInstalled: false, reason: "a").encode),
         ] + (try messages(configuration)).map { sample(.replica, $0.encode) }

@@ -132,6 +132,7 @@ WAITING = Group(
         Entry("full-disk", "System/full_disk.py", "storage"),
         Entry("lost-disk", "System/lost_disk.py", "storage cluster"),
         Entry("vote-restoration", "System/test_vote_restoration.py", "storage cluster"),
+        Entry("joining", "System/test_joining.py", "cluster"),
         Entry("membership", "System/membership.py", "cluster"),
         Entry("moved-members", "System/moved_members.py", "cluster"),
         Entry("etcd-takeover", "System/etcd_takeover.py", "etcd"),

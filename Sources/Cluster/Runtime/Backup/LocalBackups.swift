@@ -121,14 +121,14 @@ final class LocalBackups: Sendable {
     }
 
     /// The socket of a directory, by whatever path that is named.
-    private struct Place {
+    struct Place {
         private let name: [UInt8]
         private let owner: uid_t
 
-        init?(_ directory: String) {
+        init?(_ directory: String, service: String = "backup") {
             var status = stat()
             guard stat(directory, &status) == 0 else { return nil }
-            name = Array("\0synod-backup-\(status.st_dev)-\(status.st_ino)".utf8)
+            name = Array("\0synod-\(service)-\(status.st_dev)-\(status.st_ino)".utf8)
             owner = status.st_uid
         }
 

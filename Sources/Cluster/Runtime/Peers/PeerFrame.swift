@@ -34,6 +34,9 @@ enum PeerFrameKind: UInt8, Sendable {
     case roster = 14
     /// Asks for a connection, and says why in UTF-8; see `CallBackDesk`.
     case callBack = 15
+    /// One `JoinRequest` or `JoinAnswer`.
+    case joinRequest = 16
+    case joinAnswer = 17
 }
 
 /// How a peer broke the protocol.

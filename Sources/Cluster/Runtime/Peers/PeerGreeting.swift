@@ -33,6 +33,8 @@ struct PeerGreeting: Hashable, Sendable {
         case callBack = 6
         /// Asks for a checkpoint on this connection; see `CheckpointFetcher`. Releases before 0.4 refuse it.
         case checkpointRequest = 7
+        /// A `JoinRequest` follows, from a server that need not be a member. Releases before 0.4 refuse it.
+        case join = 8
     }
 
     static let magic: UInt32 = 0x5045_5953

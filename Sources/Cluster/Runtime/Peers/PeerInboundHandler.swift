@@ -11,6 +11,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
 
     private enum Phase {
         case greeting
+        case joinRequest
         case messages(from: ProcessID)
         case checkpoint(CheckpointImport)
         case ended
@@ -104,6 +105,10 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             guard let callBack else { throw PeerProtocolError("an unexpected frame") }
             throw PeerProtocolError(
                 "a refusal: \(try PeerGreetingAnswer(decoding: body).reason(for: callBack))")
+        case (.joinRequest, .joinRequest):
+            let request: JoinRequest = try JoinRequest(decoding: body)
+            phase = .ended
+            network.admission?.receive(request, on: context.channel, isFormed: network.formation.known != nil)
         case (.messages, .replica): batch.append(.replica(try ReplicaMessage(decoding: body)))
         case (.messages, .request):
             let request = try PeerRequest(decoding: body)
@@ -124,6 +129,11 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     }
 
     private func onGreeting(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) throws {
+        if greeting.purpose == .join {
+            // The timer keeps running, because the sender is not a member.
+            (phase, limit) = (.joinRequest, JoinRequest.bytesLimit)
+            return
+        }
         greetingTimer?.cancel()
         if greeting.version == PeerGreeting.baseVersion, greeting.purpose == .roster {
             return tellRoster(context)
@@ -176,7 +186,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             window = ReceiveWindow(
                 limit: PeerInboundHandler.waitingBytesLimit, channel: context.channel,
                 changed: { [self] in watch.isReading = $0 })
-        case .inquiry, .roster, .callBack, .checkpointRequest:
+        case .inquiry, .roster, .callBack, .checkpointRequest, .join:
             phase = .ended
             let channel = context.channel
             written.whenComplete { _ in channel.close(promise: nil) }

@@ -20,6 +20,22 @@ enum PeerInquiry {
         }
     }
 
+    static func join(
+        _ request: JoinRequest, asking url: PeerURL, by encryption: PeerEncryption?, on loop: any EventLoop,
+        within time: TimeAmount
+    ) -> EventLoopFuture<JoinAnswer> {
+        let greeting: PeerGreeting = PeerGreeting(
+            purpose: .join, clusterID: 0, sender: ProcessID(0), receiver: ProcessID(0))
+        let frame: [UInt8] = PeerFrame.encoded(.joinRequest) { request.encode(into: &$0) }
+        return ask(
+            .dialling(url), greeting, followedBy: frame, by: encryption, on: loop, within: time,
+            limit: JoinRequest.bytesLimit
+        ) { kind, body in
+            guard kind == .joinAnswer else { throw PeerProtocolError("an unexpected frame") }
+            return try JoinAnswer(decoding: body)
+        }
+    }
+
     /// One greeting and its answer, on a connection of their own. `callBack` is told where the other asks for that.
     static func ask(
         _ route: PeerRoute, _ greeting: PeerGreeting, by encryption: PeerEncryption?, on loop: any EventLoop,
@@ -37,8 +53,8 @@ enum PeerInquiry {
 
     /// - Parameter decode: nil for a frame that is in place and no answer.
     private static func ask<Answer: Sendable>(
-        _ route: PeerRoute, _ greeting: PeerGreeting, by encryption: PeerEncryption?, on loop: any EventLoop,
-        within time: TimeAmount, limit: Int,
+        _ route: PeerRoute, _ greeting: PeerGreeting, followedBy request: [UInt8] = [],
+        by encryption: PeerEncryption?, on loop: any EventLoop, within time: TimeAmount, limit: Int,
         decode: @escaping @Sendable (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer?
     ) -> EventLoopFuture<Answer> {
         let answer = loop.makePromise(of: Answer.self)
@@ -47,7 +63,7 @@ enum PeerInquiry {
         }
         route.connect(
             ClientBootstrap(group: loop).connectTimeout(time),
-            for: PeerInquiryHandler(greeting, answer, limit: limit, decode: decode), by: encryption
+            for: PeerInquiryHandler(greeting, request, answer, limit: limit, decode: decode), by: encryption
         )
         .whenComplete { result in
             switch result {
@@ -65,6 +81,7 @@ private final class PeerInquiryHandler<Answer: Sendable>: ChannelInboundHandler,
     typealias InboundIn = ByteBuffer
 
     private let greeting: PeerGreeting
+    private let request: [UInt8]
     private let answer: EventLoopPromise<Answer>
     /// Of a frame, in bytes.
     private let limit: Int
@@ -72,10 +89,11 @@ private final class PeerInquiryHandler<Answer: Sendable>: ChannelInboundHandler,
     private var reader = PeerFrameReader()
 
     init(
-        _ greeting: PeerGreeting, _ answer: EventLoopPromise<Answer>, limit: Int,
+        _ greeting: PeerGreeting, _ request: [UInt8], _ answer: EventLoopPromise<Answer>, limit: Int,
         decode: @escaping (PeerFrameKind, UnsafeRawBufferPointer) throws -> Answer?
     ) {
         self.greeting = greeting
+        self.request = request
         self.answer = answer
         self.limit = limit
         self.decode = decode
@@ -83,7 +101,7 @@ private final class PeerInquiryHandler<Answer: Sendable>: ChannelInboundHandler,
 
     func channelActive(context: ChannelHandlerContext) {
         let frame = PeerFrame.encoded(.greeting) { greeting.encode(into: &$0) }
-        context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)), promise: nil)
+        context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame + request)), promise: nil)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

@@ -26,6 +26,8 @@ final class PeerNetwork: @unchecked Sendable {
     let checkpoints: CheckpointImporter
     /// Answers requests for a checkpoint. It is set before `listen`.
     var exporter: CheckpointExporter?
+    /// Answers join requests. It is set before `listen`.
+    var admission: MemberAdmission?
     /// One for all connections, as one that was accepted may take the place of one that is dialled.
     let loop: any EventLoop
     let callBacks: CallBackDesk

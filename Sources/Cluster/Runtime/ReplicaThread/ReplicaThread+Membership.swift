@@ -47,7 +47,7 @@ extension ReplicaThread {
             if isFormed { network.use(members: known) }
         case .askForRoster: network.askForRoster()
         case .report(let what): say(what)
-        case .endAsRemoved: onFailure(Self.removal)
+        case .endAsRemoved: if departure?.onRemoved() != true { onFailure(Self.removal) }
         }
     }
 

@@ -62,6 +62,7 @@ final class ReplicaThread {
     var members: [ServiceMember] = []
     /// Nil once the entries that the WAL held at startup are applied.
     var replayMarker: ReplayMarker?
+    var departure: MemberDeparture?
 
     // The process's place in its cluster.
     let directory: DataDirectory

@@ -34,6 +34,21 @@ let clusterFlags: [ServerFlag] = [
             different tokens have different cluster IDs and reject each other.
             """),
     ServerFlag(
+        name: "join", section: .cluster, kind: .text, standard: "",
+        help: """
+            Peer addresses through which a member without data joins a cluster, separated by commas. Each is \
+            HOST, HOST:PORT or a URL, and a DNS name stands for all of its addresses. The scheme and port \
+            default to those of this member's peer URL. The member is added as a learner, and becomes a voter \
+            when it has caught up. Use it instead of --initial-cluster.
+            """),
+    ServerFlag(
+        name: "bootstrap-expect", section: .cluster, kind: .unsigned, standard: "0",
+        help: """
+            Bootstrap a new cluster when at least this many members without data have found each other, and \
+            every address in --join has answered that it has no data. Use the same number on all members. \
+            With 0, a member with --join waits for a cluster.
+            """),
+    ServerFlag(
         name: "discovery", section: .cluster, kind: .text, standard: "",
         help: "URL of the v2 discovery service that bootstraps the cluster.",
         standing: .refused(unless: [""], because: laterDiscovery)),

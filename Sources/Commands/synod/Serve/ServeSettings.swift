@@ -69,6 +69,7 @@ struct ServeSettings: Sendable {
             throw UsageError(message: "--listen-client-urls must name at least one URL")
         }
         try takeMembership(values, isRestart: hasData(directory), records)
+        try takeJoin(values)
         try takeTimes(values)
         try takeLimits(values)
         resourceLimits = try ResourceLimits.Settings(flags: { values[$0] })

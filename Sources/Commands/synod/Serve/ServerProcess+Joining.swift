@@ -23,6 +23,14 @@ extension ServerProcess {
     ///
     /// - Returns: a signal that came meanwhile.
     func waitForPlace(_ options: inout ServerOptions, _ signals: Signals) throws -> Int32? {
+        if options.join != nil {
+            var signal: Int32?
+            let isFound: Bool = try ClusterSearch.complete(&options) { milliseconds in
+                signal = signals.wait(milliseconds: milliseconds)
+                return signal == nil
+            }
+            return isFound ? nil : signal
+        }
         guard options.initialCluster.count > 1, !DataDirectory.isClaimed(options.dataDirectory) else {
             return nil
         }

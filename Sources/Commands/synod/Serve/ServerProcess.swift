@@ -50,6 +50,7 @@ struct ServerProcess: Sendable {
             log(.fatal, LogLine(message))
             kill(getpid(), failure)
         }
+        options.left = { kill(getpid(), SIGTERM) }
         let repairSignal: Mutex<Int32?> = Mutex(nil)
         options.waitDuringStoreRepair = { milliseconds in
             guard let signal = signals.wait(milliseconds: milliseconds) else { return true }

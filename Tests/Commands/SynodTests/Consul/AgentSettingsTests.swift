@@ -68,6 +68,26 @@ import Testing
         #expect(try settings("-server", "-data-dir=/d", "-node=z", "-retry-join=z").flags["name"] == "z")
     }
 
+    @Test("a list that does not name all servers becomes --join and --bootstrap-expect")
+    func joining() throws {
+        let own = ["-server", "-data-dir=/d", "-node=z", "-bind=10.0.0.9"]
+        func flags(_ first: String, _ second: String) throws -> [String?] {
+            let flags = try settings(own[0], own[1], own[2], own[3], first, second).flags
+            return ["name", "join", "bootstrap-expect", "initial-cluster"].map { flags[$0] }
+        }
+        #expect(
+            try flags("-bootstrap-expect=3", "-retry-join=servers.example.org")
+                == ["z", "http://servers.example.org:8300", "3", nil])
+        #expect(
+            try flags("-bootstrap-expect=3", "-retry-join=10.0.0.9") == [
+                "z", "http://10.0.0.9:8300", "3", nil,
+            ])
+        #expect(
+            try flags("-retry-join=a:8301", "-retry-join=b") == [
+                "z", "http://a:8300,http://b:8300", nil, nil,
+            ])
+    }
+
     @Test("services of the file are told, and what has no effect is said")
     func registrations() throws {
         let text =

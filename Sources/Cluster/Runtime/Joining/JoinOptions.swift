@@ -1,0 +1,27 @@
+import Member
+
+/// How a server with an empty data directory finds its cluster without a list of initial members.
+package struct JoinOptions: Hashable, Sendable {
+    /// Peer URLs. A host name stands for all of its addresses.
+    package var urls: [String]
+    /// The least number of servers that bootstrap a new cluster, or 0 to wait for one.
+    package var expected: Int
+
+    package init(urls: [String], expected: Int) {
+        self.urls = urls
+        self.expected = expected
+    }
+}
+
+extension ServerOptions {
+    /// What this server says about itself in a `JoinRequest`. The default token is sent as 0.
+    func joinReport() -> BootstrapAgreement.Report {
+        var hash: IdentityHash = IdentityHash()
+        hash.add(clusterToken)
+        let isDefault: Bool = clusterToken == ServerOptions(dataDirectory: "").clusterToken
+        let urls: [String] = advertisePeerURLs.compactMap { try? PeerURL($0).description }
+        return BootstrapAgreement.Report(
+            candidate: JoinCandidate(name: name, peerURLs: urls), token: isDefault ? 0 : hash.value,
+            expected: join?.expected ?? 0)
+    }
+}

@@ -1,0 +1,158 @@
+import Automata
+import Coordination
+import Member
+import NIOCore
+
+/// Answers the join requests that reach a member, on a thread of its own.
+///
+/// Only the leader adds members, and one at a time, so two servers cannot both get one name or address. It uses the
+/// same log entries as `etcdctl member add`, which members of 0.3 understand.
+final class MemberAdmission: Sendable {
+    private enum Message: Sendable {
+        case request(JoinCandidate, any Channel)
+        case stop
+    }
+
+    /// A server whose list names only itself listens for longer than this before it bootstraps.
+    private static let contactInterval: TimeSpan = .milliseconds(500)
+
+    private let own: BootstrapAgreement.Report
+    private let identity: Identity
+    private let board: StatusBoard
+    private let report: Reporter
+    private let inbox: Mailbox<Message> = Mailbox(capacity: 32)
+
+    init(_ options: ServerOptions, identity: Identity, board: StatusBoard, report: Reporter) {
+        own = options.joinReport()
+        self.identity = identity
+        self.board = board
+        self.report = report
+    }
+
+    /// On the peers' event loop.
+    func receive(_ request: JoinRequest, on channel: any Channel, isFormed: Bool) {
+        if !isFormed, !identity.isJoining {
+            var roster: Roster = Roster()
+            roster.clusterID = identity.clusterID
+            roster.members = identity.members
+            JoinAnswer.bootstrapping(roster).send(on: channel)
+        } else if own.token != 0, request.report.token != 0, request.report.token != own.token {
+            JoinAnswer.refused("the cluster has a different --initial-cluster-token").send(on: channel)
+        } else if request.clusterID != identity.clusterID {
+            running().send(on: channel)
+        } else if board.current.member.leader == nil {
+            running(ServiceError.noLeader.membershipReason).send(on: channel)
+        } else if !inbox.offer(.request(request.report.candidate, channel)) {
+            running(ServiceError.tooManyRequests.membershipReason).send(on: channel)
+        }
+    }
+
+    /// Until `stop`.
+    func run(_ server: Server, _ network: PeerNetwork) {
+        var messages: [Message] = []
+        var nextContact: Instant? = server.options.join.map { _ in MonotonicClock.now() + Self.contactInterval
+        }
+        while true {
+            inbox.take(into: &messages, until: nextContact)
+            for message in messages {
+                guard case .request(let candidate, let channel) = message else { return }
+                guard channel.isActive else { continue }
+                do {
+                    try admit(candidate, server, network).send(on: channel)
+                } catch {
+                    running(error.membershipReason).send(on: channel)
+                }
+            }
+            if let due = nextContact, due <= MonotonicClock.now() {
+                contactUnreachedMembers(server.status, network)
+                nextContact = MonotonicClock.now() + Self.contactInterval
+            }
+        }
+    }
+
+    func stop() { inbox.send(.stop) }
+
+    private func running(_ reason: String = "") -> JoinAnswer {
+        let state = board.current
+        let leader: ServiceMember? = state.members.first { $0.id == state.member.leader?.rawValue }
+        let urls: [String] = (leader?.peerURLs ?? []).filter { (try? PeerURL($0)) != nil }
+        return .running(clusterID: identity.clusterID, leaderURLs: urls, reason: reason)
+    }
+
+    private func admit(
+        _ candidate: JoinCandidate, _ server: Server, _ network: PeerNetwork
+    ) throws(ServiceError) -> JoinAnswer {
+        // A stale member list could give the candidate the ID of a member that has been removed.
+        try server.call(.linearizableRead, on: network.loop)
+        let roster: Roster = network.roster
+        let status: ServiceStatus = server.status
+        let running: [ProcessID] = (status.reachedMembers + [status.memberID]).map { ProcessID($0) }
+        switch candidate.verdict(members: roster.members, running: running) {
+        case .resume: return .admitted(roster)
+        case .postpone(let reason): return self.running(reason)
+        case .refuse(let reason): return refuse(candidate, reason, network)
+        case .add: break
+        }
+        guard status.leaderID == status.memberID else { return self.running() }
+        let ownURLs: [String] = roster.members.first { $0.id == identity.memberID }?.peerURLs ?? []
+        if let reason = Self.objection(to: candidate.peerURLs, by: ownURLs) {
+            return refuse(candidate, reason, network)
+        }
+        // Attempts in one configuration use one ID, so that a repeated request cannot add the server twice. No ID
+        // is used again later, because adding a member starts a new epoch.
+        let id: ProcessID = Identity.memberID(
+            peerURLs: candidate.peerURLs, token: "\(roster.clusterID) \(roster.formation) \(roster.epoch)")
+        func publication(name: String) -> ServiceRequest {
+            let command: LedgerCommand = .publishMember(
+                id: id.rawValue, name: name, peerURLs: candidate.peerURLs, clientURLs: [])
+            return .command(command.command)
+        }
+        // The name comes last, because an ID that has a name and is not a member counts as removed.
+        try server.call(publication(name: ""), on: network.loop)
+        try server.call(.command(LedgerCommand.promiseVote(to: id.rawValue).command), on: network.loop)
+        guard network.roster.epoch == roster.epoch else { return self.running() }
+        try server.call(.changeMembers(.add(id)), on: network.loop)
+        report(
+            .info,
+            "audit: add member \(hex(id.rawValue), as: "added-member-id"), \(candidate, as: "member"), by a join "
+                + "request on the peer port: succeeded")
+        try server.call(publication(name: candidate.name), on: network.loop)
+        return .admitted(network.roster)
+    }
+
+    private func refuse(_ candidate: JoinCandidate, _ reason: String, _ network: PeerNetwork) -> JoinAnswer {
+        network.complain("refused to add \(candidate, as: "member"): \(reason, as: "error")")
+        return .refused(reason)
+    }
+
+    /// Why a leader with the peer URLs `own` does not add a member with `urls`.
+    static func objection(to urls: [String], by own: [String]) -> String? {
+        let theirs: [PeerURL] = urls.compactMap { try? PeerURL($0) }
+        let ours: [PeerURL] = own.compactMap { try? PeerURL($0) }
+        func isLoopback(_ url: PeerURL) -> Bool {
+            ["localhost", "::1"].contains(url.host) || url.host.hasPrefix("127.")
+        }
+        if ServiceMember.areUnreachable(own) {
+            return "the leader has no fixed peer port; restart it with --initial-advertise-peer-urls"
+        }
+        if ours.allSatisfy(\.isSecure), !theirs.allSatisfy(\.isSecure) {
+            return "the cluster uses TLS between members, so the peer URLs must use https"
+        }
+        if !ours.contains(where: isLoopback), theirs.allSatisfy(isLoopback) {
+            return "the other members cannot reach a loopback address; set --listen-peer-urls and "
+                + "--initial-advertise-peer-urls"
+        }
+        return nil
+    }
+
+    /// A member that has lost its disk may list no address but its own. This request tells it one.
+    private func contactUnreachedMembers(_ status: ServiceStatus, _ network: PeerNetwork) {
+        for member in status.members
+        where member.id != status.memberID && !status.reachedMembers.contains(member.id) {
+            guard let url = member.peerURLs.first.flatMap({ try? PeerURL($0) }) else { continue }
+            _ = PeerInquiry.join(
+                JoinRequest(report: own), asking: url, by: network.encryption, on: network.loop,
+                within: TimeAmount(BootstrapAgreement.listeningTime))
+        }
+    }
+}

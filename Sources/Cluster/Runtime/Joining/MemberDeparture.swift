@@ -1,0 +1,90 @@
+import Automata
+import Coordination
+import NIOCore
+import Synchronization
+import WriteAheadLog
+
+/// Removes this member from its cluster at the operator's request, and keeps its data directory from starting again.
+final class MemberDeparture: Sendable {
+    private enum Phase {
+        case member
+        /// The removal has been proposed, and may take effect even if its request times out.
+        case leaving
+        case left
+    }
+
+    private static let markName: String = "left-the-cluster"
+
+    private let directory: DataDirectory
+    private let report: Reporter
+    private let left: @Sendable () -> Void
+    private let phase: Mutex<Phase> = Mutex(.member)
+
+    /// Throws if the directory's member has left.
+    init(_ directory: DataDirectory, report: Reporter, left: @escaping @Sendable () -> Void) throws {
+        guard try directory.read(Self.markName) == nil else {
+            throw ServerError(
+                .foreignDirectory,
+                "the member in \(directory.path) has left its cluster with synod leave. To join as a new member, "
+                    + "delete that directory and start the server with --join")
+        }
+        self.directory = directory
+        self.report = report
+        self.left = left
+    }
+
+    /// Why the member must stay, as far as it can tell. The leader checks the quorum again.
+    static func objection(_ status: ServiceStatus) -> String? {
+        let voters: [ServiceMember] = status.members.filter { !$0.isLearner }
+        guard voters.contains(where: { $0.id == status.memberID }) else { return nil }
+        let others: [ServiceMember] = voters.filter { $0.id != status.memberID }
+        guard !others.isEmpty else { return "it is the last voting member of the cluster" }
+        let missing: [ServiceMember] = others.filter {
+            !status.hasVote($0) || !status.reachedMembers.contains($0.id)
+        }
+        guard others.count - missing.count <= others.count / 2 else { return nil }
+        return "the remaining members would have no quorum. Start or remove these members first: "
+            + missing.map(\.name).joined(separator: ", ")
+    }
+
+    /// Blocks until the member has left, or throws a `ServerError` that says why it has not.
+    func leave(_ server: Server, on loop: any EventLoop) throws {
+        if phase.withLock({ $0 == .left }) { return }
+        if let objection = Self.objection(server.status) { throw ServerError(.failed, objection) }
+        do {
+            try server.call(.linearizableRead, on: loop)
+        } catch {
+            throw ServerError(.failed, error.membershipReason)
+        }
+        try loop.makeFutureWithTask { await server.handOver() }.wait()
+        phase.withLock { if $0 == .member { $0 = .leaving } }
+        do {
+            try server.call(.changeMembers(.remove(ProcessID(server.status.memberID))), on: loop)
+        } catch {
+            if phase.withLock({ $0 == .left }) { return }
+            guard error == .unsuitableChange else {
+                throw ServerError(
+                    .failed, error.membershipReason + ". If the removal still takes effect, the member exits")
+            }
+            phase.withLock { if $0 == .leaving { $0 = .member } }
+            throw ServerError(.failed, "the leader found that the remaining members would have no quorum")
+        }
+        _ = onRemoved()
+    }
+
+    /// The member has been removed. Returns whether it had asked for that. Any thread.
+    func onRemoved() -> Bool {
+        phase.withLock { phase in
+            guard phase == .leaving else { return phase == .left }
+            phase = .left
+            do {
+                try directory.replace(Self.markName, with: Array("This member has left its cluster.\n".utf8))
+            } catch {
+                report(.warning, "cannot record in the data directory that this member has left: \(error)")
+            }
+            report(.info, "this member has left the cluster and stops")
+            left()
+            return true
+        }
+    }
+}
