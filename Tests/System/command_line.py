@@ -198,8 +198,8 @@ NESTED = {
 
 def help_everywhere():
     names = commands()
-    known = ("serve zookeeper agent consul chubby proxy cluster group backup restore snapshot check simulate lab linearizable "
-             "completions man flags version")
+    known = ("serve leave zookeeper agent consul chubby proxy cluster group backup restore snapshot check simulate lab "
+             "linearizable completions man flags version")
     expect(set(known.split()) == set(names), str(names))
     for asked in (["--help"], ["-h"], []):
         expect(run(*asked).stdout == run("help").stdout, f"synod {asked}")
