@@ -30,6 +30,8 @@ struct MemberJudge {
     var tree = TreeJudge()
     var catalog: CatalogJudge
     var cell: CellJudge
+    var consul: ConsulChecker = ConsulChecker()
+    var users: UserChecker = UserChecker()
 
     /// Every change, and every revision that was compacted, in order.
     private(set) var history: [Change] = []
@@ -136,7 +138,8 @@ struct MemberJudge {
             }
         }
         try judgeTree(entry, batch, at: now)
-        try judgeCatalog(entry, batch.results.first?.outcome, at: now)
+        try judgeCatalog(entry, batch.results.first?.outcome, batch.consequences.changes, at: now)
+        try checkUsers(entry, batch.results.first?.outcome)
         try judgeCell(entry, batch.results.first?.outcome, at: now)
     }
 

@@ -138,6 +138,8 @@ public struct MemberRun {
         run.statistics.note(run.trees, run.judge.tree)
         run.statistics.note(run.places, run.judge.catalog)
         run.statistics.note(run.cells, run.judge.cell)
+        run.statistics.points.merge(run.judge.consul.model.points, uniquingKeysWith: +)
+        run.statistics.points.merge(run.judge.users.points, uniquingKeysWith: +)
         return Outcome(
             violation: violation, hash: run.cluster.trace.hash, statistics: run.statistics,
             operations: run.operations, strikes: run.cluster.counts.strikes,
@@ -155,6 +157,7 @@ public struct MemberRun {
         places = CatalogClients(plan.catalog, seed: options.seed)
         cells = CellClients(plan.cell, seed: options.seed)
         clients = MemberClients(random: random.fork(), defragmentations: plan.keeper.defragmentations)
+        if plan.protocolStress == nil { clients.users = UserWorkload(seed: options.seed) }
         judge = try MemberJudge(plan.host.first, clockSkewPPM: 3 * plan.mix.clockSkewPPM)
         witness = AcceptanceWitness(bootstrap: plan.host.first)
         roster = MemberRoster(plan)
@@ -278,6 +281,7 @@ public struct MemberRun {
                 knowing: judge.known, at: cluster.now)
             return try submit(request, to: process)
         }
+        if try sendUserRequests(to: process) { return }
         let request = clients.request(
             to: process, of: roster.present, revision: judge.revision,
             compacted: judge.compactRevision, knowing: judge.known, at: cluster.now)

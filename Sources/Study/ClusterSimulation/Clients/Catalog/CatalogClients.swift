@@ -53,6 +53,7 @@ struct CatalogClients {
 
     let plan: CatalogPlan
     private var random: SeededRandom
+    private var workload: ConsulWorkload
     private var clients: [Client] = []
     private var clocks: [ProcessID: CatalogClock] = [:]
     private(set) var pending: [UInt64: Question] = [:]
@@ -63,6 +64,7 @@ struct CatalogClients {
 
     init(_ plan: CatalogPlan, seed: UInt64) {
         self.plan = plan
+        workload = ConsulWorkload(seed: seed)
         random = SeededRandom(seed: seed &+ 0x5EED_0F_CA_7A10)
         clients = Array(repeating: Client(), count: plan.clients)
     }
@@ -151,6 +153,8 @@ struct CatalogClients {
                 var registration = CatalogRegistration(CatalogNode(name: Self.node, address: "10.0.0.1"))
                 registration.checks = [check]
                 asked.append(ask(.register(registration), .upkeep, at: door.process, judge, now))
+            } else if plan.workloadPPM > 0 {
+                workload.vary(&session, judge.consul.model.state)
             }
             return asked + [ask(.createSession(id, session), .begin, at: door.process, for: id, judge, now)]
         }
@@ -162,6 +166,11 @@ struct CatalogClients {
         let key = Self.prefix + [UInt8(0x61 + random.index(3))]
         func request(_ command: CatalogCommand, _ kind: Question.Kind = .other) -> Asked {
             self.ask(command, kind, at: door.process, for: id, judge, now)
+        }
+        if plan.workloadPPM > 0, random.chance(plan.workloadPPM) {
+            do { return try workload.commands(for: id, judge).map { request($0) } } catch {
+                throw Violation(.state, "the Consul snapshot cannot be taken: \(error)")
+            }
         }
         switch random.below(1_000) {
         case ..<350:

@@ -11,7 +11,7 @@ struct CatalogJudge {
         let span: TimeSpan
         let delay: TimeSpan
         /// The checks with which it ends.
-        let checks: [String]
+        let checks: [ConsulState.ID]
         var heard: Heard
     }
 
@@ -35,20 +35,18 @@ struct CatalogJudge {
     /// What clients can see of it.
     struct CatalogView {
         let sessions: Set<UniqueID>
-        let locks: [[UInt8]: CatalogKey]
+        let locks: [[UInt8]: ConsulState.Versioned<ConsulState.Key>]
 
-        init(_ reader: CatalogReader) throws {
-            sessions = Set(try reader.sessions().map(\.id))
-            var locks: [[UInt8]: CatalogKey] = [:]
-            try reader.visitTree(CatalogClients.prefix) { locks[$0] = $1 }
-            self.locks = locks
+        init(_ state: ConsulState) {
+            sessions = Set(state.sessions.keys)
+            locks = state.keys.filter { $0.key.starts(with: CatalogClients.prefix) }
         }
     }
 
     private let clockSkewPPM: UInt64
     private(set) var sessions: [UniqueID: Session] = [:]
     /// For how long each check is well without a word.
-    private var checks: [String: (span: TimeSpan, heard: Heard)] = [:]
+    private var checks: [ConsulState.ID: (span: TimeSpan, heard: Heard)] = [:]
     /// The highest number that anybody got for a lock.
     private var numbers: [[UInt8]: UInt64] = [:]
     /// Before that nobody may have it.
@@ -66,10 +64,17 @@ struct CatalogJudge {
         let heard = Heard(at: application.now, jumped: application.jumped)
         switch (application.command, application.outcome) {
         case (.register(let registration), .done?):
-            for check in registration.checks { checks[check.id] = (.milliseconds(check.span), heard) }
+            for check in registration.checks {
+                checks[ConsulState.ID(check.id, on: registration.node.name)] = (
+                    .milliseconds(check.span), heard
+                )
+            }
+        case (.updateCheck(let node, let check, _, _), .done?):
+            checks[ConsulState.ID(check, on: node)]?.heard = heard
         case (.createSession(let id, let session), .session?):
             sessions[id] = Session(
-                span: .milliseconds(session.span), delay: session.lockDelay, checks: session.nodeChecks,
+                span: .milliseconds(session.span), delay: session.lockDelay,
+                checks: ConsulState.Session(session).checks.map { ConsulState.ID($0, on: session.node) },
                 heard: heard)
         case (.renewSession(let id), .session?): sessions[id]?.heard = heard
         case (.key(.put(let key, _, _, _), let fence?), .done?):
@@ -87,13 +92,13 @@ struct CatalogJudge {
     private mutating func judgeLocks(_ application: Application) throws(Violation) {
         for (key, lock) in application.after.locks {
             let before = application.before.locks[key]
-            guard lock.lockIndex >= numbers[key, default: 0] else {
+            guard lock.value.lockIndex >= numbers[key, default: 0] else {
                 throw Violation(
-                    .session, "the number of a lock falls to \(lock.lockIndex) in \(application.slot)")
+                    .session, "the number of a lock falls to \(lock.value.lockIndex) in \(application.slot)")
             }
-            guard let holder = lock.session, holder != before?.session else { continue }
-            let isFree = before?.session == nil || before?.created != lock.created
-            guard isFree, lock.lockIndex > numbers[key, default: 0] else {
+            guard let holder = lock.value.session, holder != before?.value.session else { continue }
+            let isFree = before?.value.session == nil || before?.created != lock.created
+            guard isFree, lock.value.lockIndex > numbers[key, default: 0] else {
                 throw Violation(
                     .session, "\(holder) has a lock in \(application.slot) that somebody else holds")
             }
@@ -107,7 +112,7 @@ struct CatalogJudge {
                 points[.delayPassed, default: 0] += 1
             }
             delays[key] = nil
-            numbers[key] = lock.lockIndex
+            numbers[key] = lock.value.lockIndex
         }
     }
 
@@ -133,10 +138,11 @@ struct CatalogJudge {
                     )
                 }
                 points[.catalogSessionExpired, default: 0] += 1
-            case .endSession(id): break
-            default: throw Violation(.session, "\(id) ends by \(application.command) in \(application.slot)")
+            // `ConsulChecker` knows which sessions the other commands end.
+            default: break
             }
-            for (key, lock) in application.before.locks where lock.session == id && session.delay > .zero {
+            for (key, lock) in application.before.locks
+            where lock.value.session == id && session.delay > .zero {
                 delays[key] = (application.now + least(session.delay), application.jumped)
             }
         }
@@ -145,7 +151,9 @@ struct CatalogJudge {
 
 extension MemberJudge {
     /// The slot was the last one that is applied.
-    mutating func judgeCatalog(_ entry: Entry, _ outcome: (any SpaceOutcome)?, at now: Instant)
+    mutating func judgeCatalog(
+        _ entry: Entry, _ outcome: (any SpaceOutcome)?, _ changes: [Change], at now: Instant
+    )
         throws(Violation)
     {
         guard case .payload(_, let payload) = entry,
@@ -156,9 +164,12 @@ extension MemberJudge {
                 })
         else { return }
         do {
-            let views = try stores.suffix(2).map { store in
-                try store.read { try CatalogJudge.CatalogView(CatalogReader($0)) }
-            }
+            let before: ConsulState = consul.model.state
+            try consul.onApplied(
+                .init(command: command, outcome: outcome as? CatalogOutcome, stores: stores, changes: changes)
+            )
+            // The checker has just compared the model's state with the store.
+            let views = [before, consul.model.state].map { CatalogJudge.CatalogView($0) }
             try catalog.onApplied(
                 .init(
                     slot: last, command: command, outcome: outcome as? CatalogOutcome, before: views[0],

@@ -14,6 +14,8 @@ struct CatalogPlan {
     var delay = TimeSpan.zero
     /// Of a thousand things that a client does, how often it falls silent.
     var silences: UInt64 = 0
+    /// The share of a client's turns, in parts per million, in which it sends a request of `ConsulWorkload`.
+    var workloadPPM: UInt64 = 0
 
     /// One that a client registers once, and on which its session depends: it is over when the session's own time is, to the
     /// millisecond.
@@ -32,5 +34,6 @@ struct CatalogPlan {
         span = .milliseconds(random.element([3_000, 4_500]))
         delay = .milliseconds(random.element([0, 400, 2_000]))
         silences = random.element([10, 40, 100])
+        workloadPPM = random.element([0, 300_000, 600_000])
     }
 }

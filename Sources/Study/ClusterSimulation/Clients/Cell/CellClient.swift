@@ -13,6 +13,8 @@ struct CellClient {
         let path: CellPath
         /// Of the attempt that is under way.
         var attempt: (id: UInt64, since: Instant, ticket: CachingSession.ReadTicket?, floor: Int64)?
+        /// The version of `CellACLChecker` when the first attempt was sent.
+        var aclVersion: Int?
     }
 
     static let files = ["a", "b"].map { CellPath.root.child(named: $0) }
@@ -20,6 +22,10 @@ struct CellClient {
 
     var session: CachingSession
     let slownessPPM: UInt64
+    let profile: CellProfile
+    var notices: CellNoticeChecker = CellNoticeChecker()
+    /// The application makes no new call until then.
+    var pausedUntil: Instant = .zero
     /// Where its stream and its calls go.
     var connection: (process: ProcessID, link: UInt64)?
     /// Nothing passes its connection until then, nor does its application run if it `standsStill`.
@@ -27,6 +33,8 @@ struct CellClient {
     var standsStill = false
     var call: Call?
     var handles: [CellPath: [UInt8]] = [:]
+    /// The rights that each handle was opened with.
+    var rights: [CellPath: HandleRights] = [:]
     /// Of the lock that it had last. It writes under it also when it has given the lock up.
     var sequencer = ""
     var holdsLock = false
@@ -39,6 +47,8 @@ struct CellClient {
     init(_ plan: CellPlan, _ random: inout SeededRandom) {
         var settings = CachingSession.Settings()
         (settings.grace, settings.patience) = (plan.grace, TimeSpan(nanoseconds: plan.lease.nanoseconds / 3))
+        profile = CellProfile(plan, &random)
+        settings.principal = profile.principal
         session = CachingSession(settings)
         slownessPPM = random.below(plan.slownessPPM + 1)
     }
@@ -57,6 +67,10 @@ struct CellClient {
         lastNumber += 1
         var request = CellRequest()
         request.number = lastNumber
+        if !mustWrite, profile.mayIdle { return idleCall(request, plan, &random, at: now) }
+        if !mustWrite, plan.hasACLs || plan.hasIdleClients, random.chance(plan.hasACLs ? 250_000 : 50_000) {
+            return guardedCall(request, plan, &random)
+        }
         func on(_ path: CellPath, _ method: CellMethod, isEphemeral: Bool = false) -> Call {
             if let handle = handles[path] {
                 request.handle = handle

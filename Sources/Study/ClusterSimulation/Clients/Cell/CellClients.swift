@@ -28,6 +28,7 @@ struct CellClients {
     private struct HostedMaster {
         var master: CellMaster
         var inputs: [MasterInput] = []
+        var renewals: CellRenewalChecker = CellRenewalChecker()
     }
 
     let plan: CellPlan
@@ -35,6 +36,9 @@ struct CellClients {
     private(set) var clients: [CellClient] = []
     private var masters: [ProcessID: HostedMaster] = [:]
     private var letters: [Letter] = []
+    private var late: CellLateMessages
+    /// For each session, whether its client lets it end when idle.
+    private var mayIdle: [UInt64: Bool] = [:]
     /// The client and the connection of each call and link.
     private var senders: [UInt64: (client: Int, link: UInt64)] = [:]
     private var questions: [UInt64: (process: ProcessID, token: UInt64?)] = [:]
@@ -43,6 +47,7 @@ struct CellClients {
 
     init(_ plan: CellPlan, seed: UInt64) {
         self.plan = plan
+        late = CellLateMessages(seed: seed)
         random = SeededRandom(seed: seed &+ 0xCE11)
         for _ in 0..<plan.clients { clients.append(CellClient(plan, &random)) }
     }
@@ -142,6 +147,10 @@ struct CellClients {
             masters.removeValue(forKey: door.process)
             ?? HostedMaster(master: CellMaster(settings(of: door.process)))
         var outputs: [MasterOutput] = []
+        if let epoch: UInt64 = hosted.master.epoch, let input = late.take(before: epoch, number: number()) {
+            hosted.inputs.append(input)
+            points[.lateMessage, default: 0] += 1
+        }
         let inputs = hosted.inputs + [.ticked(leader: door.leader?.rawValue ?? 0)]
         if let store = door.store {
             do {
@@ -157,7 +166,8 @@ struct CellClients {
         } else {
             hosted.master.abandon(inputs, into: &outputs)
         }
-        masters[door.process] = HostedMaster(master: hosted.master)
+        try check(inputs, outputs, &hosted.renewals, at: door.time)
+        masters[door.process] = HostedMaster(master: hosted.master, renewals: hosted.renewals)
         return outputs.compactMap { output in
             switch output {
             case .confirm: return ask(.linearizableRead, token: nil, at: door.process)
@@ -173,9 +183,29 @@ struct CellClients {
         }
     }
 
+    private mutating func check(
+        _ inputs: [MasterInput], _ outputs: [MasterOutput], _ renewals: inout CellRenewalChecker,
+        at time: Instant
+    ) throws(Violation) {
+        for input in inputs { renewals.onInput(input, at: time) }
+        for output in outputs {
+            switch output {
+            case .answer(let number, let result):
+                renewals.onAnswer(to: number, result, at: time)
+                try late.check(result, of: number)
+            case .update(_, let update):
+                if try renewals.onUpdate(update, mayIdle: mayIdle[update.caller.session], plan, at: time) {
+                    points[.idleSessionNotRenewed, default: 0] += 1
+                }
+            case .confirm, .propose, .list, .hangUp: break
+            }
+        }
+    }
+
     private func settings(of process: ProcessID) -> MasterSettings {
         var settings = MasterSettings(member: process.rawValue, key: CellKey(process.rawValue, 7))
         (settings.shortestLease, settings.ephemeralWait) = (plan.lease, plan.lease * 2)
+        (settings.idleTime, settings.rules.administrator) = (plan.idleTime, CellProfile.administrator)
         // Leases grow and shrink as sessions come and go.
         (settings.sessionsPerStep, settings.manySessions) = (4, 3)
         return settings
@@ -213,7 +243,8 @@ struct CellClients {
         clients[index].session.step(input, at: time, into: &outputs)
         for output in outputs {
             switch output {
-            case .send(let message):
+            case .send(var message):
+                if clients[index].profile.mayIdle { message.keepsWhenIdle = false }
                 send(.keptAlive(link: clients[index].connection?.link ?? 0, message), from: index)
             case .reconnect: clients[index].connection = nil
             case .entered(.safe) where wasInJeopardy: points[.jeopardyPassed, default: 0] += 1
@@ -225,6 +256,7 @@ struct CellClients {
 
     private mutating func send(_ input: MasterInput, from index: Int) {
         guard let (process, link) = clients[index].connection else { return }
+        if plan.hasLateMessages { late.onSent(input) }
         letters.append(Letter(client: index, process: process, link: link, content: .toMaster(input)))
     }
 
@@ -232,7 +264,11 @@ struct CellClients {
         throws(Violation)
     {
         switch output {
-        case .update(_, let update): give(.received(update), to: index, now)
+        case .update(_, let update):
+            give(.received(update), to: index, now)
+            guard update.caller.session == clients[index].session.caller.session else { return }
+            mayIdle[update.caller.session] = clients[index].profile.mayIdle
+            try clients[index].notices.onUpdate(update)
         case .hangUp: clients[index].connection = nil
         case .answer(let id, let result) where clients[index].call?.attempt?.id == id:
             try onResult(result, index, judge)
@@ -251,14 +287,17 @@ struct CellClients {
             clients[index].isClosed = true
             return give(.closed, to: index, now)
         }
-        if clients[index].call == nil {
+        if clients[index].call == nil, isCalm || clients[index].pausedUntil <= now {
             clients[index].call = clients[index].nextCall(plan, mustWrite: isCalm, &random, at: now)
             if clients[index].call == nil { points[.readFromCache, default: 0] += 1 }
         }
         guard var call = clients[index].call, call.attempt.map({ now.since($0.since) > plan.lease }) ?? true
         else { return }
         if call.method == .close { clients[index].ephemeral = nil }
-        let ticket = call.method == .getContentsAndStat ? clients[index].session.ticket(at: time) : nil
+        let isRead: Bool =
+            call.method == .getContentsAndStat || call.method == .open && call.request.creation == .never
+        let ticket = isRead ? clients[index].session.ticket(at: time) : nil
+        call.aclVersion = call.aclVersion ?? judge.cell.acls.version
         call.attempt = (number(), now, ticket, judge.cell.generations[call.path] ?? 0)
         (call.request.caller, call.request.caches) = (clients[index].session.caller, ticket != nil)
         senders[lastNumber] = (index, clients[index].connection?.link ?? 0)
@@ -280,7 +319,11 @@ struct CellClients {
         }
         clients[index].call = nil
         try judge.cell.judge(result, of: call, floor: attempt.floor)
+        try judge.cell.acls.check(result, of: call, by: clients[index])
         guard case .success(let answer) = result else {
+            if case .failure(let refusal) = result, refusal.kind == .denied, call.method == .open {
+                points[.cellAccessDenied, default: 0] += 1
+            }
             if case .failure(.staleSequencer) = result { points[.writeFenced, default: 0] += 1 }
             if case .failure(.nodeDeleted) = result {
                 (clients[index].handles[call.path], clients[index].ephemeral) = (nil, nil)
@@ -288,7 +331,9 @@ struct CellClients {
             return
         }
         switch call.method {
-        case .open: clients[index].handles[call.path] = answer.handle
+        case .open where answer.stat != nil:
+            clients[index].handles[call.path] = answer.handle
+            clients[index].rights[call.path] = call.request.rights
         case .close: clients[index].handles[call.path] = nil
         case .acquire, .tryAcquire, .release:
             clients[index].holdsLock = !answer.sequencer.isEmpty

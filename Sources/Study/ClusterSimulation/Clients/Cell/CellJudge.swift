@@ -16,6 +16,7 @@ struct CellJudge {
 
     private let clockSkewPPM: UInt64
     private var epoch: UInt64 = 0
+    private(set) var acls: CellACLChecker = CellACLChecker()
     /// With the number of each one's last write.
     private(set) var sessions: [UInt64: UInt64] = [:]
     /// The content generation of each file that is there.
@@ -78,6 +79,7 @@ struct CellJudge {
             )
         }
         generations[write.path] = stat?.contentGeneration
+        try acls.onWritten(write, stat)
         if case .setContents(let contents, _) = write.change { written.insert(contents) }
         guard case .acquire(let number, let isShared, let delay) = write.change, let stat else { return }
         guard holds.values.allSatisfy({ isShared && $0.isShared }) else {
@@ -145,6 +147,14 @@ struct CellJudge {
             }
             if cached != generations[file] {
                 return "caches \(file) at \(cached), which \(generations[file] ?? 0) has replaced"
+            }
+        }
+        for path in CellClient.guardedNodes {
+            guard let cached: NodeCache.Entry = client.session.cached(.node(path), at: time) else { continue }
+            if cached.stat?.contentGeneration != generations[path]
+                || cached.stat?.access != acls.names(of: path)
+            {
+                return "caches \(path) as \(cached.stat as Any), which a write has replaced"
             }
         }
         if let (path, usedIn) = client.ephemeral, usedIn == epoch, generations[path] == nil {

@@ -12,6 +12,12 @@ struct CellPlan {
     var troublesPPM: UInt64 = 0
     /// How much slower than true time a client's clock may run.
     var slownessPPM: UInt64 = 0
+    var hasACLs: Bool = false
+    var hasIdleClients: Bool = false
+    var hasLateMessages: Bool = false
+
+    /// The master stops renewing a session without handles after this long without a call.
+    var idleTime: TimeSpan { TimeSpan(nanoseconds: lease.nanoseconds / 2) }
 
     init(seed: UInt64) {
         guard seed % 5 == 4 else { return }
@@ -23,5 +29,6 @@ struct CellPlan {
         lockDelay = .milliseconds(random.element([0, 300, 1_500]))
         troublesPPM = random.element([1_000, 3_000, 8_000])
         slownessPPM = random.element([0, 8_000, 8_000, 8_000, 400_000])
+        (hasACLs, hasIdleClients, hasLateMessages) = (random.coin(), random.coin(), random.coin())
     }
 }

@@ -46,6 +46,8 @@ struct MemberClients {
     private var endedLeases: [LeaseID] = []
     private var places = 0
     var jumped = TimeSpan.zero
+    /// Nil in a run without etcd's users.
+    var users: UserWorkload?
     /// The highest slot that some member has shown to be chosen. A later read must see it even when no client
     /// was told yet, as its member has to hear from the leader that chose it or from a later one.
     var shown = Slot.zero
@@ -141,9 +143,8 @@ struct MemberClients {
             let lease = leases.remove(at: random.index(leases.count))
             endedLeases.append(lease)
             if endedLeases.count > 3 { endedLeases.removeFirst() }
-            return ask(process, .otherCommand, floor, now) { _ in
-                .command(EntryPayload.encode(LedgerCommand.revokeLease(lease).command))
-            }
+            let payload: Payload = encode(LedgerCommand.revokeLease(lease).command)
+            return ask(process, .otherCommand, floor, now) { _ in .command(payload) }
         case ..<985: return disarm(members, at: process, floor, now)
         case ..<993:
             return ask(process, .other, floor, now) { _ in
@@ -196,9 +197,8 @@ struct MemberClients {
         let lease = LeaseID(Int64(lastToken + 1_000))
         leases.append(lease)
         if leases.count > 8 { leases.removeFirst() }
-        return ask(process, .grant(lease), floor, now) { _ in
-            .command(EntryPayload.encode(LedgerCommand.grantLease(lease, seconds: seconds).command))
-        }
+        let payload: Payload = encode(LedgerCommand.grantLease(lease, seconds: seconds).command)
+        return ask(process, .grant(lease), floor, now) { _ in .command(payload) }
     }
 
     mutating func ask(
@@ -207,7 +207,7 @@ struct MemberClients {
     ) -> MemberRequest {
         let client = ClientToken(port: process.rawValue, token: lastToken + 1)
         let (kind, command) = make(client)
-        let payload = EntryPayload.encode(command.command)
+        let payload = encode(command.command)
         let request = ask(process, kind, floor, now) { _ in .command(payload) }
         switch kind {
         case .write(_, .some), .filler: pending[lastToken]?.mark = CommandMark(payload)
