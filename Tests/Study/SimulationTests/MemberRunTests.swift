@@ -42,7 +42,8 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
             .sessionExpired, .sessionResumed, .ephemeralsGone, .changeOutOfOrder, .multiRefused,
         ]
         let ofCatalogs: [MemberPoint] = [.catalogSessionExpired, .delayPassed, .waitEnded]
-        for point in ofWatches + ofStores + ofTrees + ofCatalogs + [.readFromCache] {
+        let others: [MemberPoint] = [.readFromCache, .transactionRolledBack, .permissionDenied]
+        for point in ofWatches + ofStores + ofTrees + ofCatalogs + others {
             #expect(sweep.statistics.points[point, default: 0] > 0, "\(point.rawValue)")
         }
     }

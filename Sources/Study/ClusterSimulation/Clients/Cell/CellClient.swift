@@ -60,16 +60,18 @@ struct CellClient {
     }
 
     /// What the application does next; nil where the cache has the answer.
-    mutating func nextCall(_ plan: CellPlan, mustWrite: Bool, _ random: inout SeededRandom, at now: Instant)
-        -> Call?
-    {
+    mutating func nextCall(
+        _ plan: CellPlan, mustWrite: Bool, isCalm: Bool, _ acls: CellACLChecker, _ random: inout SeededRandom,
+        at now: Instant
+    ) -> Call? {
         let (file, draw) = (random.element(Self.files), mustWrite ? 0 : random.below(100))
         lastNumber += 1
         var request = CellRequest()
         request.number = lastNumber
         if !mustWrite, profile.mayIdle { return idleCall(request, plan, &random, at: now) }
-        if !mustWrite, plan.hasACLs || plan.hasIdleClients, random.chance(plan.hasACLs ? 250_000 : 50_000) {
-            return guardedCall(request, plan, &random)
+        let guardedPPM: UInt64 = plan.hasACLs ? 500_000 : plan.hasIdleClients ? 100_000 : 0
+        if !mustWrite, isCalm || random.chance(guardedPPM) {
+            return guardedCall(request, plan, acls, &random)
         }
         func on(_ path: CellPath, _ method: CellMethod, isEphemeral: Bool = false) -> Call {
             if let handle = handles[path] {

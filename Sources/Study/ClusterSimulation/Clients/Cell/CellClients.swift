@@ -37,6 +37,9 @@ struct CellClients {
     private var masters: [ProcessID: HostedMaster] = [:]
     private var letters: [Letter] = []
     private var late: CellLateMessages
+    /// How many more calls each client makes after the faults have stopped, before its last write. Few calls
+    /// succeed amid faults, and it takes several to set up an ACL that denies one.
+    private var calmCalls: [Int]
     /// For each session, whether its client lets it end when idle.
     private var mayIdle: [UInt64: Bool] = [:]
     /// The client and the connection of each call and link.
@@ -48,6 +51,7 @@ struct CellClients {
     init(_ plan: CellPlan, seed: UInt64) {
         self.plan = plan
         late = CellLateMessages(seed: seed)
+        calmCalls = Array(repeating: plan.hasACLs ? 16 : plan.hasIdleClients ? 4 : 0, count: plan.clients)
         random = SeededRandom(seed: seed &+ 0xCE11)
         for _ in 0..<plan.clients { clients.append(CellClient(plan, &random)) }
     }
@@ -287,8 +291,12 @@ struct CellClients {
             clients[index].isClosed = true
             return give(.closed, to: index, now)
         }
-        if clients[index].call == nil, isCalm || clients[index].pausedUntil <= now {
-            clients[index].call = clients[index].nextCall(plan, mustWrite: isCalm, &random, at: now)
+        if clients[index].call == nil, clients[index].pausedUntil <= now {
+            let mustWrite: Bool = isCalm && calmCalls[index] <= 0
+            // An idle client pauses after its call, so it makes only one.
+            if isCalm { calmCalls[index] = clients[index].profile.mayIdle ? 0 : calmCalls[index] - 1 }
+            clients[index].call = clients[index].nextCall(
+                plan, mustWrite: mustWrite, isCalm: isCalm, judge.cell.acls, &random, at: now)
             if clients[index].call == nil { points[.readFromCache, default: 0] += 1 }
         }
         guard var call = clients[index].call, call.attempt.map({ now.since($0.since) > plan.lease }) ?? true
@@ -304,7 +312,7 @@ struct CellClients {
         clients[index].call = call
         send(.called(lastNumber, call.method, call.request), from: index)
         // A store that stays full has no room for the file that the client would write.
-        if isCalm, call.method == .setContents || !judge.alarms.isEmpty {
+        if isCalm, calmCalls[index] < 1, call.method == .setContents || !judge.alarms.isEmpty {
             clients[index].hasWrittenCalmly = true
         }
     }
