@@ -9,10 +9,11 @@ import Replica
 struct MemberJudge {
     /// By slot, from slot 1.
     private var entries: [Entry] = []
-    /// The store, what it shows and the outcome of the last command, after so many slots.
+    /// The store and the outcome of the last command, after so many slots.
     private(set) var stores = [MemoryStore()]
-    private(set) var digests: [MemberDigest]
     private var outcomes: [(any SpaceOutcome)?] = [nil]
+    /// The digests of the slots at which a member has reported its own.
+    private var digests: [Slot: MemberDigest] = [:]
     private var applier: Applier
     private var applied: [ProcessID: Slot] = [:]
 
@@ -45,7 +46,6 @@ struct MemberJudge {
         cell = CellJudge(clockSkewPPM: clockSkewPPM)
         membership = MembershipJudge(first)
         once = OnceJudge(first)
-        digests = [try stores[0].read { try MemberDigest(of: $0) }]
         applier = try stores[0].read { try Applier(from: $0) }
         applier.awaited = .all
     }
@@ -68,7 +68,13 @@ struct MemberJudge {
         guard slot <= last else {
             throw Violation(.state, "\(process) holds \(slot), and nothing was applied past \(last)")
         }
-        guard digest == nil || digest == digests[Int(slot.rawValue)] else {
+        guard let digest else { return }
+        if digests[slot] == nil {
+            do { digests[slot] = try store(at: slot).read { try MemberDigest(of: $0) } } catch {
+                throw Violation(.state, "the store at \(slot) cannot be read: \(error)")
+            }
+        }
+        guard digest == digests[slot] else {
             throw Violation(.state, "\(process) at \(slot), \(what), shows another state than the log gives")
         }
     }
@@ -111,7 +117,6 @@ struct MemberJudge {
             applier.enqueue(first: slot, [entry])
             batch = try store.write { try applier.batch(in: $0) }
             applier.adopt(batch)
-            digests.append(try store.read { try MemberDigest(of: $0) })
         } catch {
             throw Violation(.state, "\(slot) cannot be applied: \(error)")
         }

@@ -83,6 +83,10 @@ struct MemberPlan {
             let times = LinkTimes(electionTimeout: replica.electionTimeout)
             connections = ConnectionPolicy(times, carriedWithinTimeout: nil)
         }
+        // The longer requests of these clients take the place of some etcd requests, so a seed takes no longer.
+        if protocolStress == nil, catalog.workloadPPM > 0 || cell.hasACLs {
+            requestGap = max(requestGap, .milliseconds(15))
+        }
         options.reduction.apply(to: &self)
     }
 

@@ -9,8 +9,12 @@ struct MemberDigest: Hashable {
 
     init(of reader: any OrderedReader) throws {
         shared = try StoreDigest(of: reader)
+        tree = try Self.hashTree(in: reader)
+    }
+
+    static func hashTree(in reader: any OrderedReader) throws -> StableHash {
         var hash = StableHash()
         for table in TreeTable.ofNodes { try hash.combine(table, in: reader) }
-        tree = hash
+        return hash
     }
 }

@@ -22,13 +22,14 @@ extension MemberJudge {
         guard command != nil || !expired.isEmpty else { return }
         let application: TreeJudge.Application
         do {
+            let hashes: [StableHash] = try stores.suffix(2).map { try $0.read(MemberDigest.hashTree) }
             application = TreeJudge.Application(
                 slot: slot, command: command, outcome: batch.results.first?.outcome as? TreeOutcome,
                 changes: try batch.consequences.changes.filter { $0.space == .tree }.map {
                     try TreeChange($0)
                 },
                 expired: expired,
-                isChanged: digests[digests.count - 1].tree != digests[digests.count - 2].tree,
+                isChanged: hashes[0] != hashes[1],
                 node: { path in try? store.read { try TreeReader($0).node(at: path, withData: false) } })
         } catch { throw Violation(.state, "\(slot) has told of a change that cannot be read: \(error)") }
         try tree.onApplied(application, at: now)
