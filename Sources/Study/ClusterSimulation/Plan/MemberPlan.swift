@@ -85,7 +85,7 @@ struct MemberPlan {
         }
         // The longer requests of these clients take the place of some etcd requests, so a seed takes no longer.
         if protocolStress == nil, catalog.workloadPPM > 0 || cell.hasACLs {
-            requestGap = max(requestGap, .milliseconds(15))
+            requestGap = max(requestGap, .milliseconds(25))
         }
         options.reduction.apply(to: &self)
     }

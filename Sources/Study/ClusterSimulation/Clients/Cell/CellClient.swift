@@ -61,7 +61,7 @@ struct CellClient {
 
     /// What the application does next; nil where the cache has the answer.
     mutating func nextCall(
-        _ plan: CellPlan, mustWrite: Bool, isCalm: Bool, _ acls: CellACLChecker, _ random: inout SeededRandom,
+        _ plan: CellPlan, mustWrite: Bool, isCalm: Bool, _ judge: CellJudge, _ random: inout SeededRandom,
         at now: Instant
     ) -> Call? {
         let (file, draw) = (random.element(Self.files), mustWrite ? 0 : random.below(100))
@@ -70,8 +70,8 @@ struct CellClient {
         request.number = lastNumber
         if !mustWrite, profile.mayIdle { return idleCall(request, plan, &random, at: now) }
         let guardedPPM: UInt64 = plan.hasACLs ? 500_000 : plan.hasIdleClients ? 100_000 : 0
-        if !mustWrite, isCalm || random.chance(guardedPPM) {
-            return guardedCall(request, plan, acls, &random)
+        if !mustWrite, !judge.hasLockDelay, isCalm || random.chance(guardedPPM) {
+            return guardedCall(request, plan, judge.acls, &random)
         }
         func on(_ path: CellPath, _ method: CellMethod, isEphemeral: Bool = false) -> Call {
             if let handle = handles[path] {
@@ -85,6 +85,8 @@ struct CellClient {
             (request.lockDelayMillis, request.sequencer) = (plan.lockDelay.nanoseconds / 1_000_000, "")
             return Call(method: .open, request: request, path: path)
         }
+        // A lock-delay is tested only if somebody asks for the lock while it runs.
+        if !mustWrite, judge.hasLockDelay, !holdsLock { return on(Self.lock, .acquire) }
         switch draw {
         case ..<20:
             request.contents = Array("\(session.caller.session).\(lastNumber)".utf8)

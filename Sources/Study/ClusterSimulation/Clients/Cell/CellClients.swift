@@ -51,7 +51,7 @@ struct CellClients {
     init(_ plan: CellPlan, seed: UInt64) {
         self.plan = plan
         late = CellLateMessages(seed: seed)
-        calmCalls = Array(repeating: plan.hasACLs ? 16 : plan.hasIdleClients ? 4 : 0, count: plan.clients)
+        calmCalls = Array(repeating: plan.hasACLs ? 16 : 3, count: plan.clients)
         random = SeededRandom(seed: seed &+ 0xCE11)
         for _ in 0..<plan.clients { clients.append(CellClient(plan, &random)) }
     }
@@ -112,7 +112,7 @@ struct CellClients {
     }
 
     private mutating func trouble(_ index: Int, _ now: Instant) {
-        guard random.chance(plan.troublesPPM) else { return }
+        guard random.chance(plan.troublesPPM * (clients[index].holdsLock ? 4 : 1)) else { return }
         guard random.coin() else {
             clients[index].connection = nil
             return
@@ -296,7 +296,7 @@ struct CellClients {
             // An idle client pauses after its call, so it makes only one.
             if isCalm { calmCalls[index] = clients[index].profile.mayIdle ? 0 : calmCalls[index] - 1 }
             clients[index].call = clients[index].nextCall(
-                plan, mustWrite: mustWrite, isCalm: isCalm, judge.cell.acls, &random, at: now)
+                plan, mustWrite: mustWrite, isCalm: isCalm, judge.cell, &random, at: now)
             if clients[index].call == nil { points[.readFromCache, default: 0] += 1 }
         }
         guard var call = clients[index].call, call.attempt.map({ now.since($0.since) > plan.lease }) ?? true

@@ -30,6 +30,9 @@ struct CellJudge {
 
     init(clockSkewPPM: UInt64) { self.clockSkewPPM = clockSkewPPM }
 
+    /// Whether a holder of the lock has failed, and nobody has acquired it since.
+    var hasLockDelay: Bool { delayedUntil != nil }
+
     // MARK: The log
 
     mutating func onApplied(_ command: CellCommand, _ outcome: CellOutcome, at now: Instant, jumped: TimeSpan)
