@@ -72,10 +72,13 @@ spec:
           readinessProbe:
             httpGet: {path: /readyz, port: 2379}
             periodSeconds: 5
+          # A member accepts connections only after it has verified its store, and repaired it if necessary.
+          startupProbe:
+            httpGet: {path: /livez, port: 2379}
+            periodSeconds: 5
+            failureThreshold: 720
           livenessProbe:
             httpGet: {path: /livez, port: 2379}
-            # A member may have to replay a long WAL before it accepts connections.
-            initialDelaySeconds: 60
             periodSeconds: 10
             failureThreshold: 6
           resources:

@@ -59,7 +59,7 @@ def manifest():
     text = read("kubernetes.yaml")
     arguments = re.findall(r"^ +- (--\S+)$", text, re.MULTILINE)
     probes = re.findall(r"path: (/\w+), port: 2379", text)
-    expect(len(arguments) > 8 and probes == ["/readyz", "/livez"], "the manifest is not read as it is written")
+    expect(len(arguments) > 8 and probes == ["/readyz", "/livez", "/livez"], "the manifest is not read as it is written")
     names = [f"synod-{number}" for number in range(3)]
     ports = {(name, port): free_port() for name in names for port in ("2379", "2380", "2181")}
     with tempfile.TemporaryDirectory(prefix="synod-manifest-") as folder:
