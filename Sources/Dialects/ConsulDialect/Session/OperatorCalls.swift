@@ -154,8 +154,9 @@ extension ConsulCall {
             let servers = try status.members.map { member in
                 let (id, address) = try server(member, reader)
                 let check = try reader.all.registeredCheck(MemberNodes.check, on: member.name)
-                let isAlive: Bool =
-                    leads ? reached.contains(member.id) : check?.status != CatalogCheck.critical
+                // The catalog learns of a failure only after several seconds, and only while there is a leader.
+                let isReached: Bool = reached.contains(member.id) || !leads && member.isLearner
+                let isAlive: Bool = isReached && (leads || check?.status != CatalogCheck.critical)
                 let isWell: Bool = isAlive && !status.membersWithoutVote.contains(member.id)
                 return (
                     isWell,
