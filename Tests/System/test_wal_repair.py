@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import pytest
 from harness.gateway import decode, successor
 from harness.servers import Cluster, until
 
@@ -82,3 +83,34 @@ def test_a_single_server_names_the_damage_and_changes_nothing():
         assert "the WAL is damaged in" in server.log_tail(1)
         assert "docs/operations/disaster.md" in server.log_tail(1)
         assert {path: path.read_bytes() for path in segments} == segments
+
+
+def test_a_single_server_warns_when_it_discards_its_last_write():
+    with Cluster("synod") as cluster:
+        (server,) = cluster.members
+        put_values(server)
+        server.kill()
+        flip(server, VALUES[-1])
+        server.start()
+        cluster.wait_ready()
+        assert values(server) == VALUES[:-1]
+        assert "is discarded, because no other voter has a copy" in server_log(server)
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_a_forced_new_cluster_keeps_the_readable_records(size):
+    with Cluster("synod", size=size) as cluster:
+        survivor = cluster.leader()
+        put_values(survivor)
+        for member in cluster.members:
+            member.kill()
+        flip(survivor, VALUES[2])
+        for flags in ["--force-new-cluster"], []:
+            survivor.flags = flags
+            survivor.start()
+            cluster.wait_ready(members=[survivor])
+            # The store may have been flushed after the damaged record was applied.
+            assert values(survivor) in (VALUES[:2] + VALUES[3:], VALUES)
+            survivor.gateway.put("other", "value", timeout=10)
+            survivor.kill()
+        assert "lacks the writes in its unreadable records" in server_log(survivor)

@@ -151,16 +151,16 @@ public final class Server: CoordinationService, @unchecked Sendable {
                 options: options, identity: identity, formation: ownFormation, folders: folders, loop: loop,
                 instruments: instruments, report: report),
             metrics: integrityMetrics, report: report)
-        func recover(_ identity: Identity) throws -> HostRecovery {
+        func recover(_ identity: Identity, acceptsLoss: Bool = false) throws -> HostRecovery {
             try repair.recovering {
                 try HostRecovery(
                     options: options, identity: identity, directory: directory, logDirectory: logDirectory,
-                    folders: folders, ownFormation: ownFormation, report: report)
+                    folders: folders, ownFormation: ownFormation, acceptsLoss: acceptsLoss, report: report)
             }
         }
         if try SoleSurvivor.isWanted(options.forcesNewCluster, in: directory, ownFormation) {
             ownFormation = try SoleSurvivor.beginAnew(
-                from: try recover(identity), in: directory, ownFormation, report)
+                from: try recover(identity, acceptsLoss: true), in: directory, ownFormation, report)
         }
         let recovery = try recover(identity)
         let replayMarker = ReplayMarker(recovery, in: directory, report)

@@ -85,7 +85,7 @@ extension DataDirectory.Identity {
             .damaged,
             """
             \(path) is damaged. This file identifies the member that owns the data directory. Restore it \
-            unchanged, or replace the member; do not start the same member with another directory. See "A \
+            unchanged, or move the data directory and WAL aside and start the member empty. See "A \
             lost disk" in docs/operations/README.md
             """)
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map {

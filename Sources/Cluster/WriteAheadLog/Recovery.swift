@@ -42,7 +42,12 @@ extension WriteAheadLog {
             // A process before this one may have ended between giving a file its name and making that durable.
             if options.synchronises { try files.synchronizeDirectory(directory) }
             let numbers = try removeReplaced(among: names, in: directory, options: options)
-            guard let oldest = numbers.first else { return try create(directory, options: options, names) }
+            var marker = NewestSegmentMarker(among: names, in: directory, files: files)
+            guard let oldest = numbers.first else {
+                try marker.remove()
+                return try create(directory, options: options, names, marker)
+            }
+            try marker.verify(last: numbers[numbers.count - 1])
 
             let headers = try readHeaders(numbers, in: directory, options: options)
             var recovery = Recovery()
@@ -55,7 +60,7 @@ extension WriteAheadLog {
             }
             return try WriteAheadLog(
                 directory: directory, options: options, supply: supply(directory, options, names),
-                segment: segment!, oldest: oldest, recovery: recovery)
+                segment: segment!, oldest: oldest, marker: marker, recovery: recovery)
         } catch let error as FileError {
             throw error.asLogError
         }
@@ -68,13 +73,13 @@ extension WriteAheadLog {
     }
 
     private static func create(
-        _ directory: String, options: Options, _ names: [String]
+        _ directory: String, options: Options, _ names: [String], _ marker: NewestSegmentMarker
     ) throws -> WriteAheadLog {
         let segment = try Segment.start(
             1, firstRecord: 1, previousCheck: 0, preamble: [], spare: nil, in: directory, options: options)
         return try WriteAheadLog(
             directory: directory, options: options, supply: supply(directory, options, names),
-            segment: segment, oldest: 1, recovery: Recovery())
+            segment: segment, oldest: 1, marker: marker, recovery: Recovery())
     }
 
     private static func readHeaders(
@@ -88,8 +93,8 @@ extension WriteAheadLog {
                     .missingSegment,
                     """
                     the WAL is damaged: segment \(LogFileName.segment(last.number + 1)) is missing from \
-                    \(directory), but later segments exist. Restore the file, or replace the member. See "A \
-                    lost disk" in docs/operations/README.md
+                    \(directory), but later segments exist. Put the file back, or see "A lost disk" \
+                    in docs/operations/README.md
                     """)
             }
             let block = try LogFile(path, in: options.files).contents(SegmentHeader.bytes)

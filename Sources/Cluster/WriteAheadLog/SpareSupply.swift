@@ -114,7 +114,7 @@ final class SpareSupply: @unchecked Sendable {
     func settle() {
         guard isRunning else { return workHere() }
         locked {
-            while isRunning, isBusy || !retired.isEmpty || (wantsSpare && !foundNoRoom) {
+            while !isClosed, isBusy || !retired.isEmpty || (wantsSpare && !foundNoRoom) {
                 pthread_cond_wait(changed, mutex)
             }
         }

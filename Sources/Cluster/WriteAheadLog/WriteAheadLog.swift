@@ -36,6 +36,7 @@ public final class WriteAheadLog: @unchecked Sendable {
     var segment: Segment
     /// The lowest segment that was not removed.
     var oldest: UInt64
+    private var marker: NewestSegmentMarker
     /// What opening found.
     public let recovery: Recovery
 
@@ -52,14 +53,16 @@ public final class WriteAheadLog: @unchecked Sendable {
 
     init(
         directory: String, options: Options, supply: SpareSupply, segment: Segment, oldest: UInt64,
-        recovery: Recovery
+        marker: NewestSegmentMarker, recovery: Recovery
     ) throws(FileError) {
         self.directory = directory
         self.options = options
         self.supply = supply
         self.segment = segment
         self.oldest = oldest
+        self.marker = marker
         self.recovery = recovery
+        self.marker.advance(to: segment.number)
         try takeUpLastBlock()
     }
 
@@ -193,6 +196,7 @@ public final class WriteAheadLog: @unchecked Sendable {
             throw error.asLogError
         }
         do { try takeUpLastBlock() } catch { throw fail(error) }
+        marker.advance(to: segment.number)
         quartersBeforeSpare = 1
         if spare == nil { supply.tryAgain() }
         return segment.number

@@ -63,7 +63,7 @@ import Testing
             let error = error as? WriteAheadLogError
             return error?.code == .damaged && error!.message.contains(fixture.directory.path(name))
                 && error!.message.contains("byte 4096")
-                && error!.message.contains("Replace the member")
+                && error!.message.contains("start it empty")
         }
     }
 
@@ -110,6 +110,35 @@ import Testing
             let error = error as? WriteAheadLogError
             return error?.code == .missingSegment && error!.message.contains(LogFileName.segment(2))
         }
+    }
+
+    @Test("the loss of the newest segments is detected", arguments: [[3], [2, 3]] as [[UInt64]])
+    func newestMissing(lost: [UInt64]) throws {
+        let fixture = LogFixture()
+        let log = try fixture.open().log
+        _ = try log.cut(preamble: [[1]])
+        _ = try log.cut(preamble: [[2]])
+        for number in lost { unlink(fixture.directory.path(LogFileName.segment(number))) }
+        #expect(code(fixture) == .missingSegment)
+    }
+
+    @Test("a WAL without the marker of its newest segment opens and gets one")
+    func markerMissing() throws {
+        let fixture = LogFixture()
+        let log = try fixture.open().log
+        _ = try log.cut(preamble: [[1]])
+        #expect(unlink(fixture.directory.path("newest-2")) == 0)
+        #expect(try fixture.records() == [[1]])
+        unlink(fixture.directory.path(LogFileName.segment(2)))
+        #expect(code(fixture) == .missingSegment)
+    }
+
+    @Test("a marker that has outlived all segments does not affect a new WAL")
+    func markerLeftOver() throws {
+        let fixture = LogFixture()
+        try fixture.directory.write([], to: "newest-7")
+        try fixture.leave([[[1]]])
+        #expect(try fixture.records() == [[1]])
     }
 
     @Test("a segment of another log, or under another's name, is foreign")

@@ -120,8 +120,11 @@ package struct LogRepair: Sendable {
     /// Decides what to do once every record and gap has been given.
     ///
     /// - Parameter incarnationFloor: At least the number of any earlier start. It is used if no record of one is left.
-    package mutating func finish(process: ProcessID, incarnationFloor: UInt64) -> Verdict {
-        guard hasPeers(process) else {
+    /// - Parameter acceptsLoss: The operator wants the readable records even if no peer can supply the others.
+    package mutating func finish(process: ProcessID, incarnationFloor: UInt64, acceptsLoss: Bool = false)
+        -> Verdict
+    {
+        guard acceptsLoss || hasPeers(process) else {
             return hasLostFsyncedData ? .refuse("no other voter has a copy") : .discardLastWrite
         }
         guard !isPromiseUnknown else { return .refuse("its latest promise may be among the lost records") }

@@ -15,6 +15,9 @@ extension Replica {
         persist(repairMarker(.finished), &outputs)
     }
 
+    /// The record that ends a pending repair without the lost votes, for a member that becomes a cluster of its own.
+    package var recordAbandoningRepair: ReplicaRecord? { isRepairingLog ? repairMarker(.finished) : nil }
+
     func repairMarker(_ role: RepairRole) -> ReplicaRecord {
         .marker(promised: acceptor.promised, last: acceptor.accepted.last, role: role)
     }

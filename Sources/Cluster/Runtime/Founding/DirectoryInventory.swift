@@ -40,8 +40,8 @@ struct DirectoryInventory {
                 """
                 the WAL of \(directory.identity!) is missing: \(logDirectory) contains no segments. Check \
                 that the volume is mounted and that --wal-dir and --data-dir have not changed. The member \
-                cannot vote safely without its WAL, so replace the member if the WAL is lost. See "A lost \
-                disk" in docs/operations/README.md
+                cannot vote safely without its WAL. If the WAL is lost, move the data directory aside and start \
+                the member empty. See "A lost disk" in docs/operations/README.md
                 """)
         }
     }

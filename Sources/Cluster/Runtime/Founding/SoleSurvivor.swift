@@ -62,6 +62,14 @@ enum SoleSurvivor {
             try NewBeginning.forgetMembers(except: me.rawValue, in: transaction)
         }
         try store.synchronize()
+        if let record = recovery.member.replica.recordAbandoningRepair {
+            try recovery.log.append(record.encoded)
+            try recovery.log.synchronize()
+            report(
+                .warning,
+                "the WAL is damaged, and the new cluster lacks the writes in its unreadable records. Check your data"
+            )
+        }
         try directory.replace(mark, with: Array("\(hex(formation.nonce))\n".utf8))
         report(
             .warning,

@@ -93,7 +93,8 @@ struct CheckpointFetcher {
         }
         report(
             .warning,
-            "\(member: peer) did not send a complete checkpoint. See its log; it must run synod 0.4 or later")
+            "no complete checkpoint from \(member: peer) was stored. If no line before this one gives the reason, "
+                + "that member is not responding, or runs a release before 0.4")
         return nil
     }
 }

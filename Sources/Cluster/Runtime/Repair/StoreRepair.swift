@@ -102,8 +102,8 @@ struct StoreRepair {
             }
             report(
                 .error,
-                "cannot repair the store yet: no other member has sent an intact copy. This member serves no "
-                    + "clients and does not vote until one does; see docs/operations/damage.md")
+                "cannot repair the store yet: no intact copy has been received and stored. This member serves no "
+                    + "clients and does not vote until then; see docs/operations/damage.md")
             guard wait(pause) else { throw CheckpointFetcher.interrupted }
             pause = min(2 * pause, Self.longestPauseMilliseconds)
             peers = fetcher.currentMembers(asking: peers)

@@ -18,7 +18,7 @@ struct HostRecovery {
 
     init(
         options: ServerOptions, identity: Identity, directory: DataDirectory, logDirectory: String,
-        folders: StoreFolders, ownFormation: OwnFormation, report: Reporter
+        folders: StoreFolders, ownFormation: OwnFormation, acceptsLoss: Bool = false, report: Reporter
     ) throws {
         store = CurrentStore(try folders.open(folders.current))
         let first = HostRecovery.firstConfiguration(ownFormation, identity)
@@ -42,7 +42,7 @@ struct HostRecovery {
             recovered = try RecoveredLog.open(
                 logDirectory, options: logOptions,
                 stored: ReplicaDurableState(storedUpTo: Slot(applied.slot), applied.configuration),
-                member: identity.memberID, report: report)
+                member: identity.memberID, acceptsLoss: acceptsLoss, report: report)
         } catch let error as ReplicaRecoveryError {
             throw ServerError(
                 storeBehindWAL: "the WAL in \(logDirectory) does not match the store in "

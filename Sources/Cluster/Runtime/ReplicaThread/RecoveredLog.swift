@@ -17,14 +17,14 @@ struct RecoveredLog {
     /// the WAL does not match the store, whose state is `stored`.
     static func open(
         _ directory: String, options: WriteAheadLog.Options, stored: ReplicaDurableState, member: ProcessID,
-        report: Reporter
+        acceptsLoss: Bool, report: Reporter
     ) throws -> RecoveredLog {
         var strict: WriteAheadLog.Options = options
         strict.keepsUnreadableLastWrite = true
         do {
             return try RecoveredLog(directory, strict, stored)
         } catch let error as WriteAheadLogError where error.code == .damaged {
-            let wasReplaced: Bool = try repair(directory, options, stored, member, report)
+            let wasReplaced: Bool = try repair(directory, options, stored, member, acceptsLoss, report)
             var recovered: RecoveredLog = try RecoveredLog(directory, options, stored)
             recovered.wasReplaced = wasReplaced
             return recovered
@@ -53,7 +53,7 @@ struct RecoveredLog {
     /// Returns whether the WAL was replaced.
     private static func repair(
         _ directory: String, _ options: WriteAheadLog.Options, _ stored: ReplicaDurableState,
-        _ member: ProcessID, _ report: Reporter
+        _ member: ProcessID, _ acceptsLoss: Bool, _ report: Reporter
     ) throws -> Bool {
         var repair: LogRepair = LogRepair(storedUpTo: stored.storedUpTo, stored.configuration)
         var gaps: [LogGap] = []
@@ -63,8 +63,18 @@ struct RecoveredLog {
             gaps.append(gap)
             repair.noteGap(records: gap.records, bytes: gap.bytes, wasFsynced: gap.wasFsynced)
         }
-        switch repair.finish(process: member, incarnationFloor: UInt64(time(nil))) {
-        case .discardLastWrite: return false
+        switch repair.finish(process: member, incarnationFloor: UInt64(time(nil)), acceptsLoss: acceptsLoss) {
+        case .discardLastWrite:
+            for gap: LogGap in gaps.prefix(1) {
+                report(
+                    .warning,
+                    """
+                    the last write to the WAL cannot be read in \(gap.file, as: "file") at byte \
+                    \(gap.offset, as: "offset") and is discarded, because no other voter has a copy. Unless a \
+                    power failure interrupted it, acknowledged writes are lost; see docs/operations/damage.md
+                    """)
+            }
+            return false
         case .refuse(let reason):
             let places: String = gaps.filter(\.wasFsynced).prefix(4)
                 .map { "in \($0.file) at byte \($0.offset) (\(describe($0)))" }.joined(separator: " and ")
@@ -72,11 +82,11 @@ struct RecoveredLog {
                 .damaged,
                 """
                 the WAL is damaged \(places). The member cannot repair it because \(reason). If it is the only \
-                voter, restore a backup: see docs/operations/disaster.md. Otherwise replace the member: see "A \
-                lost disk" in docs/operations/README.md
+                voter, restore a backup: see docs/operations/disaster.md. Otherwise move its data directory and \
+                WAL aside and start it empty: see "A lost disk" in docs/operations/README.md
                 """)
         case .replace(let records):
-            for gap: LogGap in gaps.prefix(16) { announce(gap, report) }
+            for gap: LogGap in gaps.prefix(16) where !acceptsLoss { announce(gap, report) }
             try WriteAheadLog.replace(directory, options: options, with: records.map(\.encoded))
             return true
         }
