@@ -55,7 +55,8 @@ tests: bootstrap
 	$(SWIFT_BUILD) --product synodPackageTests $(DEBUG_FLAGS) $(UNVERIFIED) --disable-index-store
 
 # The full forms of tests that `make test` shortens.
-long-tests: release
+long-tests: tests release
+	SYNOD_LONG_TESTS=1 .build/debug/synodPackageTests.xctest --testing-library swift-testing --filter ViewOrderModelTests
 	$(SHIPPED) python3 -u Tests/System/documented_commands.py --long
 
 # Other people's clients and suites, each whole: `make test` runs a fair part of those that take long.

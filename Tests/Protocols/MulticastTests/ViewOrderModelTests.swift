@@ -1,3 +1,4 @@
+import Glibc
 import ModelChecking
 import Multicast
 import Testing
@@ -22,7 +23,9 @@ import Testing
         let states: Int
     }
 
-    private static let sizes = [
+    /// The largest models run only in `make long-tests`.
+    private static let sizes = allSizes.filter { $0.states < 40_000 || getenv("SYNOD_LONG_TESTS") != nil }
+    private static let allSizes = [
         Size(order: .fifo, isUniform: false, sends: [2, 0, 0], states: 112),
         Size(order: .fifo, isUniform: false, sends: [1, 1, 0], states: 392),
         Size(order: .fifo, isUniform: true, sends: [2, 0, 0], states: 861),

@@ -46,11 +46,11 @@ import Testing
 
     @Test("without the flush, and with a sequencer that orders again, promises are broken")
     func flaws() {
-        let unflushed = (1...40 as ClosedRange<UInt64>).compactMap {
+        let unflushed = (1...40 as ClosedRange<UInt64>).lazy.compactMap {
             GroupRun(.viewsFIFO, seed: $0, flaw: .skipsFlush).tally.violation
         }
         #expect(unflushed.contains { $0.contains("end view") })
-        let repeated = (1...40 as ClosedRange<UInt64>).compactMap {
+        let repeated = (1...40 as ClosedRange<UInt64>).lazy.compactMap {
             GroupRun(.sequencer, seed: $0, flaw: .ordersAgain).tally.violation
         }
         #expect(repeated.contains { $0.contains("delivers one twice") })

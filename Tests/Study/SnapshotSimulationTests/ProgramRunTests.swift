@@ -37,8 +37,8 @@ import Testing
         var sweep = ProgramSweep()
         sweep.flaw = flaw
         var lines: [String] = []
-        #expect(!sweep.run(count: 25) { lines.append($0) })
-        print("\(flaw.rawValue): \(lines.first ?? "")")
+        let isRefuted = (1...25).contains { seed in !sweep.run(count: 1, from: seed) { lines.append($0) } }
+        #expect(isRefuted, "\(lines.last ?? "")")
     }
 
     @Test("the same seed gives the same run")
