@@ -155,6 +155,16 @@ import Testing
         #expect(isOld)
     }
 
+    @Test("a process that restarts with a lower incarnation is heard, and copies from both lives are not")
+    func lowerIncarnation() {
+        var windows: [ForwardWindow] = []
+        let admitted = ([900, 5, 900, 5] as [UInt64]).map { incarnation in
+            windows.admit(
+                p2, .init(ballot: .none, incarnation: incarnation, sequence: 1, request: .proposals([])))
+        }
+        #expect(admitted == [true, true, false, false])
+    }
+
     @Test("what is in doubt is freed by the message that carried it, once, and forgotten in time")
     func doubtful() {
         var doubtful = DoubtfulProposals()

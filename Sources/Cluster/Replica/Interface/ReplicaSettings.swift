@@ -8,7 +8,8 @@ extension Replica {
         public var disk: DiskID? = nil
         /// A process that remembers nothing counts its lives from here, so that no answer to an earlier life on a disk
         /// that was lost is taken for one to it, and nobody who remembers that life takes it for a copy. From a
-        /// clock, for example; it must only grow from one disk to the next.
+        /// clock, for example. It should grow from one disk to the next, but a leader of release 0.4 or later only needs
+        /// the numbers to differ.
         public var incarnationFloor: UInt64 = 0
         public var heartbeatInterval: TimeSpan = .milliseconds(100)
         /// A process that hears from no leader for this long, or up to twice as long, stands for election.

@@ -3,7 +3,7 @@ import Automata
 /// Which messages of a process a leader has seen, so that a copy made by the network proposes nothing twice.
 struct ForwardWindow: Hashable, Sendable {
     let process: ProcessID
-    private var incarnation: UInt64 = 0
+    private(set) var incarnation: UInt64 = 0
     private var highest: UInt64 = 0
     /// Bit n: `highest` - n was seen.
     private var seen: UInt64 = 0
@@ -33,10 +33,20 @@ struct ForwardWindow: Hashable, Sendable {
 }
 
 extension [ForwardWindow] {
+    /// How many starts of one process a leader remembers. No message is in transit for that many restarts.
+    static var incarnationLimit: Int { 64 }
+
     /// Whether this message is the first of its kind.
+    ///
+    /// Each incarnation has its own window, because a later one need not have a higher number: a process that has
+    /// lost its log takes the number from its clock.
     mutating func admit(_ process: ProcessID, _ forward: ReplicaMessage.Forward) -> Bool {
-        let index = firstIndex { $0.process == process } ?? endIndex
-        if index == endIndex { append(ForwardWindow(process)) }
-        return self[index].admit(incarnation: forward.incarnation, sequence: forward.sequence)
+        if let index = lastIndex(where: { $0.process == process && $0.incarnation == forward.incarnation }) {
+            return self[index].admit(incarnation: forward.incarnation, sequence: forward.sequence)
+        }
+        let known: [Int] = indices.filter { self[$0].process == process }
+        if known.count >= Self.incarnationLimit { remove(at: known[0]) }
+        append(ForwardWindow(process))
+        return self[endIndex - 1].admit(incarnation: forward.incarnation, sequence: forward.sequence)
     }
 }
