@@ -17,6 +17,28 @@ struct IdentityTests {
 
     private let three = [("a", "http://h1:1"), ("b", "http://h2:2"), ("c", "http://h3:3")]
 
+    @Test("a member that joined without a name is not logged with an empty one")
+    func unnamed() throws {
+        let first = FirstMembers(
+            isJoining: true,
+            members: [
+                .init(id: ProcessID(7), name: "", peerURLs: ["http://old:1"]),
+                .init(id: ProcessID(8), name: "", peerURLs: ["http://h2:2"]),
+            ])
+        func settle(_ name: String) throws -> Identity {
+            try Identity.settled(
+                options(name, three), owner: .init(clusterID: 1, memberID: 7, disk: 1), first: first
+            ) {
+                throw ServerError(.failed, "no place is needed")
+            }
+        }
+        #expect(
+            try settle("a").notices.first?.hasPrefix("/nowhere already belongs to member 7 of cluster")
+                == true)
+        let message = #expect(throws: ServerError.self) { try settle("b") }?.message ?? ""
+        #expect(message.contains("belongs to member 7, ") && message.contains("belong to member 8."))
+    }
+
     @Test("all members derive the same ids, in whatever order the cluster is written down")
     func agreement() throws {
         let a = try Identity(options("a", three), owner: nil)

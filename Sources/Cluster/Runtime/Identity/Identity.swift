@@ -46,12 +46,13 @@ struct Identity: Hashable, Sendable {
                 .foreignDirectory,
                 """
                 the data directory \(options.dataDirectory) belongs to \(name), but the advertised peer URLs \
-                \(advertised.joined(separator: ", ")) belong to \(confused.name). Start each member with its \
+                \(advertised.joined(separator: ", ")) belong to \(Self.label(of: confused)). Start each member with its \
                 own data directory
                 """)
         }
+        let hasName: Bool = own?.name.isEmpty == false
         identity.notices.append(
-            "\(options.dataDirectory) already belongs to \(name), \(owner): ignoring the different "
+            "\(options.dataDirectory) already belongs to \(hasName ? "\(name), " : "")\(owner): ignoring the different "
                 + "settings for the initial cluster, its token and state, and the advertised peer URLs")
         return identity
     }
@@ -74,7 +75,14 @@ struct Identity: Hashable, Sendable {
 
     /// What this member was called when its directory was made.
     private var ownName: String {
-        members.first { $0.id == memberID }.map { "member \"\($0.name)\"" } ?? "a member"
+        members.first { $0.id == memberID }.map {
+            $0.name.isEmpty ? Self.label(of: $0) : "member \"\($0.name)\""
+        } ?? "a member"
+    }
+
+    /// A member that was added at run time has no name in the list from which it joins.
+    private static func label(of member: Member) -> String {
+        member.name.isEmpty ? "member \(hex(member.id.rawValue))" : member.name
     }
 
     /// A first member's number comes from its sorted peer URLs and the cluster's token, the cluster's from the
