@@ -34,7 +34,9 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     var service: any CoordinationService { shell.service }
     var eventLoop: any EventLoop { shell.eventLoop }
 
-    func submit(_ request: ServiceRequest, for call: ConsulCall) { shell.submit(request, for: call) }
+    func submit(_ request: ServiceRequest, for call: ConsulCall, tag: Int = 0) {
+        shell.submit(request, for: call, tag: tag)
+    }
     func awaitView(_ call: ConsulCall) { shell.awaitView(call) }
     /// Does nothing for a handler that runs on the `RequestPool`; its call flushes when it is back on the
     /// event loop.

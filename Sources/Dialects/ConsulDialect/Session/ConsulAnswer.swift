@@ -63,6 +63,17 @@ struct ConsulFault: Error {
         }
     }
 
+    /// Consul also holds a request for 7 s before it reports that there is no leader.
+    init(ofRead error: ServiceError, hasLeader: Bool) {
+        switch error {
+        case .leaderChanged, .timedOut, .timedOutLeaderFailure, .timedOutConnectionLost:
+            self = hasLeader ? ConsulFault("rpc error making call: no response in time") : .noLeader
+        // A member that has reached no peer since its start does not know their releases.
+        case .notUnderstoodByAll where !hasLeader: self = .noLeader
+        default: self.init(error)
+        }
+    }
+
     init(_ refusal: LedgerRefusal) {
         switch refusal {
         case .noSpace:

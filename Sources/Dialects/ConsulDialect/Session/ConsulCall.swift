@@ -143,11 +143,15 @@ final class ConsulCall: ServiceCaller, TurnReader {
         return try now(\.rights)
     }
 
-    func begin(_ route: ConsulRoute) { begin(route, after: endpoint.beginnings()[...]) }
+    func begin(_ route: ConsulRoute) {
+        // Clients use this route to find out that there is no leader, so it must not wait for the first writes.
+        if case .leader = route, endpoint.service.status.leaderID == 0 { return begin(route, after: []) }
+        begin(route, after: endpoint.beginnings()[...])
+    }
 
     private func begin(_ route: ConsulRoute, after beginnings: ArraySlice<CatalogCommand>) {
         if let first = beginnings.first {
-            return submit(first) { [self] _ in
+            return submit(first, tag: Self.readTag) { [self] _ in
                 begin(route, after: beginnings.dropFirst())
                 endpoint.flush()
                 return nil
@@ -303,11 +307,15 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
+    /// Marks a request whose failure cannot have changed the client's data: a linearizable read, or the creation of
+    /// the initial state.
+    private static let readTag: Int = 1
+
     private func look(_ options: ReadOptions) {
         if options.isStale {
             endpoint.awaitView(self)
         } else {
-            endpoint.submit(.linearizableRead, for: self)
+            endpoint.submit(.linearizableRead, for: self, tag: Self.readTag)
         }
     }
 
@@ -392,12 +400,12 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     /// - Parameter body: the answer; nil where it has asked for something else first.
     func submit(
-        _ command: CatalogCommand, _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?
+        _ command: CatalogCommand, tag: Int = 0, _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?
     ) {
         let request = ServiceRequest.command(command.command)
         perform { [self] in
             if !isOver { onOutcome = relinkingChecks(after: command, then: body) }
-            endpoint.submit(request, for: self)
+            endpoint.submit(request, for: self, tag: tag)
         }
     }
 
@@ -423,6 +431,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
             } catch { fail(ConsulFault("\(error)")) }
         case .success(.done) where onDone != nil: respond(onDone!())
         case .success: fail(ConsulFault("internal error: unexpected result"))
+        case .failure(let error) where tag == Self.readTag:
+            fail(ConsulFault(ofRead: error, hasLeader: endpoint.service.status.leaderID != 0))
         case .failure(let error): fail(ConsulFault(error))
         }
     }
