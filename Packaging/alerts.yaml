@@ -72,12 +72,21 @@ groups:
             The member's WAL was damaged, and it has not got the missing entries from the other members. Start the members
             that are down.
       - alert: SynodScrubStalls
-        expr: increase(synod_store_scrubs_total[1d]) == 0 and synod_store_scrubbed_bytes_total offset 1d > 0
+        # One scrub can end early in its interval, and the next one late.
+        expr: synod_store_scrub_age_seconds > 2 * synod_store_scrub_interval_seconds + 86400 and synod_store_scrub_interval_seconds > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has not verified its whole store for a day"
+          summary: "The scrub of {{ $labels.instance }} is more than a day overdue"
           description: >-
-            Damage in data that nobody reads would go unnoticed. Check --scrub-interval and the speed of the disk.
+            Damage in data that nobody reads would go unnoticed. Check the speed of the disk.
+      - alert: SynodStoresDiffer
+        expr: max by (job) (increase(synod_store_comparison_mismatches_total[2h])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The members of {{ $labels.job }} have held different data"
+          description: >-
+            A comparison during the last two hours found different stores. Run etcdctl alarm list and read the server
+            logs. If a member has repaired itself, check its disk and memory. Otherwise you must choose the right store.
       - alert: SynodChangesLeaders
         expr: increase(etcd_server_leader_changes_seen_total[15m]) >= 4
         for: 5m

@@ -74,6 +74,8 @@ enum MetaKey: UInt8 {
     case member = 5
     /// See `AppliedState.isCounted`.
     case countedSlot = 6
+    /// See `StoreLineage`.
+    case lineage = 7
 
     var bytes: [UInt8] { [rawValue] }
 

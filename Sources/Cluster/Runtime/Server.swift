@@ -155,7 +155,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
             try repair.recovering {
                 try HostRecovery(
                     options: options, identity: identity, directory: directory, logDirectory: logDirectory,
-                    folders: folders, ownFormation: ownFormation, acceptsLoss: acceptsLoss, report: report)
+                    folders: folders, ownFormation: ownFormation, acceptsLoss: acceptsLoss, report: report,
+                    marksOlderStore: true)
             }
         }
         if try SoleSurvivor.isWanted(options.forcesNewCluster, in: directory, ownFormation) {
@@ -321,8 +322,10 @@ public final class Server: CoordinationService, @unchecked Sendable {
         try? ownLoops?.syncShutdownGracefully()
     }
 
-    /// Whether a checksum has found damage in the store, which the next start repairs. Ask before `stop`.
-    package var hasDamagedStore: Bool { store.checksumDamage != nil }
+    /// Whether a checksum or a comparison has found damage in the store, which the next start repairs. Ask before `stop`.
+    package var hasDamagedStore: Bool {
+        store.checksumDamage != nil || OutvotedStore.read(from: directory) != nil
+    }
 
     /// How the cluster was formed, once that is known.
     var formation: Formation? { network.formation.known }
@@ -386,11 +389,12 @@ public final class Server: CoordinationService, @unchecked Sendable {
     public var metrics: [ServiceMetric] {
         let member = board.current.member
         let health: [ServiceMetric] = QuorumHealth(status).metrics + options.processMetrics()
-        return instruments.readings + integrityMetrics.readings + health + [
-            ServiceMetric(name: "proposals_pending", value: .gauge(Double(member.pendingProposals))),
-            ServiceMetric(name: "leases", value: .gauge(Double(member.leases))),
-            ServiceMetric(name: "pending_events", value: .gauge(Double(feed.pendingEvents))),
-        ]
+        return instruments.readings + integrityMetrics.readings + instruments.comparisons.readings + health
+            + [
+                ServiceMetric(name: "proposals_pending", value: .gauge(Double(member.pendingProposals))),
+                ServiceMetric(name: "leases", value: .gauge(Double(member.leases))),
+                ServiceMetric(name: "pending_events", value: .gauge(Double(feed.pendingEvents))),
+            ]
             + network.links.map { link in
                 ServiceMetric(
                     name: "peer_round_trip_seconds", labels: [("To", hex(link.peer.rawValue))],

@@ -69,8 +69,8 @@ public struct ServerOptions: Sendable {
     public var restoresVotes: Bool = true
     /// Metrics of the surrounding process, which the server reports with its own. Called on any thread.
     public var processMetrics: @Sendable () -> [ServiceMetric] = { [] }
-    /// So often the leader has the members compare their stores; nil: never.
-    public var comparisonInterval: TimeSpan? = nil
+    /// So often the leader has the members compare their stores, unless nothing was written; nil: never.
+    public var comparisonInterval: TimeSpan? = .seconds(3600)
     /// The member has them do so once it has started.
     public var comparesAtStart = false
     /// The time in which the whole store is read from the disk and verified. Nil turns the scrub off.

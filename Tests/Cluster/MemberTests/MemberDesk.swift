@@ -8,7 +8,7 @@ import Replica
 /// A member whose log is durable at once, and whose store is in memory.
 struct MemberDesk {
     var member: MemberCore
-    let store = MemoryStore()
+    let store: MemoryStore
     var now = Instant.zero + .seconds(100)
     var answers: [(token: UInt64, result: Result<ServiceAnswer, ServiceError>)] = []
     var sent: [(message: PeerMessage, to: ProcessID)] = []
@@ -16,7 +16,11 @@ struct MemberDesk {
     var others: [MemberOutput] = []
     private var records: UInt64 = 0
 
-    init(voters: [UInt64] = [1], _ change: (inout MemberCore.Settings) -> Void = { _ in }) throws {
+    init(
+        voters: [UInt64] = [1], store: MemoryStore = MemoryStore(),
+        _ change: (inout MemberCore.Settings) -> Void = { _ in }
+    ) throws {
+        self.store = store
         var replica = Replica.Settings(process: ProcessID(1))
         replica.electionTimeout = .seconds(1)
         replica.heartbeatInterval = .milliseconds(100)
@@ -25,7 +29,7 @@ struct MemberDesk {
         settings.name = "one"
         settings.peerURLs = ["http://one"]
         change(&settings)
-        let (now, store) = (now, store)
+        let now = now
         member = try store.read { reader in
             try MemberCore(
                 settings: settings,

@@ -123,6 +123,8 @@ WAITING = Group(
         Entry("zookeeper-takeover", "System/zookeeper_takeover.py", "zookeeper"),
         Entry("damaged-directory", "System/damaged_directory.py", "storage"),
         Entry("store-repair", "System/test_store_repair.py", "storage cluster"),
+        Entry("store-comparison", "System/test_store_comparison.py", "storage cluster"),
+        Entry("returning-member", "System/test_returning_member.py", "storage cluster consul"),
         Entry("load-generator", "System/load_generator.py", "benchmarks", resource="load generator"),
         Entry("etcdctl", "System/etcdctl_commands.py", "etcd"),
         Entry("watches", "System/watch_guarantees.py", "etcd"),

@@ -8,6 +8,8 @@ public struct CheckpointWriter {
     public let head: CheckpointHead
     private let reader: any OrderedReader
     private let isBare: Bool
+    /// Only a checkpoint for a member has the `StoreLineage`, so the backups of equal stores are equal.
+    private let includesLineage: Bool
     private let pieceBytes: Int
     /// Stands at the next row of the first of `tables`; nil before that has been looked for.
     private var cursor: (any OrderedCursor)?
@@ -29,6 +31,7 @@ public struct CheckpointWriter {
         head = try CheckpointHead(of: reader, families: families, receiver: receiver)
         self.reader = reader
         self.isBare = isBare
+        includesLineage = receiver != nil
         self.pieceBytes = pieceBytes
         tables = StoreTable.allCases.filter { !isBare || $0 != .family }[...]
     }
@@ -65,7 +68,7 @@ public struct CheckpointWriter {
                 stands = try cursor.seekToFirst()
             }
             while stands, body.count - empty < pieceBytes {
-                if !(isBare && Self.isUnknownToBare(cursor.key, in: table)) {
+                if !isLeftOut(cursor.key, in: table) {
                     Self.append(table, cursor.key, cursor.value, to: &body)
                     rows += 1
                 }
@@ -79,8 +82,10 @@ public struct CheckpointWriter {
         return body
     }
 
-    private static func isUnknownToBare(_ key: UnsafeRawBufferPointer, in table: StoreTable) -> Bool {
-        table == .meta && key.elementsEqual(MetaKey.countedSlot.bytes)
+    private func isLeftOut(_ key: UnsafeRawBufferPointer, in table: StoreTable) -> Bool {
+        guard table == .meta else { return false }
+        return isBare && key.elementsEqual(MetaKey.countedSlot.bytes)
+            || !includesLineage && key.elementsEqual(MetaKey.lineage.bytes)
     }
 
     private static func append(

@@ -4,8 +4,8 @@
 ///     compare                     everybody takes a `StoreDigest` of what it holds behind this command
 ///     found(digest, at:, by:)     each says what it has found
 ///
-/// Neither changes anything. Who leads puts out of service whoever holds something else than most: see
-/// `Alarm.Kind.divergent`.
+/// Neither changes anything. A member that an independent majority outvotes gets the alarm `Alarm.Kind.divergent`;
+/// see `StoreLineage`.
 public enum ComparisonCommand: SpaceCommand {
     case compare
     /// At the slot of the command that asked for it, by this member.

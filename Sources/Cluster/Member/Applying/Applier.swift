@@ -24,12 +24,20 @@ public struct Applier: Sendable {
     public private(set) var queuedEntries = 0
     /// Only these commands get read results in their outcomes.
     public var awaited: AwaitedProposals = .none
+    package private(set) var lineage: StoreLineage
+    /// What the store says. The next batch writes `lineage` if that differs.
+    private var storedLineage: StoreLineage
 
     public init(_ families: [any Space.Type] = Ledger.families, from reader: any OrderedReader) throws {
         ledger = try Ledger(families, from: reader)
         applied = Slot(try AppliedState.slot(in: reader))
         members = try LedgerReader(reader).members()
+        lineage = try StoreLineage(from: reader)
+        storedLineage = lineage
     }
+
+    /// A comparison has shown that the store is right, so it is an independent witness from now on.
+    mutating func confirmStore() { lineage.sources = [] }
 
     public var hasWork: Bool { !queue.isEmpty }
 
@@ -52,6 +60,7 @@ public struct Applier: Sendable {
         ledger = other.ledger
         applied = other.applied
         members = other.members
+        (lineage, storedLineage) = (other.lineage, other.storedLineage)
     }
 
     // MARK: batches
@@ -87,6 +96,8 @@ public struct Applier: Sendable {
         }
         batch.consequences = turn.consequences
         if turn.consequences.hasChangedMembers { batch.members = try LedgerReader(transaction).members() }
+        batch.lineage.dropLoweredAlarms(raised: batch.ledger.alarms)
+        if batch.lineage != storedLineage { try batch.lineage.write(to: transaction) }
         try AppliedState.setSlot(batch.reached.rawValue, in: transaction)
         if let configuration = batch.configuration {
             try AppliedState.setConfiguration(ConfigurationCodec.encode(configuration), in: transaction)
@@ -109,6 +120,7 @@ public struct Applier: Sendable {
             }
             batch.results.append(.init(id: id, slot: slot, outcome: outcome))
             batch.bytes += payload.count + turn.response.usedBytes
+            if !batch.ledger.alarms.isEmpty { batch.noteAlarms() }
         }
     }
 
@@ -116,6 +128,8 @@ public struct Applier: Sendable {
     public mutating func adopt(_ batch: AppliedBatch) {
         ledger = batch.ledger
         applied = batch.reached
+        // The store may have been confirmed while another thread made the batch.
+        (lineage.inheritedAlarms, storedLineage) = (batch.lineage.inheritedAlarms, batch.lineage)
         if let members = batch.members { self.members = members }
         queuedEntries -=
             queue[..<batch.queueIndex].reduce(0) { $0 + $1.entries.count } + batch.position - offset
@@ -159,11 +173,14 @@ public struct AppliedBatch: Sendable {
     public fileprivate(set) var configuration: Configuration?
     /// A leader has begun with it.
     fileprivate(set) var hasNoop = false
+    /// Every alarm that was raised after some command, even if a later one lowered it.
+    private(set) var seenAlarms: [Alarm] = []
     fileprivate var members: [ServiceMember]?
     fileprivate var bytes = 0
 
     // Where it leaves the applier.
     fileprivate var ledger: Ledger
+    fileprivate var lineage: StoreLineage
     fileprivate var reached: Slot
     fileprivate var queueIndex = 0
     fileprivate var position: Int
@@ -172,7 +189,12 @@ public struct AppliedBatch: Sendable {
         revisionBefore = applier.ledger.revision
         ledger = applier.ledger
         reached = applier.applied
+        lineage = applier.lineage
         self.position = position
+    }
+
+    fileprivate mutating func noteAlarms() {
+        for alarm in ledger.alarms where !seenAlarms.contains(alarm) { seenAlarms.append(alarm) }
     }
 
     var hasChangedMembers: Bool { configuration != nil || members != nil }

@@ -73,6 +73,8 @@ public enum MemberReport: Hashable, Sendable {
     case raisesCorrupt(ProcessID, at: Slot)
     /// This member's store holds something else than those of most; nil: nobody can say whose does.
     case raisesDivergent(ProcessID?)
+    /// All members have reported the same digest, or two have reported different ones.
+    case storesCompared(at: Slot, areEqual: Bool)
     case storeFull
     case storeHasRoom
     /// After this error of a sync the store is made anew from its last durable point and the log.

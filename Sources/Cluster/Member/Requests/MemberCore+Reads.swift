@@ -37,6 +37,7 @@ extension MemberCore {
                 switch waiter {
                 case .client(let client): outputs.append(.answer(client, .success(.ready)))
                 case .lease(let number): onLeaseCaughtUp(number, &outputs)
+                case .quotaCheck: onQuotaCheckRead(succeeded: true)
                 }
             }
         }
@@ -60,6 +61,7 @@ extension MemberCore {
             switch waiter {
             case .client(let client): outputs.append(.answer(client, .failure(error)))
             case .lease(let number): onLeaseCatchUpFailed(number, error, &outputs)
+            case .quotaCheck: onQuotaCheckRead(succeeded: false)
             }
         }
     }

@@ -17,6 +17,7 @@ struct ReadTable {
         case client(ClientToken)
         /// The keeper of leases, under a number of its own.
         case lease(UInt64)
+        case quotaCheck
     }
 
     struct Pending {

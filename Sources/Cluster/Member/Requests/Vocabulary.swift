@@ -38,6 +38,9 @@ struct Vocabulary: Hashable, Sendable {
         members.allSatisfy { member in heard.contains { $0.process == member && $0.supportsDiskReplacement } }
     }
 
+    /// Lineages in comparisons came with the same version of the peer protocol as disk replacement.
+    func reportsLineage(_ member: ProcessID) -> Bool { supportsDiskReplacement([member]) }
+
     func isUnderstood(version: UInt8, of space: SpaceID, by members: [ProcessID]) -> Bool {
         members.allSatisfy { member in
             let known = heard.first { $0.process == member }?.commands ?? .base

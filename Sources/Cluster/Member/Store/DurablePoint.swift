@@ -17,7 +17,7 @@ public struct DurablePoint: Sendable {
 
     private var entries = 0
     private var last: Instant
-    private var isUnderWay = false
+    private(set) var isUnderWay = false
     /// There was no room for it, and it is tried again then.
     private var retry: Instant?
 

@@ -24,7 +24,7 @@ extension MemberCore {
         for result in batch.results { settle(result, &outputs) }
         for change in batch.changes { settle(change, &outputs) }
         if batch.hasNoop { proposals.noteNewLeader() }
-        follow(batch.consequences.comparisons, at: applier.applied, &outputs)
+        followComparisons(in: batch, &outputs)
         endIfDivergent(&outputs)
         durablePoint.note(entries: batch.entries)
         if batch.hasChangedMembers { outputs.append(.membersChanged) }
@@ -42,6 +42,7 @@ extension MemberCore {
         now = max(now, time)
         defer { lookAround() }
         applier.enter(try Applier(applier.ledger.families, from: reader))
+        comparison.storeWasReplaced(at: now)
         overthrowCopy(&outputs)
         isStoreSuspended = false
         onStoreHasRoom(&outputs)
@@ -120,7 +121,9 @@ extension MemberCore {
         let countedBytes = store.bytesInUse - store.exemptBytes
         room.isOverQuota = quota > 0 && countedBytes > quota
         room.isStoreSpaceLow = store.isSpaceLow
-        if room.isOverQuota || room.isStoreSpaceLow { raiseNoSpaceAlarm(&outputs) }
+        room.countedBytes = countedBytes
+        if room.isStoreSpaceLow || room.isOverQuota && isShortageCertain { raiseNoSpaceAlarm(&outputs) }
+        checkQuota(&outputs)
         // With a tenth to spare, so that the alarm does not come and go with every write.
         if !room.isWanting, quota <= 0 || countedBytes < quota / 10 * 9 { disarmNoSpace(&outputs) }
         // A copy brings a point of its own; one of the store that it replaces would let the log be trimmed for nothing.

@@ -7,12 +7,16 @@ struct Room: Sendable {
     var isLogFull = false
     var isLogSpaceLow = false
     var isOverQuota = false
+    /// The bytes that counted against the quota at the last measurement.
+    var countedBytes: Int = 0
+    var quotaCheck: QuotaCheck = .idle
     /// What the store had no room for is tried again then.
     private(set) var retry = Instant.zero
     private var lastAlarm = Instant.zero
 
     /// Nothing that may need room is let into the log.
-    var isWanting: Bool { isOverQuota || isStoreFull || isStoreSpaceLow || isLogFull || isLogSpaceLow }
+    var isWanting: Bool { isOverQuota || isDiskShort }
+    var isDiskShort: Bool { isStoreFull || isStoreSpaceLow || isLogFull || isLogSpaceLow }
 
     mutating func storeIsFull(at now: Instant) {
         isStoreFull = true

@@ -16,7 +16,7 @@ import WriteAheadLog
 ///
 /// A process may be killed at any of these steps: the next one that is asked takes all of them again.
 enum SoleSurvivor {
-    private static let mark = "new-cluster-was-forced"
+    static let mark = "new-cluster-was-forced"
 
     /// Whether it is still to be done. An operator who leaves the flag where it is would otherwise throw out, at some later
     /// start, the members that have come since. Where the member has taken part in nothing yet there is nothing to be done.
@@ -60,6 +60,9 @@ enum SoleSurvivor {
                 epoch: before.epoch + 1, voters: [me], disks: [Configuration.MemberDisk(me, disk)])
             try AppliedState.setConfiguration(ConfigurationCodec.encode(alone), in: transaction)
             try NewBeginning.forgetMembers(except: me.rawValue, in: transaction)
+            // These changes take a slot that the WAL does not hold. A new member therefore gets a checkpoint, instead
+            // of replaying the old entries into a store that still has the former members and alarms.
+            try AppliedState.setSlot(try AppliedState.slot(in: transaction) + 1, in: transaction)
         }
         try store.synchronize()
         if let record = recovery.member.replica.recordAbandoningRepair {

@@ -22,6 +22,8 @@ struct KnownPeers {
         (stored(in: directory) ?? identity.members).filter { $0.id != identity.memberID }
     }
 
+    static func isPresent(in directory: DataDirectory) -> Bool { (try? directory.read(fileName)) != nil }
+
     /// Writes the file if the member list has changed. After an error, the next call tries again.
     mutating func update(_ members: [ServiceMember]) {
         let others: [Identity.Member] = members.filter { $0.id != own.rawValue }.map {

@@ -13,6 +13,9 @@ import WriteAheadLog
 ///
 /// The damaged store is deleted only after the WAL has been recovered on top of its replacement. A repair that is
 /// interrupted starts again with the next start.
+///
+/// A store that has lost a comparison (`OutvotedStore`) is always replaced from another member, because a replay
+/// could repeat the error.
 struct StoreRepair {
     /// Waits for up to that many milliseconds, and returns false if the process is to stop instead.
     typealias Wait = @Sendable (_ milliseconds: Int) -> Bool
@@ -31,8 +34,14 @@ struct StoreRepair {
     /// Calls `recover`, which opens the active store and the WAL, and repairs the store if that finds it damaged.
     func recovering(_ recover: () throws -> HostRecovery) throws -> HostRecovery {
         guard let wait = options.waitDuringStoreRepair else { return try recover() }
+        // An operator who forces a new cluster has chosen this store.
+        if options.forcesNewCluster, try directory.read(SoleSurvivor.mark) == nil {
+            try OutvotedStore.remove(from: directory)
+        }
+        let outvoted: OutvotedStore? = OutvotedStore.read(from: directory)
         let cause: String
         do {
+            if outvoted != nil { throw StoreError(.damaged, "its contents differ from the majority's") }
             if let damage = folders.damage { throw StoreError(.damaged, damage.message) }
             return try recover()
         } catch let error as StoreError where error.code == .damaged {
@@ -41,15 +50,16 @@ struct StoreRepair {
             cause = error.message
         }
         report(.warning, "the store is damaged: \(cause, as: "error")")
-        if let recovery = try rebuildFromWAL(recover) { return recovery }
+        if outvoted == nil, let recovery = try rebuildFromWAL(recover) { return recovery }
         let peers: [Identity.Member] = KnownPeers.read(from: directory, identity)
-        guard !peers.isEmpty, !options.forcesNewCluster, fetcher.formation.known != nil else {
+        guard !peers.isEmpty, outvoted != nil || !options.forcesNewCluster, fetcher.formation.known != nil
+        else {
             throw ServerError(
                 .damaged,
                 "\(cause). There is no other member to repair the store from, and the WAL cannot rebuild it. "
                     + "Restore a backup; see docs/operations/damage.md")
         }
-        return try fetchCheckpoint(from: peers, wait, recover)
+        return try fetchCheckpoint(from: peers, replacing: outvoted, wait, recover)
     }
 
     private func rebuildFromWAL(_ recover: () throws -> HostRecovery) throws -> HostRecovery? {
@@ -77,13 +87,19 @@ struct StoreRepair {
     }
 
     private func fetchCheckpoint(
-        from known: [Identity.Member], _ wait: Wait, _ recover: () throws -> HostRecovery
+        from known: [Identity.Member], replacing outvoted: OutvotedStore?, _ wait: Wait,
+        _ recover: () throws -> HostRecovery
     ) throws -> HostRecovery {
         var peers: [Identity.Member] = known
         var pause: Int = Self.firstPauseMilliseconds
         while true {
-            for peer in peers.shuffled() {
+            for peer in (outvoted?.sources(among: peers) ?? peers).shuffled() {
                 guard let arrival = try fetcher.fetch(from: peer, wait), let folder = arrival.folder else {
+                    continue
+                }
+                if let objection = try outvoted?.objection(to: arrival, from: peer.id) {
+                    folders.discard(folder)
+                    report(.warning, "cannot repair the store from \(member: peer.id): \(objection)")
                     continue
                 }
                 guard let recovery = try attempt(folder, arrival.store, recover) else {
@@ -124,6 +140,7 @@ struct StoreRepair {
 
     private func adoptCandidate() throws {
         try folders.adoptCandidate()
+        try OutvotedStore.remove(from: directory)
         metrics.repairs.add(1)
     }
 }

@@ -37,6 +37,7 @@ final class StoreScrubber: @unchecked Sendable {
         self.host = host
         self.metrics = metrics
         self.report = report
+        metrics.scrubInterval.withLock { $0 = interval ?? .zero }
     }
 
     func stop() { stopping.send(true) }
@@ -76,6 +77,7 @@ final class StoreScrubber: @unchecked Sendable {
         let rate: Double = min(max(wanted, Self.bytesPerSecond.lowerBound), Self.bytesPerSecond.upperBound)
         nextStep = now + TimeSpan(nanoseconds: UInt64(Double(LayeredStore.scrubStepBytes) / rate * 1e9))
         guard step.nextPage == nil else { return }
+        metrics.lastScrub.withLock { $0 = now }
         metrics.scrubs.add(1)
         nextStep = max(nextStep, scrubStart + interval)
     }

@@ -18,7 +18,8 @@ struct HostRecovery {
 
     init(
         options: ServerOptions, identity: Identity, directory: DataDirectory, logDirectory: String,
-        folders: StoreFolders, ownFormation: OwnFormation, acceptsLoss: Bool = false, report: Reporter
+        folders: StoreFolders, ownFormation: OwnFormation, acceptsLoss: Bool = false, report: Reporter,
+        marksOlderStore: Bool = false
     ) throws {
         store = CurrentStore(try folders.open(folders.current))
         let first = HostRecovery.firstConfiguration(ownFormation, identity)
@@ -78,6 +79,7 @@ struct HostRecovery {
             )
         }
 
+        if marksOlderStore { HostRecovery.markIfFromOlderRelease(try store.store, folders, directory) }
         var settings = Replica.Settings(process: identity.memberID)
         settings.disk = ownFormation.disk
         settings.incarnationFloor = UInt64(time(nil))
@@ -92,6 +94,20 @@ struct HostRecovery {
                 settings: HostRecovery.memberSettings(options, identity), replica: replica,
                 applier: Applier(options.families, from: reader), from: reader, now: MonotonicClock.now())
         }
+    }
+
+    /// Releases before 0.4 keep no `StoreLineage`, and no file of peers. Unless such a store is the directory's first,
+    /// it may have come from any member. A full disk must not prevent the start, so errors are left to later writes.
+    private static func markIfFromOlderRelease(
+        _ store: any ServerStore, _ folders: StoreFolders, _ directory: DataDirectory
+    ) {
+        guard folders.current.number > 1, !KnownPeers.isPresent(in: directory) else { return }
+        try? store.write { transaction in
+            var lineage: StoreLineage = try StoreLineage(from: transaction)
+            lineage.sources = nil
+            try lineage.write(to: transaction)
+        }
+        try? store.synchronize()
     }
 
     /// The configuration of the first slot: from the formation, or from the options where the cluster was formed

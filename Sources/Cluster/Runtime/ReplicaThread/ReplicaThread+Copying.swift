@@ -88,13 +88,7 @@ extension ReplicaThread {
         case .rebuild(let error): onFailure("cannot rebuild the store after a failed fsync: \(error)")
         case .place(let error):
             onFailure("cannot switch to the rebuilt store: \(error)")
-        case .divergent:
-            onFailure(
-                """
-                this member's store differs from the majority's, so the member cannot serve clients or vote. \
-                Its disk or memory may be faulty. Remove the member and add it again with an empty data \
-                directory
-                """)
+        case .divergent: onOutvoted()
         }
     }
 }

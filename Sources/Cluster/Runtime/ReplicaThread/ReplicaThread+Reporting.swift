@@ -34,12 +34,10 @@ extension ReplicaThread {
         case .compacts(let revision):
             report(.info, "compacting the history before revision \(revision, as: "revision")")
         case .raisesNoSpace:
-            report(
-                .warning,
-                LogLine(
-                    "raising the NOSPACE alarm: the store is at its quota or a disk is full. "
-                        + "See docs/operations/quotas.md"
-                ).with("alarm", .text("NOSPACE")))
+            let causes: LogLine = member.spaceShortages.reduce(LogLine("")) { $0 + $1.text(options) + "; " }
+            let line: LogLine =
+                LogLine("raising the NOSPACE alarm: ") + causes + "see docs/operations/quotas.md"
+            report(.warning, line.with("alarm", .text("NOSPACE")))
         case .disarmsNoSpace:
             report(
                 .info,
@@ -57,16 +55,18 @@ extension ReplicaThread {
             report(
                 .error,
                 "raising the CORRUPT alarm for \(member: process): its store differs from the "
-                    + "majority's. That member will exit and must be replaced")
+                    + "majority's. That member stops serving until it has replaced its store")
         case .raisesDivergent(nil):
             report(
                 .error,
                 LogLine(
                     """
-                    raising the CORRUPT alarm: the members' stores differ and no majority agrees. Compare \
-                    them with etcdctl endpoint hashkv and force a new cluster from one of them; see \
-                    docs/operations/disaster.md
+                    raising the CORRUPT alarm: the members' stores differ and no majority of independent \
+                    members agrees. A store that was copied from another member does not count a second \
+                    time. No store has been changed. Compare the members and force a new cluster from the \
+                    right one; see docs/operations/disaster.md
                     """))
+        case .storesCompared(let slot, let areEqual): onStoresCompared(at: slot, areEqual: areEqual)
         case .storeFull: report(.error, "the store's disk is full: \(lackOfRoom, as: "error")")
         case .storeHasRoom: report(.info, "the store's disk has free space again")
         case .storeSuspended(let error):

@@ -39,6 +39,7 @@ extension ReplicaThread {
         endHandover()
         var inputs: [HostInput] = []
         inbox.close(into: &inputs)
+        hasher.stop()
         for case .requests(let port, let requests) in inputs {
             for request in requests {
                 answer(ClientToken(port: port.number, token: request.token), .failure(.stopped))

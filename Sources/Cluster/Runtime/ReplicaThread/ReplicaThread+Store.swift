@@ -40,17 +40,6 @@ extension ReplicaThread {
         }
     }
 
-    /// Of the store as it is at this moment, in the background.
-    func takeDigest(at slot: Slot) {
-        guard let view = try? store.openView() else { return }
-        NIOThreadPool.singleton.submit { [inbox, families = options.families] _ in
-            defer { view.close() }
-            do { inbox.send(.digestTaken(try StoreDigest(of: view, families: families), at: slot)) } catch {
-                inbox.note(failedReading: error)
-            }
-        }
-    }
-
     // MARK: durable points
 
     func onStoreFailed(_ error: StoreError) {

@@ -29,6 +29,7 @@ final class ReplicaThread {
     let checkpointExporter: CheckpointExporter
     let report: Reporter
     let applyThread: ApplyThread
+    let hasher: StoreHasher = StoreHasher()
 
     var member: MemberCore
     private var outputs: [MemberOutput] = []

@@ -11,6 +11,7 @@ final class Instruments: Sendable {
     let defragment = Histogram(from: 0.1, doublings: 13)
     let walBytes = Counter()
     let logRepair: LogRepairMonitor = LogRepairMonitor()
+    let comparisons: ComparisonMetrics = ComparisonMetrics()
     let tallies: TallyCounter
     let storage: StorageMeter
     let compactedKeys = Counter()

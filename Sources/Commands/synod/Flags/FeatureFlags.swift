@@ -27,14 +27,15 @@ let featureFlags: [ServerFlag] = [
         name: "initial-corrupt-check", section: .features, kind: .bool, standard: "false",
         help: """
             Compare the stores of all members in the background after this member has started. A member that \
-            differs from the majority gets the CORRUPT alarm and exits.
+            differs from the majority replaces its store with a copy from another member.
             """,
         aliases: ["experimental-initial-corrupt-check"]),
     ServerFlag(
-        name: "corrupt-check-time", section: .features, kind: .duration, standard: "0s",
+        name: "corrupt-check-time", section: .features, kind: .duration, standard: "1h",
         help: """
-            Interval between comparisons of the stores of all members. A member that differs from the \
-            majority gets the CORRUPT alarm and exits. 0s turns the periodic check off.
+            Interval between comparisons of the stores of all members, skipped while nothing is written. A \
+            member that differs from the majority replaces its store with a copy from another member. Without \
+            a majority, the CORRUPT alarm stops writes. 0s on all members turns the periodic check off.
             """,
         aliases: ["experimental-corrupt-check-time"]),
     ServerFlag(

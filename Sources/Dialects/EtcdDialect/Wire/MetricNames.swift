@@ -119,6 +119,22 @@ enum MetricNames {
         "store_scrub_progress": .init(
             "synod_store_scrub_progress_ratio",
             "Share of the store that the latest scrub has covered, from 0 to 1."),
+        "store_scrub_age_seconds": .init(
+            "synod_store_scrub_age_seconds",
+            "Seconds since the last completed scrub, or since the process started if there was none."),
+        "store_scrub_interval_seconds": .init(
+            "synod_store_scrub_interval_seconds",
+            "The value of --scrub-interval in seconds; 0 if the scrub is off."),
+        "store_comparison_successes_total": .init(
+            "synod_store_comparison_successes_total",
+            "Number of comparisons in which the stores of all members were equal."),
+        "store_comparison_mismatches_total": .init(
+            "synod_store_comparison_mismatches_total",
+            "Number of comparisons in which the stores of two members differed."),
+        "store_comparison_last_success": .init(
+            "synod_store_comparison_last_success_timestamp_seconds",
+            "Unix time of the last comparison in which all stores were equal; 0 if this process has seen none."
+        ),
         "voters": .init(
             "synod_voters",
             "Number of configured voters, including those that are down or have lost their vote."),

@@ -56,6 +56,7 @@ extension MemberHost {
         case .takeDigest(let slot):
             guard !keeper.isSuspended else { break }
             pass(.storesCompared, &outputs)
+            outputs.append(.report(.compared(.hashed(slot, source: unhashedCopySource.take()))))
             tell(.digestTaken(digest.shared, at: slot), &outputs)
         case .makeDurable, .copyStore, .catchUpCopy, .switchStore, .placeCopy, .discardCopy, .suspendStore:
             renew(want, &outputs)
@@ -67,6 +68,8 @@ extension MemberHost {
             outputs.append(.report(.counted(.trims)))
         case .report(.raisesCorrupt(let process, let slot)):
             outputs.append(.report(.contradicted(by: process, at: slot)))
+        case .report(.storesCompared(let slot, _)):
+            outputs.append(.report(.compared(.counted(member!.witnesses, at: slot))))
         case .report(.storeHasRoom): pass(.storeHasRoom, &outputs)
         case .report(.raisesNoSpace): pass(.noSpaceRaised, &outputs)
         case .report(.leaseRenewed): pass(.leaseRenewed, &outputs)

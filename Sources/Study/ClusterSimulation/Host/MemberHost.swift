@@ -76,6 +76,8 @@ struct MemberHost: SimulatedProcess {
     var isWriteAsked = false
     /// The applier as it was when its batch left.
     var away: Applier?
+    /// The sender of the checkpoint that was installed since the last digest.
+    var unhashedCopySource: ProcessID?
 
     // Points and checkpoints.
     var keeper: SimulatedKeeper

@@ -195,6 +195,7 @@ enum MemberNews: TraceValue {
     case toldRemoved
     /// It ends because others hold something else.
     case differs
+    case compared(WitnessJudge.Event)
 
     var traceText: String {
         switch self {

@@ -83,6 +83,7 @@ extension MemberRun {
                 }
                 statistics.note(.toldRemoved)
             case .retired: leaving.append(process)
+            case .compared(let event): try witnessJudge.note(event, of: process)
             case .differs:
                 throw Violation(
                     .state, "\(process) was put out of service, and its store is as the log gives it")

@@ -84,6 +84,7 @@ public struct MemberRun {
     var cells: CellClients
     var judge: MemberJudge
     var witness: AcceptanceWitness
+    var witnessJudge: WitnessJudge = WitnessJudge()
     var roster: MemberRoster
     let disks: DiskNames
     let startClock: StartClock

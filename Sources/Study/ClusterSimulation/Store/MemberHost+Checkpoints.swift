@@ -36,6 +36,7 @@ extension MemberHost {
         }
         do {
             try StoreImage.write(image, to: received.layers)
+            try received.layers.write { try StoreLineage.recordCopy(from: from.rawValue, in: $0) }
             let slot = try received.layers.read { Slot(try AppliedState.slot(in: $0)) }
             let arrival = SimulatedKeeper.Arrival(
                 id: keeper.arrivalID(), store: received, slot: slot, number: number, from: from)
@@ -99,6 +100,7 @@ extension MemberHost {
                 try applied.configuration.isEmpty
                 ? firstConfiguration : ConfigurationCodec.decode(applied.configuration)
             use(arrival.store)
+            unhashedCopySource = arrival.from
             outputs.append(.report(.installed(upTo: arrival.slot, digest)))
             pass(.checkpointInstalled, &outputs)
             outputs.append(.report(.counted(.checkpoints)))

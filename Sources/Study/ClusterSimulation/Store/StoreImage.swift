@@ -9,7 +9,7 @@ struct StoreCopying {
 
     init(of view: any OrderedView, in store: SimulatedStore, pieceBytes: Int) throws {
         self.store = store
-        writer = try CheckpointWriter(of: view, pieceBytes: pieceBytes)
+        writer = try CheckpointWriter(of: view, receiver: CommandVersions(), pieceBytes: pieceBytes)
     }
 
     /// False when it is whole.
@@ -23,10 +23,10 @@ struct StoreCopying {
     }
 }
 
-/// A whole store as bytes: the checkpoint of it, as `synod backup` writes it.
+/// A whole store as bytes: the checkpoint of it, as a member sends it.
 enum StoreImage {
     static func bytes(of reader: any OrderedReader) throws -> [UInt8] {
-        var writer = try CheckpointWriter(of: reader)
+        var writer = try CheckpointWriter(of: reader, receiver: CommandVersions())
         var bytes: [UInt8] = []
         while let piece = try writer.next() { bytes += piece.enveloped }
         return bytes

@@ -1,0 +1,52 @@
+"""The alerts on damage, voters and certificates fire when they should, by Prometheus's own test tool."""
+
+import json
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from harness import places
+
+DAY = 86400
+# The metrics of one member at three hours, as constants or as promtool series with a sample each minute.
+CASES = [
+    ("SynodToleratesNoFailure", {"synod_failure_tolerance": 0, "synod_voters": 3}),
+    (None, {"synod_failure_tolerance": 1, "synod_voters": 3}),
+    (None, {"synod_failure_tolerance": 0, "synod_voters": 1}),
+    ("SynodMemberHasNoVote", {"synod_members_without_vote": 1}),
+    (None, {"synod_members_without_vote": "0x175 1x5"}),
+    ("SynodCertificateExpires", {"synod_certificate_expiry_days": 13}),
+    (None, {"synod_certificate_expiry_days": 15}),
+    ("SynodRepairedDamage", {"synod_store_repairs_total": 1, "process_start_time_seconds": 10000}),
+    (None, {"synod_store_repairs_total": 1, "process_start_time_seconds": 0}),
+    ("SynodRepairedDamage", {"synod_store_rewritten_pages_total": "0x170 1x10"}),
+    (None, {"synod_store_rewritten_pages_total": 1}),
+    ("SynodWALRepairWaits", {"synod_wal_repair_pending": 1}),
+    (None, {"synod_wal_repair_pending": "0x177 1x3"}),
+    ("SynodScrubStalls", {"synod_store_scrub_age_seconds": 2 * DAY, "synod_store_scrub_interval_seconds": 3600}),
+    (None, {"synod_store_scrub_age_seconds": 8 * DAY, "synod_store_scrub_interval_seconds": 7 * DAY}),
+    ("SynodScrubStalls", {"synod_store_scrub_age_seconds": 16 * DAY, "synod_store_scrub_interval_seconds": 7 * DAY}),
+    (None, {"synod_store_scrub_age_seconds": 100 * DAY, "synod_store_scrub_interval_seconds": 0}),
+    ("SynodStoresDiffer", {"synod_store_comparison_mismatches_total": "0x170 1x10"}),
+    (None, {"synod_store_comparison_mismatches_total": 1}),
+]
+
+
+@pytest.mark.skipif(not shutil.which("promtool"), reason="promtool is not on this machine")
+def test_each_alert_fires_only_for_its_cause(tmp_path):
+    tests = [{
+        "name": f"{alert}: {metrics}",
+        "interval": "1m",
+        "input_series": [
+            {"series": name + '{job="kv",instance="a"}', "values": value if isinstance(value, str) else f"{value}x180"}
+            for name, value in metrics.items()],
+        "promql_expr_test": [{
+            "expr": 'sum by (alertname) (ALERTS{alertstate="firing"})',
+            "eval_time": "3h",
+            "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1}] if alert else []}],
+    } for alert, metrics in CASES]
+    path = tmp_path / "tests.yaml"
+    path.write_text(json.dumps({"rule_files": [str(Path(places.ROOT, "Packaging/alerts.yaml"))], "tests": tests}))
+    done = subprocess.run(["promtool", "test", "rules", path], capture_output=True, text=True, timeout=300)
+    assert done.returncode == 0, done.stdout + done.stderr
