@@ -12,6 +12,7 @@ public struct ReplicaDurableState: Hashable, Sendable {
     /// What the log says is chosen; the state machine may be ahead of it.
     public private(set) var chosenUpTo: Slot = .zero
     package private(set) var lostVotes: LostVotes?
+    var removedSegments: RemovedSegments = RemovedSegments()
     /// Where the state machine is.
     public let storedUpTo: Slot
     /// In force after `storedUpTo`.
@@ -33,6 +34,11 @@ public struct ReplicaDurableState: Hashable, Sendable {
     /// Takes the next record of the log. Throws `ReplicaRecoveryError` when the log does not continue what
     /// came before it or the state machine.
     public mutating func absorb(_ record: ReplicaRecord) throws(ReplicaRecoveryError) {
+        if let removed: Slot = removedSegments.note(record), removed > storedUpTo {
+            throw ReplicaRecoveryError(
+                "the WAL no longer holds slot \(removed), and the store has applied only up to slot \(storedUpTo)"
+            )
+        }
         switch record {
         case .started(let number, let member):
             incarnation = max(incarnation, number)

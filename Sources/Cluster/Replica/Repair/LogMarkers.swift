@@ -70,7 +70,8 @@ package struct LogMarkers: Sendable {
             promised = max(promised, acceptance.ballot)
             if let slots: ClosedRange<Slot> = record.slots { last = max(last, slots.upperBound) }
             acceptance.repairRole?.update(&lostVotes)
-        case .started, .chosen, .floor: break
+        case .floor(let slot): last = max(last, slot)
+        case .started, .chosen: break
         }
     }
 }

@@ -49,6 +49,7 @@ package struct LogRepair: Sendable {
         guard records > 0 else { return }
         lostRecords += records
         lostBytes += bytes
+        if records > 1 || state.acceptor.promised > .none { state.removedSegments.noteLostVotes() }
         guard wasFsynced else {
             lost.includesLastWrite = true
             return

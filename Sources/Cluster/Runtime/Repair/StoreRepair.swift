@@ -66,24 +66,17 @@ struct StoreRepair {
         guard fetcher.formation.known != nil else { return nil }
         let folder: StoreFolders.Folder = try folders.makeIncoming()
         guard let recovery = try attempt(folder, try folders.open(folder), recover) else { return nil }
-        let entries: [Entry] = Array(recovery.member.replica.acceptedEntries(after: .zero))
-        guard !entries.isEmpty, !mayHaveForcedNewCluster(recovery, entries) else {
+        guard recovery.member.replica.canRebuildStore(initialMembers: identity.members.count) else {
             recovery.log.close()
             folders.discardCandidate()
             return nil
         }
         try adoptCandidate()
+        let entries: [Entry] = recovery.member.replica.acceptedEntries(after: .zero)
         report(
             .warning,
             "repaired the store: rebuilding it from the \(entries.count, as: "entries") entries of the WAL")
         return recovery
-    }
-
-    /// `--force-new-cluster` removes members from the store without a WAL entry, so a replay would bring them back.
-    private func mayHaveForcedNewCluster(_ recovery: HostRecovery, _ entries: [Entry]) -> Bool {
-        guard recovery.member.replica.configuration.voters.count <= 1 else { return false }
-        return identity.members.count > 1
-            || entries.contains { if case .configuration = $0 { true } else { false } }
     }
 
     private func fetchCheckpoint(
