@@ -35,6 +35,12 @@ extension SimulatedCluster {
         trace.note(.wiped, at: now, process)
     }
 
+    /// Gives a process that is down another disk, such as one that it had earlier.
+    package mutating func attach(_ disk: SimulatedDisk, to process: ProcessID) {
+        precondition(!isUp(process), "\(process) is using its disk")
+        hosts[index(of: process)].disk = disk
+    }
+
     /// Takes the process down for good, until the harness starts it.
     public mutating func stop(_ process: ProcessID) {
         let index = index(of: process)

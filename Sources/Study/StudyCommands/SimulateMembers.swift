@@ -12,9 +12,9 @@ enum SimulateMembers {
         Run clusters of one to five voting members, plus learners, in simulated time,
         with an emphasis on clients and storage. Clients put, read, watch, compact and
         hold leases. Stores fill up and revert to their last flush. Members stop, join,
-        leave, lose their disks and find their WAL damaged. Machines are suspended,
-        clocks drift or jump, and disks are slow. Each run is checked against the
-        responses that its clients received.
+        leave, lose their disks and find their WAL or store damaged. Machines are
+        suspended, clocks drift or jump, and disks are slow. Each run is checked against
+        the responses that its clients received.
 
         options:
         \(table.help)

@@ -46,6 +46,9 @@ struct TableTests {
         _ = table.remove(2)
         #expect(table.release().map(\.number) == [1, 4])
         #expect(table.release().isEmpty)
+        // The next leader may refuse it too.
+        table.hold(4)
+        #expect(table.release().map(\.number) == [4])
     }
 
     @Test("a read is answered once its slot is applied, and an answer to an earlier id means nothing")

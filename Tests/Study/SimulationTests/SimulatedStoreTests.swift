@@ -82,6 +82,7 @@ private struct StoreOnTrial {
         case 18: try look()
         default: try restart()
         }
+        #expect(!store.file.hasOverwrittenPoint)
     }
 
     /// The same to both, and now and then nothing comes of it.
@@ -108,13 +109,24 @@ private struct StoreOnTrial {
         for _ in 0..<draws.number(in: 1...12) {
             let table = draws.element(StoreTable.allCases)
             let key = [UInt8(draws.index(12)), UInt8(draws.index(2))]
-            if draws.chance(400_000) {
+            if draws.chance(200_000) {
+                try append(to: table, in: transaction, UInt8(draws.index(4)))
+            } else if draws.chance(400_000) {
                 try transaction.remove(key, in: table)
             } else {
                 let value = [UInt8](repeating: UInt8(draws.index(256)), count: draws.index(60))
                 try transaction.put(value, for: key, in: table)
             }
         }
+    }
+
+    /// After a rollback, the key may lie before or after the one that was taken back.
+    private static func append(to table: StoreTable, in transaction: any OrderedTransaction, _ byte: UInt8)
+        throws
+    {
+        let cursor = try transaction.cursor(in: table)
+        let key = (try cursor.seekToLast() ? [UInt8](cursor.key) : []) + [byte]
+        try key.withUnsafeBytes { try transaction.append($0, for: $0, in: table) }
     }
 
     private mutating func makePoint() throws {

@@ -155,6 +155,14 @@ extension Replica {
     }
 }
 
+extension ReplicaMessage.Forward {
+    /// The reply that refuses the whole request.
+    package func refused(because refusal: Refusal) -> ReplicaMessage {
+        .forwardRefused(
+            .init(incarnation: incarnation, sequence: sequence, proposals: request.ids, refusal: refusal))
+    }
+}
+
 extension ReplicaMessage.Forward.Request {
     var ids: [ProposalID] {
         switch self {

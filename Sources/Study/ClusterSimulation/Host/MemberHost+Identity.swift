@@ -69,7 +69,7 @@ extension MemberHost {
         case .requested(.capacity(let bytes)): store.leave(bytes)
         case .requested(.stop): outputs.append(.end)
         case .start, .received, .timerFired, .durable, .filesTurn, .absent, .requested(.watchers),
-            .requested(.roster):
+            .requested(.roster), .requested(.obstruct):
             break
         }
     }

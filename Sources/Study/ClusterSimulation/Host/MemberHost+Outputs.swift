@@ -37,6 +37,12 @@ extension MemberHost {
             outputs.append(.report(.wrote(record)))
             durability.onWrote(record)
         case .send(let message, let to, let after):
+            guard !obstructs(message, to: to, &outputs) else { return }
+            if case .replica(.promise(let promise)) = message, promise.lostVotes == nil,
+                member!.replica.isRepairingLog
+            {
+                outputs.append(.report(.violated(Violation(.acceptance, "its promise hides lost votes"))))
+            }
             let sent = MemberMessage(message)
             let after = settings.flaw == .answersBeforeDurable ? .none : after
             if case .replica(let message) = message,
@@ -104,7 +110,8 @@ extension MemberHost {
         var seen: SeenState?
         if case .success(.ready) = result {
             do { seen = try readable.read { try SeenState(of: MemberClients.key(client), in: $0) } } catch {
-                preconditionFailure("\(error)")
+                precondition((error as? StoreError)?.code == .damaged, "\(error)")
+                return answer(client, .failure(.stopped), &outputs)
             }
         }
         outputs.append(.report(.answered(client, result, at: member!.applier.applied, seen: seen)))

@@ -59,6 +59,9 @@ struct MemberHost: SimulatedProcess {
     /// It does nothing more, and ends.
     var hasFailed = false
     private var refusal: String?
+    private let hasLog: Bool
+    var storeRepair: SimulatedStoreRepair = SimulatedStoreRepair()
+    var obstructions: Obstructions = Obstructions()
     private var hasReplacedLog: Bool = false
     /// The disk failed or was full while the WAL was opened, so the process exits and is started again.
     private var startsAgain: Bool = false
@@ -98,46 +101,60 @@ struct MemberHost: SimulatedProcess {
         let times = LinkTimes(electionTimeout: settings.replica.electionTimeout)
         transfers = Transfers(settings: settings.transfers ?? TransferSettings(times: times))
         place = MemberPlace(identity, settings, nonce: seed | 1)
-        do {
-            let hasLog = SimulatedLog<MemberMessage>.isPresent(on: disk)
-            if settings.flaw != .startsWithoutLog { try identity.judge(disk, hasLog: hasLog) }
-            if let found = try SimulatedStore.found(on: files, settings.keeper) { store = found }
-            let applied = try store.layers.read { try AppliedState(from: $0) }
-            let configuration =
-                try applied.configuration.isEmpty
-                ? identity.isFormed ? firstConfiguration : .unknown
-                : ConfigurationCodec.decode(applied.configuration)
-            var durable = ReplicaDurableState(storedUpTo: Slot(applied.slot), configuration)
-            var records: [ReplicaRecord] = []
-            if hasLog || !identity.isNew {
-                let recovered: SimulatedLog<MemberMessage>.Recovered = try SimulatedLog.recover(
-                    files, settings, stored: durable)
-                (log, records, hasReplacedLog) = (recovered.log, recovered.records, recovered.wasReplaced)
-            }
-            Self.spoil(&records, by: settings.flaw)
-            for record in records { try durable.absorb(record) }
-            durability = DurabilityWatch(recovered: records)
-            found = records
-            var own = settings.replica
-            own.disk = settings.flaw == .emptyMembersVote ? nil : identity.disk
-            let replica = Replica(settings: own, recovered: durable)
-            member = try store.layers.read { reader in
-                try MemberCore(
-                    settings: settings.member, replica: replica, applier: Applier(from: reader), from: reader,
-                    now: .zero)
-            }
-            watchers = SimulatedWatchers(settings.watches, revision: member!.applier.ledger.revision)
-        } catch let error as WriteAheadLogError where error.code == .full || error.code == .failed {
+        hasLog = SimulatedLog<MemberMessage>.isPresent(on: disk)
+        starting { host in
+            if settings.flaw != .startsWithoutLog { try host.identity.judge(disk, hasLog: host.hasLog) }
+            try host.recoverOrRepairStore()
+        }
+    }
+
+    /// Runs a part of the start. An error ends the process or makes it refuse to start.
+    mutating func starting(_ body: (inout MemberHost) throws -> Void) {
+        do { return try body(&self) } catch let error as WriteAheadLogError
+            where error.code == .full || error.code == .failed
+        {
             startsAgain = !files.isStopped
         } catch {
             // A machine that stops while its log is read says nothing about it.
             if !files.isStopped { refusal = "\(error)" }
         }
+        (member, storeRepair.nextPeer) = (nil, nil)
+    }
+
+    /// Opens the WAL on top of a store. Throws `ReplicaRecoveryError` if the WAL does not continue from it.
+    mutating func recover(on candidate: SimulatedStore) throws {
+        let applied = try candidate.layers.read { try AppliedState(from: $0) }
+        let configuration =
+            try applied.configuration.isEmpty
+            ? identity.isFormed ? firstConfiguration : .unknown
+            : ConfigurationCodec.decode(applied.configuration)
+        var durable = ReplicaDurableState(storedUpTo: Slot(applied.slot), configuration)
+        var recovered: SimulatedLog<MemberMessage>.Recovered?
+        if hasLog || !identity.isNew {
+            recovered = try SimulatedLog.recover(files, settings, stored: durable)
+        }
+        var records: [ReplicaRecord] = recovered?.records ?? []
+        Self.spoil(&records, by: settings.flaw)
+        for record in records { try durable.absorb(record) }
+        (store, log, hasReplacedLog) = (candidate, recovered?.log, recovered?.wasReplaced == true)
+        durability = DurabilityWatch(recovered: records)
+        found = records
+        var own = settings.replica
+        own.disk = settings.flaw == .emptyMembersVote ? nil : identity.disk
+        let replica = Replica(settings: own, recovered: durable)
+        member = try candidate.layers.read { reader in
+            try MemberCore(
+                settings: settings.member, replica: replica, applier: Applier(from: reader), from: reader,
+                now: .zero)
+        }
+        watchers = SimulatedWatchers(settings.watches, revision: member!.applier.ledger.revision)
     }
 
     // MARK: steps
 
     mutating func step(_ input: Input, at time: Instant, into outputs: inout [Output]) {
+        if case .start = input { reportStoreDamage(&outputs) }
+        guard storeRepair.nextPeer == nil else { return whileFetchingStore(input, at: time, &outputs) }
         guard member != nil else {
             if case .start = input, let refusal { outputs.append(.report(.refusedToStart(refusal))) }
             if case .start = input, startsAgain { outputs += [.end, .useFiles] }
@@ -150,6 +167,9 @@ struct MemberHost: SimulatedProcess {
         // No turn follows, so that a roster changes nothing else in a run.
         if case .requested(.roster(let roster)) = input { return watchPlace(.roster(roster), &outputs) }
         guard !identity.isBeingNamed else { return whileNamed(input, &outputs) }
+        let file: SimulatedDataFile = store.file
+        file.checksums.verifiesReads = true
+        defer { endStep(with: file, &outputs) }
         switch input {
         case .start: onStart(&outputs)
         case .received(let message, let from): onMessage(message, from, &outputs)
@@ -179,7 +199,7 @@ struct MemberHost: SimulatedProcess {
         if hasReplacedLog { pass(.logReplaced, &outputs) }
         if !hasReplacedLog, member!.replica.isRepairingLog { pass(.logRepairResumed, &outputs) }
         if member!.applier.applied > .zero { pass(.restartedFromPoint, &outputs) }
-        outputs.append(.report(.found(found)))
+        outputs.append(.report(.found(found, storedUpTo: member!.applier.applied)))
         found = []
         outputs.append(.report(.recovered(upTo: member!.applier.applied, digest)))
         if let formation = identity.formation { outputs.append(.report(.began(formation))) }
@@ -203,6 +223,7 @@ struct MemberHost: SimulatedProcess {
         case .replica(let timer): tell(.timerFired(timer), &outputs)
         case .beat:
             outputs.append(.setTimer(.beat, after: Self.beat...Self.beat))
+            store.file.checksums.scrub()
             let layers = store.layers
             tell(
                 .beat(
@@ -210,6 +231,7 @@ struct MemberHost: SimulatedProcess {
                         bytesInUse: layers.size.inUse, bytesWrittenSincePoint: layers.bytesWrittenSincePoint,
                         isSpaceLow: layers.isSpaceLow, isBehind: layers.isBehind)), &outputs)
             watchPlace(.beat, &outputs)
+        case .storeRepair: break
         case .apply:
             isWriteAsked = false
             write(&outputs)
@@ -243,6 +265,7 @@ struct MemberHost: SimulatedProcess {
         case .together(let requests): for request in requests { onRequest(request, &outputs) }
         case .watchers, .roster: break
         case .capacity(let bytes): store.leave(bytes)
+        case .obstruct(let obstructions): self.obstructions = obstructions
         case .stop: tell(.stop, &outputs)
         }
     }
@@ -283,6 +306,8 @@ struct MemberHost: SimulatedProcess {
             if case .question = message { pass(.leaseAsked, &outputs) }
             tell(.received(message, from: from), &outputs)
         case .checkpoint(let number, let image): onCheckpoint(number, image, from: from, &outputs)
+        case .storeRequest: onStoreRequest(from: from, &outputs)
+        case .store: break
         case .checkpointEnded(let number, let isInstalled):
             guard sending.contains(where: { $0.to == from && $0.number == number }) else { return }
             sending.removeAll { $0.to == from }

@@ -12,6 +12,9 @@ enum MemberMessage: TraceValue {
     /// A whole store, and the configuration in force at it.
     case checkpoint(number: UInt64, image: [UInt8])
     case checkpointEnded(number: UInt64, isInstalled: Bool)
+    /// A member whose store is damaged asks for a checkpoint, and gets it.
+    case storeRequest
+    case store([UInt8])
     case transfer(TransferMessage)
     case formation([UInt8])
     /// Only members of the formation with this nonce read the message, as the server's handshake ensures.
@@ -29,7 +32,7 @@ enum MemberMessage: TraceValue {
 
     func trace(into hash: inout StableHash) {
         switch self {
-        case .replica(let bytes, _), .formation(let bytes): hash.combine(bytes)
+        case .replica(let bytes, _), .formation(let bytes), .store(let bytes): hash.combine(bytes)
         case .transfer(let message): message.trace(into: &hash)
         case .ofFormation(_, let message): message.trace(into: &hash)
         case .checkpoint(let number, let image):
@@ -37,7 +40,7 @@ enum MemberMessage: TraceValue {
             hash.combine(image)
         case .other(.question(_, let number)): hash.combine(1 << 32 + number)
         case .other(.answer(_, let number)): hash.combine(2 << 32 + number)
-        case .other, .checkpointEnded: hash.combine(Array(traceText.utf8))
+        case .other, .checkpointEnded, .storeRequest: hash.combine(Array(traceText.utf8))
         }
     }
 
@@ -52,6 +55,8 @@ enum MemberMessage: TraceValue {
                 ?? "unreadable"
         case .ofFormation(_, let message): message.traceText
         case .checkpoint(let number, let image): "checkpoint \(number) of \(image.count) bytes"
+        case .storeRequest: "request for a store"
+        case .store(let image): "store of \(image.count) bytes"
         case .checkpointEnded(let number, let isInstalled):
             "checkpoint \(number) \(isInstalled ? "installed" : "not installed")"
         }
@@ -60,8 +65,8 @@ enum MemberMessage: TraceValue {
     var parcel: Parcel {
         switch self {
         case .replica(let bytes, let isBulk): Parcel(bytes: bytes.count, lane: isBulk ? .bulk : .urgent)
-        case .other, .checkpointEnded: Parcel(bytes: 32, lane: .urgent)
-        case .checkpoint(_, let image): Parcel(bytes: image.count, lane: .transfer)
+        case .other, .checkpointEnded, .storeRequest: Parcel(bytes: 32, lane: .urgent)
+        case .checkpoint(_, let image), .store(let image): Parcel(bytes: image.count, lane: .transfer)
         case .transfer(let message): Parcel(bytes: message.size, lane: .transfer)
         case .formation(let bytes): Parcel(bytes: bytes.count, lane: .urgent)
         case .ofFormation(_, let message): message.parcel
@@ -87,6 +92,8 @@ enum MemberTimer: Hashable, TraceValue {
     case receiving
     /// The next round of questions about the cluster's formation.
     case founding
+    /// The next peer is asked for a checkpoint to replace a damaged store.
+    case storeRepair
 
     func trace(into hash: inout StableHash) {
         switch self {
@@ -100,6 +107,7 @@ enum MemberTimer: Hashable, TraceValue {
         case .sending(let process): hash.combine(2 << 32 + process.rawValue)
         case .receiving: hash.combine(10)
         case .founding: hash.combine(11)
+        case .storeRepair: hash.combine(12)
         }
     }
 
@@ -129,6 +137,7 @@ enum MemberRequest: TraceValue {
     case roster(Roster)
     /// The store takes no more than so many bytes; nil: any number.
     case capacity(Int?)
+    case obstruct(Obstructions)
     /// The member hands over and ends, to be started again.
     case stop
 
@@ -157,6 +166,9 @@ enum MemberRequest: TraceValue {
         case .watchers(let request): request.traceText
         case .capacity(let bytes): "capacity \(bytes.map { "\($0)" } ?? "unbounded")"
         case .roster(let roster): "roster of epoch \(roster.epoch)"
+        case .obstruct(let next):
+            "obstruct \(next.refusedForwards) forwards, \(next.lostReadRequests) reads, "
+                + "\(next.lostLeaseQuestions) lease questions"
         case .stop: "stop"
         }
     }
@@ -166,7 +178,12 @@ enum MemberRequest: TraceValue {
 enum MemberNews: TraceValue {
     case recovered(upTo: Slot, MemberDigest)
     /// These records were found in the log.
-    case found([ReplicaRecord])
+    case found([ReplicaRecord], storedUpTo: Slot)
+    case foundStoreDamaged(String)
+    /// The member cannot start until a peer has sent it a checkpoint.
+    case awaitsStore
+    /// The host has seen its member break a rule.
+    case violated(Violation)
     case wrote(ReplicaRecord)
     /// All records of this life up to this one are durable.
     case madeDurable(upTo: RecordNumber)

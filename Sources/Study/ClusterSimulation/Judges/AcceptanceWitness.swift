@@ -51,6 +51,11 @@ struct AcceptanceWitness {
 
     var lastChosen: Slot { Slot(UInt64(chosen.count)) }
 
+    /// The ballot at which a slot was first chosen, or nil if it is not chosen.
+    func ballot(thatChose slot: Slot) -> Ballot? {
+        slot <= lastChosen ? chosenAt[Int(slot.rawValue) - 1] : nil
+    }
+
     // MARK: What happens
 
     /// The process has lost its disk, with all that it had promised: what comes under its name is from another

@@ -1,4 +1,5 @@
 import Automata
+import Paxos
 import Replica
 import Simulation
 
@@ -12,6 +13,19 @@ struct LogDamage {
         case tornWrite = "write torn"
         /// A sector is empty, as if the disk had dropped the writes to it.
         case lostWrite = "write lost"
+        /// A whole file is empty, as if the file system had lost its blocks.
+        case lostFile = "file lost"
+    }
+
+    enum Target: Equatable {
+        case any
+        case lastRecord
+        /// The last acceptance in this slot.
+        case slot(Slot)
+
+        fileprivate func matches(_ record: ReplicaRecord) -> Bool {
+            if case .slot(let slot) = self { record.slots?.contains(slot) == true } else { true }
+        }
     }
 
     /// What a start makes of a log with this damage.
@@ -35,13 +49,40 @@ struct LogDamage {
     private let range: Range<Int>
     private let bytes: [UInt8]
 
+    /// Flips a bit in the frame of the target. If the WAL has no such record, this is any damage.
+    init?(_ files: SimulatedFiles, in target: Target, segmentBytes: Int, _ random: inout SeededRandom) {
+        var record: ReplicaRecord?
+        if target != .any, let logged = try? LoggedRecords(in: files.copied(), segmentBytes: segmentBytes) {
+            record = logged.records.last(where: target.matches)
+        }
+        let paths: [String] = files.paths.filter { $0.hasPrefix(SimulatedLogDirectory.path + "/") }
+        if let encoded: [UInt8] = record?.encoded {
+            for path: String in paths.reversed() where !path.contains("spare") {
+                guard let held: [UInt8] = files.bytes(of: path),
+                    let start: Int = held.indices.last(where: { held[$0...].starts(with: encoded) }),
+                    start >= Self.frameHeaderBytes
+                else { continue }
+                let place: Int =
+                    random.coin()
+                    ? start + random.index(encoded.count) : start - 1 - random.index(Self.frameHeaderBytes)
+                self.init(flipping: 1 << UInt8(random.index(8)), at: place, of: held, path: path)
+                return
+            }
+        }
+        self.init(files, &random)
+    }
+
+    private init(flipping bit: UInt8, at place: Int, of held: [UInt8], path: String) {
+        (kind, self.path, range, bytes) = (.flippedBit, path, place..<place + 1, [held[place] ^ bit])
+    }
+
     /// Nil where there is no log yet.
     init?(_ files: SimulatedFiles, _ random: inout SeededRandom) {
         let paths = files.paths.filter { $0.hasPrefix(SimulatedLogDirectory.path + "/") }
         guard !paths.isEmpty else { return nil }
         path = random.element(paths)
         guard let old = files.bytes(of: path), !old.isEmpty else { return nil }
-        kind = random.element(Kind.allCases)
+        kind = random.chance(100_000) ? .lostFile : random.element(Kind.allCases.filter { $0 != .lostFile })
         // Mostly where something is.
         let end = random.chance(800_000) ? (old.lastIndex { $0 != 0 } ?? 0) + 1 : old.count
         // In one case of four, near the last write.
@@ -61,6 +102,9 @@ struct LogDamage {
             bytes = [UInt8](moved) + repeatElement(0, count: rest.count - moved.count)
         case .tornWrite, .lostWrite:
             range = kind == .lostWrite ? rest : place..<rest.upperBound
+            bytes = Array(repeating: 0, count: range.count)
+        case .lostFile:
+            range = old.indices
             bytes = Array(repeating: 0, count: range.count)
         }
     }

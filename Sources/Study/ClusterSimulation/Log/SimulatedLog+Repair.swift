@@ -6,6 +6,11 @@ import Replica
 import Simulation
 import WriteAheadLog
 
+/// Damage in the WAL that no peer and no other store can repair.
+private struct WriteAheadLogRefusal: Error, CustomStringConvertible {
+    let description: String
+}
+
 /// Opens a simulated WAL as the server does: a damaged one is first replaced by its readable records.
 extension SimulatedLog {
     /// The open WAL, its records, and whether it was replaced.
@@ -33,7 +38,8 @@ extension SimulatedLog {
             }
             switch repair.finish(process: settings.replica.process, incarnationFloor: settings.startTime) {
             case .discardLastWrite: return try open(isStrict: false, wasReplaced: false)
-            case .refuse(let reason): throw ReplicaRecoveryError("the WAL cannot be repaired: \(reason)")
+            case .refuse(let reason):
+                throw WriteAheadLogRefusal(description: "the WAL cannot be repaired: \(reason)")
             case .replace(let records):
                 try WriteAheadLog.replace(
                     SimulatedLogDirectory.path, options: options, with: records.map(\.encoded))

@@ -21,6 +21,12 @@ final class DiskNames {
         replaced.append(process)
     }
 
+    /// The process has a disk again that it had earlier.
+    func restore(_ disk: DiskID, of process: ProcessID) {
+        names.removeAll { $0.process == process }
+        names.append((process, disk))
+    }
+
     /// Grows from one disk of a process to the next, like the clock from which a server takes it.
     func incarnationFloor(of process: ProcessID) -> UInt64 { UInt64(replaced.count { $0 == process }) << 20 }
 }

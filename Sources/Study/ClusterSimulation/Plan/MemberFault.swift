@@ -47,6 +47,7 @@ public struct MemberFault: Hashable, @unchecked Sendable {
                 plan.host.replica.entriesInFlightLimit = 1_000
                 plan.host.replica.unappliedEntriesLimit = 1_000
                 plan.host.member.pendingRequestLimit = 1_000
+                if plan.protocolStress == nil { plan.host.replica.batchBytesLimit = 1 << 20 }
             }),
         MemberFault(name: "learners", remove: { $0.removeLearners() }),
         MemberFault(
@@ -65,8 +66,13 @@ public struct MemberFault: Hashable, @unchecked Sendable {
             name: "damaged-logs", remove: { $0.troubles.damageGap = nil },
             strike: Strike(
                 gap: { $0.troubles.damageGap },
-                hit: { run throws(Violation) in
-                    try run.damageLog()
+                hit: { run throws(Violation) in try run.damageLog() })),
+        MemberFault(
+            name: "damaged-stores", remove: { $0.troubles.storeDamageGap = nil },
+            strike: Strike(
+                gap: { $0.troubles.storeDamageGap },
+                hit: { run in
+                    run.damageStore()
                     return nil
                 })),
         MemberFault(

@@ -49,6 +49,7 @@ struct MemberPlan {
         replica.chooseSecondQuestionDelay(by: options.seed)
         if random.coin() { replica.entriesInFlightLimit = random.number(in: 4...60) }
         if random.coin() { replica.unappliedEntriesLimit = random.number(in: 10...200) }
+        if options.processes == nil, let bytes = troubles.batchBytes { replica.batchBytesLimit = bytes }
         if random.chance(300_000) {
             replica.leaseReadsClockDriftPPM = 50_000
             mix.clockSkewPPM = min(mix.clockSkewPPM, 20_000)

@@ -20,8 +20,12 @@ struct MemberTroubles {
     var lossGap: TimeSpan?
     /// The mean time between two logs in which something is not as it was written; nil when none has that.
     var damageGap: TimeSpan?
+    /// The mean time between two damaged stores, or nil if none is damaged.
+    var storeDamageGap: TimeSpan?
     /// So often the members compare their stores; nil: never.
     var comparisonInterval: TimeSpan?
+    /// A small limit on the entries in one message, so that promises and catch-up come in several parts.
+    var batchBytes: Int?
 
     static let spares = 3
 
@@ -42,5 +46,8 @@ struct MemberTroubles {
             if losesVotes { random.coin() ? .repairs : .none } else { random.chance(600_000) ? .any : .none }
         mix.draw(.machines, processes: voters, from: &random)
         if random.coin() { comparisonInterval = gap(200...4_000) }
+        // A single member often has no intact copy, and then its run cannot check liveness.
+        if random.chance(voters > 1 ? 300_000 : 100_000) { storeDamageGap = gap(300...3_000) }
+        if random.chance(300_000) { batchBytes = random.element([1, 150, 600]) }
     }
 }

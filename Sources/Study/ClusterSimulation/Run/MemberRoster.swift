@@ -17,7 +17,7 @@ struct MemberRoster {
     private(set) var onNewDisks: [ProcessID] = []
     /// Whose next start must be refused, as what a log held that was durable is gone.
     private var mustRefuse: [ProcessID] = []
-    /// Whose next start may be refused: the log may still hold everything that a lost store held.
+    /// Whose next start may be refused: they lost their log before they knew their formation.
     private var mayRefuse: [ProcessID] = []
 
     init(_ plan: MemberPlan) {
@@ -80,6 +80,12 @@ struct MemberRoster {
         voteless.removeAll { $0 == process }
     }
 
-    /// It has made its lost store anew, so that nothing of its promises is missing.
+    /// The member alternates between two disks, so the run no longer counts on its vote.
+    mutating func giveUpVote(of process: ProcessID) {
+        loseVote(process, start: .empty)
+        onNewDisks.removeAll { $0 == process }
+    }
+
+    /// The member has started, so a later refusal needs another reason.
     mutating func noteStarted(_ process: ProcessID) { mayRefuse.removeAll { $0 == process } }
 }

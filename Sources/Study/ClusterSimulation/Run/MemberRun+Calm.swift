@@ -12,6 +12,7 @@ extension MemberRun {
         let before = leaders
         unserved = []
         for process in servants {
+            if plan.protocolStress == nil { try obstruct(process) }
             try submit(clients.put(to: process, knowing: judge.known, at: cluster.now), to: process)
             try submit(clients.read(at: process, knowing: judge.known, at: cluster.now), to: process)
         }
@@ -20,6 +21,20 @@ extension MemberRun {
             throw Violation(.liveness, "all members hear one leader, and \(first)")
         }
         for process in members { try judgeLeftovers(at: process) }
+    }
+
+    /// Makes the member's next requests to the leader fail in ways that it must hide by sending them again.
+    private mutating func obstruct(_ process: ProcessID) throws(Violation) {
+        let obstructions: Obstructions = Obstructions(
+            refusedForwards: random.index(4), lostReadRequests: random.index(2),
+            lostLeaseQuestions: random.index(2))
+        try submit(.obstruct(obstructions), to: process)
+        let unknown: LeaseID = LeaseID(1)
+        let question: MemberRequest = clients.ask(process, .timeToLive(unknown), judge.known, cluster.now) {
+            _ in
+            .leaseTimeToLive(unknown)
+        }
+        try submit(question, to: process)
     }
 
     /// Of a request that has ended for want of a leader or of an answer.

@@ -46,6 +46,7 @@ extension MemberRun {
 
     func isRunning(_ process: ProcessID) -> Bool {
         roster.present.contains(process) && !roster.mayRefuse(process)
+            && unmounted.replacement?.process != process
     }
 
     mutating func takeDown(_ process: ProcessID, for span: TimeSpan) {
@@ -57,18 +58,20 @@ extension MemberRun {
     mutating func lose(_ part: LostPart, of process: ProcessID, for span: TimeSpan) {
         guard isRunning(process), roster.canSpare(process, of: judge.membership.configuration) else { return }
         takeDown(process, for: span)
-        let disk = cluster.disk(of: process)
         switch part {
-        case .everything: replaceDisk(of: process, after: span)
+        case .everything:
+            unmounted.lost = mountedDisk(of: process)
+            replaceDisk(of: process, after: span)
         case .log:
             // One whose cluster was not formed yet has promised nothing, and begins its log.
             let isFormed = knowsFormation(process)
             cluster.wipe(process, .directory(SimulatedLogDirectory.path), restartingAfter: span)
+            votes.forget(process)
             roster.loseVote(process, start: isFormed ? .refused : .doubtful)
         case .store:
-            let hadStore = SimulatedStore.isPresent(on: disk.cachedFiles)
+            guard knowsFormation(process) else { return }
             cluster.wipe(process, .directory(SimulatedStore.directory), restartingAfter: span)
-            if hadStore { roster.loseVote(process, start: .doubtful) }
+            stores.noteDamage(of: process)
         }
     }
 
@@ -77,6 +80,8 @@ extension MemberRun {
         cluster.wipe(process, .everything, restartingAfter: span)
         disks.replace(process)
         witness.forget(process)
+        votes.forget(process)
+        stores.forget(process)
         roster.replaceDisk(of: process)
         roster.loseVote(process, start: .empty)
         lose(process)
@@ -102,7 +107,7 @@ extension MemberRun {
         let isLogGone = !cluster.disk(of: process).cachedFiles.paths.contains {
             $0.hasPrefix(SimulatedLogDirectory.path)
         }
-        statistics.note(isLogGone ? .logMissed : roster.mustRefuse(process) ? .damageRefused : .storeMissed)
+        statistics.note(isLogGone ? .logMissed : .damageRefused)
         // As an operator does who has no copy of what was lost.
         replaceDisk(of: process, after: .milliseconds(UInt64(random.number(in: 100...2_000))))
     }
@@ -112,10 +117,7 @@ extension MemberRun {
             throw Violation(
                 .recovery, "\(process) started with a log in which something is missing or damaged")
         }
-        if roster.mayRefuse(process) {
-            roster.noteStarted(process)
-            statistics.note(.lostStoreMadeAnew)
-        }
+        roster.noteStarted(process)
         guard cluster[process]?.member?.replica.hasLostItsVote == true else { return }
         witness.ignore(process)
         statistics.note(.diskLost)

@@ -6,23 +6,72 @@ import Simulation
 // Damage in WALs, and its repair. Only damage that the file format cannot show is left out.
 extension MemberRun {
     /// Damages the WAL of one member, or in some cases of two at once.
-    mutating func damageLog() throws(Violation) {
-        guard shelter == nil else { return }
-        for process: ProcessID in random.shuffled(plan.voters).prefix(random.chance(300_000) ? 2 : 1) {
-            try damageLog(of: process)
+    ///
+    /// A lost vote matters only when its member forms a quorum with members that never had the entry. So in some cases
+    /// as many members as a quorum can spare are down first, and the others go down when the damage strikes.
+    ///
+    /// - Returns: The time until the next step, or nil to leave that to chance.
+    mutating func damageLog() throws(Violation) -> TimeSpan? {
+        let away: [ProcessID]? = awayForLogDamage.take()
+        guard shelter == nil else { return nil }
+        let voters: [ProcessID] = random.shuffled(plan.voters)
+        if let away {
+            let stayed: [ProcessID] = voters.filter { !away.contains($0) }
+            let damaged: Int = random.chance(200_000) ? 2 : 1
+            let slot: Slot = Slot(
+                witness.lastChosen.rawValue - min(witness.lastChosen.rawValue, random.below(3)))
+            let target: LogDamage.Target = damaged == 1 && random.coin() ? .lastRecord : .slot(slot)
+            for process: ProcessID in stayed.dropFirst(damaged) {
+                takeDown(process, for: .milliseconds(UInt64(random.number(in: 1_000...3_000))))
+            }
+            for process: ProcessID in stayed.prefix(damaged) {
+                try damageLog(of: process, in: target, downFor: 0...100)
+            }
+        } else if random.coin() {
+            let span: TimeSpan = .milliseconds(UInt64(random.number(in: 100...800)))
+            let away: [ProcessID] = Array(voters.filter { !isLeading($0) }.prefix((voters.count - 1) / 2))
+            for process: ProcessID in away { takeDown(process, for: span) }
+            awayForLogDamage = away
+            return span
+        } else {
+            for process: ProcessID in voters.prefix(random.chance(300_000) ? 2 : 1) {
+                try damageLog(of: process, in: .any, downFor: 100...2_000)
+            }
         }
+        return nil
     }
 
-    private mutating func damageLog(of process: ProcessID) throws(Violation) {
+    /// A promise is the last write only for a moment, so a random strike seldom finds it there.
+    mutating func considerDamage(after record: ReplicaRecord, of process: ProcessID) {
+        guard case .promised = record, plan.troubles.damageGap != nil, random.chance(100_000) else { return }
+        promiser = process
+    }
+
+    mutating func damagePromise() throws(Violation) {
+        guard let process: ProcessID = promiser.take(), shelter == nil else { return }
+        try damageLog(of: process, in: .lastRecord, downFor: 0...100)
+    }
+
+    private mutating func damageLog(
+        of process: ProcessID, in target: LogDamage.Target, downFor milliseconds: ClosedRange<Int>
+    )
+        throws(Violation)
+    {
         guard isRunning(process), roster.canSpare(process, of: judge.membership.configuration) else { return }
-        takeDown(process, for: .milliseconds(UInt64(random.number(in: 100...2_000))))
+        takeDown(process, for: .milliseconds(UInt64(random.number(in: milliseconds))))
         let files: SimulatedFiles = cluster.disk(of: process).cachedFiles
-        guard !cluster.isUp(process), let damage: LogDamage = LogDamage(files, &random) else { return }
+        guard !cluster.isUp(process),
+            let damage: LogDamage = LogDamage(
+                files, in: target, segmentBytes: plan.host.segmentBytes, &random)
+        else { return }
         let effect: LogDamage.Effect = damage.effect(on: files, segmentBytes: plan.host.segmentBytes)
         cluster.noteDamage(of: process)
         let copy: SimulatedFiles = files.copied()
         damage.strike(copy)
-        let outcome: SimulatedLog<Never>.Recovered? = try? SimulatedLog.recover(copy, settings(of: process))
+        let outcome: SimulatedLog<Never>.Recovered? =
+            stores.damaged.contains(process)
+            ? try? SimulatedLog.recover(copy, settings(of: process), stored: bestStore)
+            : try? SimulatedLog.recover(copy, settings(of: process))
         switch effect {
         case .deceived:
             throw Violation(
@@ -43,7 +92,14 @@ extension MemberRun {
         if outcome == nil { roster.loseVote(process, start: .refused) }
         statistics.note(damage.kind)
         damage.strike(files)
-        if outcome?.wasReplaced == true, random.coin() { interruptRepair(of: process, files) }
+        if outcome?.wasReplaced == true, !stores.damaged.contains(process), random.coin() {
+            interruptRepair(of: process, files)
+        }
+    }
+
+    /// The state of the latest store that a repair can bring.
+    private var bestStore: ReplicaDurableState {
+        ReplicaDurableState(storedUpTo: judge.last, judge.membership.configuration)
     }
 
     /// The machine starts, and loses power at some point of replacing its WAL.
@@ -84,6 +140,7 @@ extension MemberRun {
     /// Whether the members are right to wait although all faults have stopped, because an acknowledged write may have
     /// no intact copy. Damage at one member, or torn last writes at all of them, never justify that.
     var mayLackIntactCopy: Bool {
+        guard !members.contains(where: stores.awaited.contains) else { return false }
         let configuration: Configuration = witness.configuration
         let voting: [ProcessID] = configuration.voters.filter {
             roster.present.contains($0) && cluster[$0]?.member?.replica.hasLostItsVote == false

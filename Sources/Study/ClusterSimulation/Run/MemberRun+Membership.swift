@@ -155,6 +155,10 @@ extension MemberRun {
                 .invariant, "\(process) went back from \(old.ballot), \(old.chosen) to \(ballot), \(chosen)")
         }
         guard isLeader else { return }
+        if unmounted.replacement?.process == process, cluster[process]?.member?.replica.hasLostItsVote == true
+        {
+            throw Violation(.invariant, "\(process) leads with a disk that its configuration has replaced")
+        }
         if ballot > lastLeading {
             lastLeading = ballot
             statistics[.elections] += 1

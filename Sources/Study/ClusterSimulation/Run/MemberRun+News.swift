@@ -26,19 +26,32 @@ extension MemberRun {
             case .passed(let point):
                 statistics.note(point)
                 noteUnrest(point)
+                if point == .storeRepairInterrupted { takeDownSoon(process) }
             case .spotted(let point): statistics.note(point)
             case .counted(let count): statistics[count] += 1
             case .began(let formation): onBegan(process, formation)
             case .contradicted(let other, let slot):
                 throw Violation(
                     .agreement, "\(process) leads, and \(other) knows \(slot) to be chosen, which cannot be")
-            case .found(let records):
+            case .foundStoreDamaged(let cause): try onFoundStoreDamaged(process, cause)
+            case .awaitsStore: onAwaitsStore(process)
+            case .violated(let violation): throw Violation(violation.rule, "\(process): \(violation.detail)")
+            case .found(let records, let stored):
+                stores.forget(process)
                 shown[process] = nil
                 witness.identify(process, disk: disks.disk(of: process))
                 witness.onStarted(process, from: records)
                 try onStarted(process)
-            case .wrote(let record): try witness.onWrote(process, record)
-            case .madeDurable(let record): witness.onDurable(process, upTo: record)
+                try votes.onStarted(process, from: records, storedUpTo: stored)
+            case .wrote(let record):
+                try witness.onWrote(process, record)
+                try judgeVotes(of: process, writing: record)
+                disturbVoteRestoration(process, record)
+                considerDamage(after: record, of: process)
+            case .madeDurable(let record):
+                witness.onDurable(process, upTo: record)
+                votes.onDurable(process, upTo: record)
+                if process == promiser, !areFaultsOver { cluster.wake(Wake.damagePromise, after: .zero) }
             case .refusedToStart(let reason):
                 try onRefusedStart(process, reason)
             case .recovered(let slot, let digest):

@@ -27,7 +27,9 @@ extension MemberRun {
     var servants: [ProcessID] { members.filter { !roster.voteless.contains($0) } }
 
     mutating func recover() throws(Violation) {
+        mountReplacement()
         let running = up
+        areFaultsOver = true
         if plan.protocolStress?.leavesSomeOut == true, let quorum = drawnQuorum() {
             roster.leftOut = roster.present.filter { !quorum.contains($0) }
             let cut = random.element(SimulatedCluster<MemberHost>.RemainingLinks.allCases)
@@ -50,7 +52,7 @@ extension MemberRun {
             if occurrence == .woke(Wake.catalog) { try settleCatalog(since: healed) }
             if occurrence == .woke(Wake.cell) { try useCell(isCalm: true) }
             guard occurrence == .woke(Wake.probe) else { continue }
-            if isLate(healed, since: healed), mayLackIntactCopy {
+            if isLate(healed, since: healed), mayLackIntactStore || mayLackIntactCopy {
                 isWaitingForIntactCopy = true
                 statistics[.waitsForIntactCopy] += 1
                 return
@@ -97,6 +99,7 @@ extension MemberRun {
     private var isConverged: Bool {
         let leaders = roster.present.filter { cluster[$0]?.member?.replica.isLeader == true }
         return leaders.count == 1 && judge.leaseCount == 0 && !isVoteOwed(by: leaders[0])
+            && !hasUnrepairedStore
             && members.allSatisfy {
                 judge.applied(at: $0) == judge.last && cluster[$0]?.member?.glance.leader == leaders[0]
             }

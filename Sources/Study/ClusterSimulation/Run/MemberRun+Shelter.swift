@@ -22,7 +22,9 @@ extension MemberRun {
             configuration.isPhase1Quorum(some) && configuration.isPhase2Quorum(some)
         }
         var voters = random.shuffled(
-            configuration.voters.filter { !roster.voteless.contains($0) && !needsLogRepair($0) })
+            configuration.voters.filter {
+                !roster.voteless.contains($0) && !stores.damaged.contains($0) && !needsLogRepair($0)
+            })
         if plan.mix.network.bytesPerSecond != nil {
             voters = voters.filter { isLeading($0) } + voters.filter { !isLeading($0) }
         }

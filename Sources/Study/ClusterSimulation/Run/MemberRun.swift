@@ -27,7 +27,8 @@ import Simulation
 ///   lease by its time (`MemberJudge`); each proposal is chosen at most once (`OnceJudge`);
 /// - removed members, which neither lead nor answer linearizable reads (`MembershipJudge`);
 /// - the promises to the clients that it has (`WatchJudge`, `TreeJudge`, `CatalogJudge`, `CellJudge`);
-/// - starts: a member refuses a log that has lost something durable (`LogDamage`);
+/// - starts: a member refuses a log that has lost something durable (`LogDamage`), or knows which votes it has lost
+///   (`VoteJudge`), and finds damage in its store only if there is some (`DamagedStores`);
 /// - the end: every request is answered once and in time, all members hold the same and serve a write and a
 ///   read, and no store keeps what compaction has given up.
 ///
@@ -67,10 +68,14 @@ public struct MemberRun {
         static let operate: UInt64 = 2
         static let probe: UInt64 = 3
         static let press: UInt64 = 4
+        static let heal: UInt64 = 5
+        static let damagePromise: UInt64 = 6
         static let watch: UInt64 = 7
         static let tree: UInt64 = 8
         static let catalog: UInt64 = 9
         static let cell: UInt64 = 10
+        static let mountLostDisk: UInt64 = 50
+        static let mountReplacement: UInt64 = 51
         /// The fault in row i of `MemberFault.all` strikes at this token plus i.
         static let firstFault: UInt64 = 100
     }
@@ -85,7 +90,15 @@ public struct MemberRun {
     var judge: MemberJudge
     var witness: AcceptanceWitness
     var witnessJudge: WitnessJudge = WitnessJudge()
+    var votes: VoteJudge = VoteJudge()
     var roster: MemberRoster
+    var stores: DamagedStores = DamagedStores()
+    /// The members that are down until a WAL is damaged, so that they lack its last entries.
+    var awayForLogDamage: [ProcessID]?
+    /// The member whose last write is damaged as soon as its promise is durable.
+    var promiser: ProcessID?
+    var unmounted: UnmountedDisks = UnmountedDisks()
+    var areFaultsOver: Bool = false
     let disks: DiskNames
     let startClock: StartClock
     /// The members wait for good, because an acknowledged write may have no intact copy.
@@ -226,6 +239,10 @@ public struct MemberRun {
                 else { break }
                 let next = try strike.hit(&self)
                 cluster.wake(token, after: next ?? clients.gap(gap))
+            case .woke(Wake.heal): cluster.heal()
+            case .woke(Wake.mountLostDisk): mountLostDisk()
+            case .woke(Wake.mountReplacement): mountReplacement()
+            case .woke(Wake.damagePromise): try damagePromise()
             case .woke(Wake.watch): try watch(isSettling: false)
             case .woke(Wake.tree): try useTree()
             case .woke(Wake.catalog): try useCatalog()
@@ -267,7 +284,9 @@ public struct MemberRun {
         cluster.wake(Wake.watch, after: isSettling ? .milliseconds(20) : watches.gap())
     }
 
-    var up: [ProcessID] { plan.processes.filter { cluster.isUp($0) && !cluster.isPaused($0) } }
+    var up: [ProcessID] {
+        plan.processes.filter { cluster.isUp($0) && !cluster.isPaused($0) && !stores.awaited.contains($0) }
+    }
 
     private mutating func ask() throws(Violation) {
         guard !up.isEmpty, operations < plan.operations ?? .max else { return }
@@ -302,7 +321,7 @@ public struct MemberRun {
 
     mutating func submit(_ request: MemberRequest, to process: ProcessID) throws(Violation) {
         noteAsked(request)
-        guard cluster.submit(request, to: process) else {
+        guard !stores.awaited.contains(process), cluster.submit(request, to: process) else {
             lose(process)
             return
         }

@@ -24,6 +24,8 @@ struct KeeperPlan {
     var longSwitches: UInt64 = 0
     /// Of a thousand requests of clients, how many ask for defragmentation.
     var defragmentations: UInt64 = 0
+    /// Of a thousand batches, how many follow a transaction that is rolled back.
+    var rollbacks: UInt64 = 0
 
     init() {}
 
@@ -44,5 +46,6 @@ struct KeeperPlan {
             failingCopies = random.element([0, 200, 500])
         }
         memoryBytes = random.element([10_000, 50_000, memoryBytes, memoryBytes, memoryBytes, memoryBytes])
+        rollbacks = random.element([0, 0, 20, 100])
     }
 }

@@ -9,13 +9,22 @@ import Simulation
 // which the sender gives up after 2 s, or in pieces (`MemberHost+Transfers.swift`).
 extension MemberHost {
     var storeImage: [UInt8] {
+        guard let image: [UInt8] = store.file.checksums.unverified({ verifiedImage }) else {
+            preconditionFailure("an intact store cannot be read")
+        }
+        return image
+    }
+
+    /// The store as a checkpoint, or nil if reading it finds damage.
+    var verifiedImage: [UInt8]? {
         do { return try store.layers.read { try StoreImage.bytes(of: $0) } } catch {
-            preconditionFailure("\(error)")
+            precondition((error as? StoreError)?.code == .damaged, "\(error)")
+            return nil
         }
     }
 
     mutating func sendCheckpoint(to process: ProcessID, _ outputs: inout [Output]) {
-        guard !keeper.isSuspended else {
+        guard !keeper.isSuspended, store.file.checksums.damagedTable == nil || verifiedImage != nil else {
             return tell(.checkpointSent(to: process, success: false), &outputs)
         }
         lastNumber &+= 1

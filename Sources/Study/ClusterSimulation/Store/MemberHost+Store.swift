@@ -8,7 +8,9 @@ import Simulation
 // The store: what is written to it, on this thread or another.
 extension MemberHost {
     var digest: MemberDigest {
-        do { return try store.layers.read { try MemberDigest(of: $0) } } catch {
+        do {
+            return try store.file.checksums.unverified { try store.layers.read { try MemberDigest(of: $0) } }
+        } catch {
             preconditionFailure("\(error)")
         }
     }
@@ -33,6 +35,7 @@ extension MemberHost {
                 !keeper.isSuspended || !(member!.glance.isBatchDue || member!.glance.isCompactionDue),
                 "something is to be written to a store that is not to be relied on")
             if member!.glance.isBatchDue {
+                if random.below(1_000) < keeper.plan.rollbacks { try writeAndRollBack() }
                 if random.below(1_000) < settings.awayPerMille {
                     try writeTooMuch()
                     away = member!.applier
@@ -68,6 +71,33 @@ extension MemberHost {
         } catch is TooMuch, is WorkAllowance.Spent {}
     }
 
+    /// A transaction that fails must leave no trace, even if the next one writes other rows than it did.
+    private mutating func writeAndRollBack() throws {
+        struct RolledBack: Error {}
+        let junk: [UInt8] = [0xFF]
+        var draws: SeededRandom = random.fork()
+        do {
+            try store.layers.write { (transaction: any OrderedTransaction) throws -> Void in
+                for table: StoreTable in StoreTable.allCases where draws.coin() {
+                    let cursor: any OrderedCursor = try transaction.cursor(in: table)
+                    let first: [UInt8] = try cursor.seekToFirst() ? [UInt8](cursor.key) : [0]
+                    let last: [UInt8] = try cursor.seekToLast() ? [UInt8](cursor.key) : [0]
+                    try (last + [0]).withUnsafeBytes { key in
+                        try junk.withUnsafeBytes { try transaction.append($0, for: key, in: table) }
+                    }
+                    for key: [UInt8] in [first, last, first] where draws.coin() {
+                        if draws.coin() {
+                            try transaction.put(junk, for: key, in: table)
+                        } else {
+                            try transaction.remove(key, in: table)
+                        }
+                    }
+                }
+                throw RolledBack()
+            }
+        } catch is RolledBack {}
+    }
+
     mutating func onBatchBack(_ outputs: inout [Output]) {
         guard let applier = away else { return }
         // Whoever writes to a store that is full waits for the point that is being made.
@@ -85,6 +115,8 @@ extension MemberHost {
 
     private mutating func onWriteFailed(_ error: any Error, _ outputs: inout [Output]) {
         guard let error = error as? StoreError else { preconditionFailure("\(error)") }
+        // The process ends after this step.
+        guard error.code != .damaged else { return }
         // Whoever writes may hear of it before the store thread tells.
         guard store.layers.syncFailure == nil else {
             return tell(.pointFailed(error, isSyncFailed: true), &outputs)

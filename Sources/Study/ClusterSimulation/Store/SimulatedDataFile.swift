@@ -31,6 +31,14 @@ final class SimulatedDataFile: DataFile, @unchecked Sendable {
     /// The sync fails that comes after so many others.
     var failingSync: (after: Int, code: FileError.Code)?
 
+    let checksums: SimulatedChecksums = SimulatedChecksums()
+
+    /// The state that a restart finds. LMDB reuses its pages as soon as nobody holds it.
+    private weak var heldPoint: SimulatedState?
+    /// The file was changed while nobody held the state that a restart finds.
+    private(set) var hasOverwrittenPoint: Bool = false
+    private var isPointHandedOut: Bool = false
+
     fileprivate static let slotBytes = SimulatedFiles.sectorBytes
     private static let firstTransaction = 2 * slotBytes
 
@@ -60,7 +68,7 @@ final class SimulatedDataFile: DataFile, @unchecked Sendable {
     private func readTransactions(upTo slot: Slot) throws {
         guard let file, slot.end <= file.sizeAtOpening else { throw Self.damage(path) }
         let found = try Self.bytes(of: file, Self.firstTransaction..<slot.end)
-        try tables.write { try WrittenRows.replay(found, into: $0) }
+        try tables.write { try WrittenRows.replay(found, at: Self.firstTransaction, into: $0) }
         (number, end, points) = (slot.number, slot.end, slot.points)
         durable = tables.copy()
     }
@@ -72,11 +80,12 @@ final class SimulatedDataFile: DataFile, @unchecked Sendable {
             lacksRoom = false
             throw Self.noRoom
         }
+        if heldPoint == nil { hasOverwrittenPoint = true }
         tables.capacity = capacity
         try tables.write { transaction in
             let rows = WrittenRows(transaction)
             try body(rows)
-            try append(rows.framed)
+            try append(rows.framed(at: end))
         }
         number += 1
     }
@@ -94,11 +103,18 @@ final class SimulatedDataFile: DataFile, @unchecked Sendable {
         end += bytes.count
     }
 
-    func makeView() -> any DataFileView { SimulatedFileView { [unowned self] in try tables.openView() } }
+    func makeView() -> any DataFileView {
+        SimulatedFileView(checksums) { [unowned self] in try tables.openView() }
+    }
 
     // MARK: points
 
-    func holdLatest() -> any HeldState { SimulatedState(tables.copy(), number: number, end: end) }
+    /// The first state that is asked for is the one with which the file was opened.
+    func holdLatest() -> any HeldState {
+        let state: SimulatedState = SimulatedState(tables.copy(), number: number, end: end)
+        if !isPointHandedOut { (heldPoint, isPointHandedOut) = (state, true) }
+        return state
+    }
 
     /// An empty one that a restart finds under its name.
     func create() throws {
@@ -119,11 +135,13 @@ final class SimulatedDataFile: DataFile, @unchecked Sendable {
 
     func makePoint(_ state: any HeldState) throws {
         guard let state = state as? SimulatedState else { preconditionFailure("of another file: \(state)") }
+        if heldPoint == nil { hasOverwrittenPoint = true }
         try syncing {
             try write(Slot(points: points + 1, end: state.end, number: state.number))
             if points == 0 { try files.synchronizeDirectory(SimulatedStore.directory) }
         }
         points += 1
+        if state.number != heldPoint?.number { heldPoint = state }
     }
 
     private func syncing(_ body: () throws -> Void) throws {

@@ -7,7 +7,12 @@ final class SimulatedFileView: DataFileView {
     fileprivate private(set) var view: (any OrderedView)?
     fileprivate private(set) var period = 0
 
-    init(_ open: @escaping () throws -> any OrderedView) { self.open = open }
+    private let checksums: SimulatedChecksums
+
+    init(_ checksums: SimulatedChecksums, _ open: @escaping () throws -> any OrderedView) {
+        self.checksums = checksums
+        self.open = open
+    }
 
     func begin() throws {
         view = try open()
@@ -16,17 +21,20 @@ final class SimulatedFileView: DataFileView {
 
     func end() { view = nil }
 
-    fileprivate var state: any OrderedView {
+    fileprivate func state(of table: StoreTable) throws -> any OrderedView {
+        try checksums.verify(table)
         guard let view else { preconditionFailure("a view is read that has not begun") }
         return view
     }
 
     func value(of key: UnsafeRawBufferPointer, in table: StoreTable) throws -> UnsafeRawBufferPointer? {
-        try state.value(of: key, in: table)
+        try state(of: table).value(of: key, in: table)
     }
 
-    func cursor(in table: StoreTable) throws -> any OrderedCursor { try state.cursor(in: table) }
-    func sharedCursor(in table: StoreTable) throws -> any OrderedCursor { try state.sharedCursor(in: table) }
+    func cursor(in table: StoreTable) throws -> any OrderedCursor { try state(of: table).cursor(in: table) }
+    func sharedCursor(in table: StoreTable) throws -> any OrderedCursor {
+        try state(of: table).sharedCursor(in: table)
+    }
     func makeCursor(in table: StoreTable) -> any DataFileCursor { SimulatedFileCursor(self, table) }
 }
 
@@ -44,7 +52,7 @@ private final class SimulatedFileCursor: DataFileCursor {
     /// To seek with: one of the view's present use.
     private func fresh() throws -> any OrderedCursor {
         if let cursor, period == view.period { return cursor }
-        let new = try view.state.cursor(in: table)
+        let new = try view.state(of: table).cursor(in: table)
         (cursor, period) = (new, view.period)
         return new
     }

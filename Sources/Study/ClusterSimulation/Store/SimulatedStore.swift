@@ -38,6 +38,8 @@ struct SimulatedStore {
             for name in names where found == nil || name != latest {
                 try files.remove("\(directory)/\(name)")
             }
+            // A damaged file that came back after a power failure would pass for newer than the next store.
+            if found == nil, latest != nil { try files.synchronizeDirectory(directory) }
             return found.map { SimulatedStore($0, on: files, plan) }
         } catch let error as FileError {
             throw StoreError(.failed, error.message)

@@ -12,24 +12,28 @@ final class WrittenRows: DataFileTransaction {
 
     var changedBytes: Int { bytes.count }
 
-    /// With length (4) and check (4) in front.
-    var framed: [UInt8] {
+    /// With length (4) and check (4) in front. The check includes the offset in the file, so that neither zeros nor a
+    /// misdirected write pass it.
+    func framed(at offset: Int) -> [UInt8] {
         var frame: [UInt8] = []
         frame.appendLittleEndian(UInt32(bytes.count))
-        frame.appendLittleEndian(CRC32C.check(bytes))
+        frame.appendLittleEndian(CRC32C.check(bytes) ^ UInt32(offset))
         return frame + bytes
     }
 
     /// Writes what one transaction after the other wrote. Throws `.damaged` where something else stands there.
-    static func replay(_ transactions: [UInt8], into transaction: any OrderedTransaction) throws {
+    static func replay(_ transactions: [UInt8], at start: Int, into transaction: any OrderedTransaction)
+        throws
+    {
         try transactions.withUnsafeBytes { bytes in
             var frames = ByteReader<Misread>(bytes)
             do {
                 while frames.remaining > 0 {
+                    let offset: Int = start + bytes.count - frames.remaining
                     let count = try frames.littleEndian(UInt32.self)
                     let check = try frames.littleEndian(UInt32.self)
                     let rows = try frames.string(of: UInt64(count))
-                    guard CRC32C.check(rows) == check else { throw Misread() }
+                    guard CRC32C.check(rows) ^ UInt32(offset) == check else { throw Misread() }
                     try rows.withUnsafeBytes { try replay(rows: $0, into: transaction) }
                 }
             } catch is Misread {

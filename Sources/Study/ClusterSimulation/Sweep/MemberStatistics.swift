@@ -35,6 +35,10 @@ public enum RunCount: String, Hashable, Sendable, CaseIterable {
     case flippedBits = "bits flipped in logs"
     case misdirectedWrites = "writes misdirected in logs"
     case tornWrites = "writes torn in logs"
+    case lostWrites = "writes lost in logs"
+    case flippedStoreBits = "bits flipped in stores"
+    case misdirectedStoreWrites = "writes misdirected in stores"
+    case lostStoreWrites = "writes lost in stores"
 }
 
 /// How much has happened in one run of members or in many.
@@ -103,7 +107,8 @@ public struct MemberStatistics: Hashable, Sendable {
         switch damage {
         case .flippedBit: self[.flippedBits] += 1
         case .misdirectedWrite: self[.misdirectedWrites] += 1
-        case .tornWrite, .lostWrite: self[.tornWrites] += 1
+        case .tornWrite: self[.tornWrites] += 1
+        case .lostWrite, .lostFile: self[.lostWrites] += 1
         }
     }
 
