@@ -61,6 +61,46 @@ import Testing
         #expect(try recovered(records, on: 0).lostVotes == LostVotes(ballot: Self.ballot, upTo: Slot(5)))
     }
 
+    @Test(
+        "a member whose store and commit positions predate its joining does not conclude that it was removed")
+    func joined() throws {
+        let joiner = ProcessID(4)
+        let id = ProposalID(process: ProcessID(1), number: 1)
+        let joining = Entry.configuration(id, try Self.three.applying(.add(joiner, asLearner: false)))
+        var repair = LogRepair(storedUpTo: .zero, Self.three)
+        for record in Self.start + [Self.accepted(1), .chosen(upTo: Slot(1))] { try repair.absorb(record) }
+        repair.noteGap(records: 1, bytes: 80, wasFsynced: true)
+        for record in [Self.accepted(3, joining), .chosen(upTo: Slot(3))] { try repair.absorb(record) }
+        guard case .replace(let records) = repair.finish(process: joiner, incarnationFloor: 9) else {
+            throw ReplicaRecoveryError("the WAL is not replaced")
+        }
+        var replica = Replica(settings: .init(process: joiner), recovered: try recovered(records, on: 0))
+        var outputs: [ReplicaOutput] = []
+        replica.step(.start, at: .zero, into: &outputs)
+        #expect(replica.chosenUpTo == Slot(1) && !replica.isRetired)
+    }
+
+    @Test("a member that restarts before its WAL marks its joining as committed does not leave")
+    func joinedWithoutHint() throws {
+        let joiner = ProcessID(4)
+        let id = ProposalID(process: ProcessID(1), number: 1)
+        let joining = Entry.configuration(id, try Self.three.applying(.add(joiner, asLearner: false)))
+        let records: [ReplicaRecord] = [
+            .promised(Self.ballot), Self.accepted(1), .chosen(upTo: Slot(1)), Self.accepted(2, joining),
+        ]
+        var outputs: [ReplicaOutput] = []
+        var before = Replica(settings: .init(process: joiner), recovered: try recovered(records, on: 0))
+        before.step(.start, at: .zero, into: &outputs)
+        before.learn(upTo: Slot(2), &outputs)
+        before.retireIfRemoved(&outputs)
+        try #require(before.wasMember)
+        var after = Replica(
+            settings: .init(process: joiner),
+            recovered: try recovered(records + before.segmentPreamble, on: 0))
+        after.step(.start, at: .zero, into: &outputs)
+        #expect(after.chosenUpTo == Slot(1) && !after.isRetired)
+    }
+
     @Test("a WAL rebuilds the store only if it has entries and its cluster cannot have been forced")
     func rebuild() throws {
         func canRebuild(_ entries: [Entry], _ configuration: Configuration, initialMembers: Int) throws

@@ -46,8 +46,12 @@ extension Replica {
     /// What a new log segment must begin with, so that older segments may go once they are trimmed: the
     /// number of this start, the promise and the trim floor. These copies are not counted as records.
     public var segmentPreamble: [ReplicaRecord] {
+        // A restart may not yet find that the entry which added this member is committed. It would then conclude that the
+        // member was removed.
+        let mayForgetJoining: Bool = configuration.isMember(me) && hintedUpTo < configurationSlot
         var preamble: [ReplicaRecord] = [
-            .started(incarnation: incarnation, isMember: wasMember), .promised(acceptor.promised),
+            .started(incarnation: incarnation, isMember: wasMember && !mayForgetJoining),
+            .promised(acceptor.promised),
         ]
         if acceptor.accepted.floor > .zero { preamble.append(.floor(acceptor.accepted.floor)) }
         if let lostVotes { preamble.append(repairMarker(.pending(lostVotes))) }

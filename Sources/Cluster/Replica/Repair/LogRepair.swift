@@ -139,8 +139,11 @@ package struct LogRepair: Sendable {
         // Each lost record may have been a start, whose number must not be used again.
         let incarnation: UInt64 =
             (state.incarnation > 0 ? state.incarnation : incarnationFloor) + UInt64(lostRecords)
+        // Without its commit positions, a member that joined may be back in a configuration from before it joined. It must
+        // not conclude that it was removed. If it was, its peers tell it.
+        let isMember: Bool = state.isMember && (lostRecords == 0 || state.configuration.isMember(process))
         var records: [ReplicaRecord] = [
-            .started(incarnation: incarnation, isMember: state.isMember), .promised(state.acceptor.promised),
+            .started(incarnation: incarnation, isMember: isMember), .promised(state.acceptor.promised),
             marker, .floor(log.floor),
         ]
         records += Self.copies(of: log)

@@ -14,7 +14,7 @@ extension MemberRun {
     mutating func damageLog() throws(Violation) -> TimeSpan? {
         let away: [ProcessID]? = awayForLogDamage.take()
         guard shelter == nil else { return nil }
-        let voters: [ProcessID] = random.shuffled(plan.voters)
+        let voters: [ProcessID] = random.shuffled(judge.membership.configuration.voters)
         if let away {
             let stayed: [ProcessID] = voters.filter { !away.contains($0) }
             let damaged: Int = random.chance(200_000) ? 2 : 1

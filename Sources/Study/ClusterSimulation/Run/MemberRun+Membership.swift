@@ -126,7 +126,7 @@ extension MemberRun {
     }
 
     mutating func onRetired(_ process: ProcessID) throws(Violation) {
-        guard judge.membership.wasRemoved(process) || plan.troubles.changes != .none else {
+        guard witness.removed.contains(process) else {
             throw Violation(.invariant, "\(process) was removed by nobody")
         }
         statistics.note(.retired)
