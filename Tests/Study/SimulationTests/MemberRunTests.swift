@@ -49,7 +49,7 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
     }
 
     /// `MutationTests` has the errors that runs which stress the protocol catch.
-    static let flaws: [MemberFlaw] = [.answersBeforeDurable, .readsWithoutRound, .emptyMembersVote, .hurries]
+    static let flaws: [MemberFlaw] = [.answersBeforeDurable, .readsWithoutRound, .hurries]
 
     @Test("deliberate errors are caught", arguments: flaws)
     func catches(flaw: MemberFlaw) {

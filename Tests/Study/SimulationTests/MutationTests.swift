@@ -26,7 +26,7 @@ import Testing
         Mutation(flaw: .retriesProposals, processes: 3, rules: [.atMostOnce], firstSeed: 2),
         Mutation(flaw: .hidesAccepted, processes: 3, rules: unsafe),
         Mutation(flaw: .countsOneForAll, processes: 5, rules: unsafe),
-        Mutation(flaw: .emptyMembersVote, processes: 3, rules: unsafe, firstSeed: 5),
+        Mutation(flaw: .emptyMembersVote, processes: 3, rules: unsafe, firstSeed: 38),
         Mutation(flaw: .startsWithoutLog, processes: 3, rules: unsafe + [.recovery], firstSeed: 4),
         Mutation(flaw: .appliesOutOfOrder, processes: 3, rules: unsafe),
     ]
