@@ -66,9 +66,10 @@ extension MemberHost {
             outputs.append(.report(.awaitsStore))
             askNextPeer(&outputs)
         case .timerFired(.storeRepair): askNextPeer(&outputs)
-        case .received(.store(let image), _): onStore(image, at: time, &outputs)
-        case .received(.ofFormation(let nonce, .store(let image)), _) where nonce == identity.formation?.nonce:
-            onStore(image, at: time, &outputs)
+        case .received(.store(let image), let from): onStore(image, from: from, at: time, &outputs)
+        case .received(.ofFormation(let nonce, .store(let image)), let from)
+        where nonce == identity.formation?.nonce:
+            onStore(image, from: from, at: time, &outputs)
         default: break
         }
     }
@@ -85,10 +86,13 @@ extension MemberHost {
         send(.store(image), to: process, &outputs)
     }
 
-    private mutating func onStore(_ image: [UInt8], at time: Instant, _ outputs: inout [Output]) {
+    private mutating func onStore(
+        _ image: [UInt8], from: ProcessID, at time: Instant, _ outputs: inout [Output]
+    ) {
         starting { host in
             let candidate: SimulatedStore = try host.keeper.newStore(on: host.files)
             try StoreImage.write(image, to: candidate.layers)
+            try candidate.layers.write { try StoreLineage.recordCopy(from: from.rawValue, in: $0) }
             try candidate.layers.synchronize()
             if try host.replaceStore(by: candidate, if: { _ in true }) { host.storeRepair.nextPeer = nil }
         }
