@@ -50,9 +50,9 @@ test:
 	@scripts/test
 
 # The Swift tests, to be run. By name, as a build of everything makes the tools of other packages too, which takes minutes.
-# The index for editors and the compiler's checks of itself would add two fifths to the time.
+# The compiler's checks of itself would add a quarter to the time. The index must stay: SwiftPM finds the tests in it.
 tests: bootstrap
-	$(SWIFT_BUILD) --product synodPackageTests $(DEBUG_FLAGS) $(UNVERIFIED) --disable-index-store
+	$(SWIFT_BUILD) --product synodPackageTests $(DEBUG_FLAGS) $(UNVERIFIED)
 
 # The full forms of tests that `make test` shortens.
 long-tests: tests release

@@ -1,7 +1,7 @@
 """Options for the debug builds of examples and benchmarks that the tests make.
 
 They shorten a build from scratch and do not change the program. Builds that share a scratch folder must use the same options,
-or each would compile the dependencies again. The Makefile uses the same ones for the Swift tests.
+or each would compile the dependencies again.
 """
 
 WHOLE_MODULE = ["-wmo", "-num-threads", "1", "-disable-batch-mode"]
