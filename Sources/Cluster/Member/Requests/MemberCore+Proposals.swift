@@ -46,7 +46,7 @@ extension MemberCore {
         }
         // A command that may need room is not let into the log while there is none.
         if room.isWanting, takesRoom(payload) {
-            if isShortageCertain { raiseNoSpaceAlarm(&outputs) }
+            if isShortageCertain || isLeadingWithoutBacklog { raiseNoSpaceAlarm(&outputs) }
             return outputs.append(.answer(client, refusing(payload, .noSpace)))
         }
         propose(payload, .client(client))
