@@ -19,6 +19,8 @@ from test_store_repair import (
 )
 
 OFTEN = ["--corrupt-check-time=300ms"]
+# A member that caught up by a checkpoint would lose the store that the test has prepared.
+KEEP_ENTRIES = ["--snapshot-catchup-entries=100000"]
 SUCCESSES = "synod_store_comparison_successes_total"
 
 
@@ -46,8 +48,13 @@ def alarms(member):
     return member.gateway.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms", [])
 
 
+def wait_for_all_to_apply(cluster):
+    for member in cluster.members:
+        wait_for_balance(member)
+
+
 def test_outvoted_member_repairs_itself():
-    with Cluster("synod", 3, FLAGS + OFTEN) as cluster:
+    with Cluster("synod", 3, FLAGS + KEEP_ENTRIES + OFTEN) as cluster:
         first, _, damaged = cluster.members
         first.gateway.put("account", GOOD)
         wait_for_balance(damaged)
@@ -66,7 +73,7 @@ def test_outvoted_member_repairs_itself():
 
 def assert_nobody_is_outvoted(cluster, asker, sound):
     asker.stop()
-    asker.flags = ["--initial-corrupt-check"]
+    asker.flags = [*KEEP_ENTRIES, "--initial-corrupt-check"]
     asker.start()
     until(60, lambda: any("no majority of independent members" in log(member) for member in cluster.members), "no alarm")
     until(60, lambda: [alarm["alarm"] for alarm in alarms(sound)] == ["CORRUPT"], "no alarm is listed")
@@ -80,9 +87,10 @@ def test_copy_of_a_wrong_store_does_not_outvote_the_right_one():
         source.gateway.put("account", GOOD)
         drop_first_entries(cluster, copy)
         source.gateway.put("other", "x")
-        wait_for_balance(source)
+        wait_for_all_to_apply(cluster)
         for member in (copy, sound, source):
             member.stop()
+            member.flags = KEEP_ENTRIES
         diverge(source)
         # The checksums find this, and the repair has only the wrong store to copy.
         change_balance(copy)
@@ -95,11 +103,10 @@ def test_copy_of_a_wrong_store_does_not_outvote_the_right_one():
 
 
 def test_store_that_an_older_release_may_have_copied_is_no_witness():
-    with Cluster("synod", 3, [*FLAGS, "--corrupt-check-time=0s"]) as cluster:
+    with Cluster("synod", 3, [*FLAGS, *KEEP_ENTRIES, "--corrupt-check-time=0s"]) as cluster:
         first, sound, second = cluster.members
         first.gateway.put("account", GOOD)
-        for member in cluster.members:
-            wait_for_balance(member)
+        wait_for_all_to_apply(cluster)
         # In a directory of release 0.3, which has no file of peers, a defragmented store looks like a copy.
         second.gateway.call("/v3/maintenance/defragment", {})
         for member in (first, second):
