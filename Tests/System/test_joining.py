@@ -222,3 +222,20 @@ def test_members_leave_until_one_is_left():
 def test_contradictory_flags_are_refused(tmp_path, flags, message):
     result = subprocess.run([places.synod(), "serve", *flags], cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE)
     assert result.returncode != 0 and message in result.stderr
+
+
+def test_a_wiped_initial_member_recovers_after_all_others_were_replaced():
+    with Unstarted("synod", size=3) as cluster:
+        first, *others = initial = list(cluster.members)
+        for member in initial:
+            start(member, initial, "--bootstrap-expect=3")
+        wait_for_voters(initial)
+        put(first)
+        for member in others:
+            make_leave(member)
+        successors = [start(new(cluster), [first]) for _ in others]
+        wait_for_voters([first, *successors])
+        wipe(first)
+        start(first, successors)
+        has_key(first)
+        wait_for_voters([first, *successors])

@@ -36,11 +36,13 @@ extension MembershipWatch {
                 .filter { !configuration.isMember($0) }
         }
         outputs.append(.publish(shown, roster))
-        outputs.append(.link(links(roster.members, configuration, at: now), isFormed: formation != nil))
+        let linked = links(roster.members, configuration, published, at: now)
+        outputs.append(.link(linked, isFormed: formation != nil))
     }
 
     private mutating func links(
-        _ members: [Roster.Entry], _ configuration: Configuration, at now: Instant
+        _ members: [Roster.Entry], _ configuration: Configuration, _ published: [ServiceMember],
+        at now: Instant
     ) -> [Roster.Entry] {
         var known = members
         func add(_ others: [Roster.Entry]) {
@@ -49,6 +51,11 @@ extension MembershipWatch {
         // The leader may have joined after the last configuration that this process knows.
         if reportedRoster.epoch > configuration.epoch { add(reportedRoster.members) }
         if !configuration.isMember(process) { add(settings.firstMembers) }
+        // An initial member that rejoins with an empty disk starts from the first configuration, whose other members may all
+        // have been replaced. It needs the members that it was told of until it has applied their addition.
+        if !founding.settings.isNew {
+            add(settings.firstMembers.filter { first in !published.contains { $0.id == first.id.rawValue } })
+        }
         // A leader that removes itself still completes the change and hands over, and other leavers are told
         // that they are members no more.
         leavers.removeAll { $0.until < now }
