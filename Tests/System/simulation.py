@@ -31,16 +31,19 @@ def sweep(processes, seeds):
     return f"{seeds} seeds"
 
 
-# A few points occur in only one run of a hundred, and any change to the simulator moves them to other seeds. A sweep
-# of 1,000 seeds or more, as in `make simulate`, fails unless it reaches all of them.
-RARE_POINTS = 5
+# A Chubby client that a wrong clock misleads is rare, so these short runs inject only the faults that lead to one.
+WRONG_CLOCKS = [
+    "--faults", "cell-clients,clock-rates,partitions,pauses,clock-jumps,suspensions", "--operations", 150,
+    "--seeds", 10, "--from", 130]
 
 
 def members(seeds):
     code, text = simulate("members", "--seeds", seeds)
     expect(code == 0 and "members, seeds from 1: 0 failures" in text, f"exit code {code}:\n{text}")
-    missed = [line.strip() for line in text.splitlines() if line.endswith(": never")]
-    expect(len(missed) <= RARE_POINTS, f"no run came by {missed}")
+    code, clocks = simulate("members", *WRONG_CLOCKS)
+    expect(code == 0, f"exit code {code}:\n{clocks}")
+    missed = [line.strip() for line in text.splitlines() if line.endswith(": never") and line in clocks.splitlines()]
+    expect(not missed, f"no run came by {missed}")
     first, again = (simulate("members", "--seed", 7, "--trace") for _ in range(2))
     expect(first == again and first[1].count("\n") > 1000, "seed 7 has two traces, or a short one")
     return f"{seeds} seeds"
