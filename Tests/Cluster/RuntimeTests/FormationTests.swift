@@ -117,9 +117,10 @@ struct FormationTests {
     }
 
     @Test(
-        "directories of a version that knew no formations go on, and who comes back empty among them has no vote"
+        "directories of a version that knew no formations go on, and who comes back empty among them has no vote",
+        arguments: [true, false]
     )
-    func firstFormat() throws {
+    func firstFormat(restarts: Bool) throws {
         let cluster = TestCluster(size: 3) { $0.restoresVotes = false }
         for name in cluster.names {
             let own = try Identity(cluster.options(name), owner: nil)
@@ -134,9 +135,12 @@ struct FormationTests {
         try cluster.startAll()
         _ = try #require(cluster.leader())
         #expect(putEventually("k", at: cluster.servers["n2"]!))
-        cluster.stopAll()
-        #expect(try identity(cluster, "n1")?.isOfFirstFormat == true)
-        try cluster.startAll()
+        // Without a restart, the wiped member always catches up from the WAL. After one, it usually gets a checkpoint.
+        if restarts {
+            cluster.stopAll()
+            #expect(try identity(cluster, "n1")?.isOfFirstFormat == true)
+            try cluster.startAll()
+        }
         let leader = try #require(cluster.leader())
         let wiped = cluster.names.first { $0 != leader }!
         cluster.stop(wiped)

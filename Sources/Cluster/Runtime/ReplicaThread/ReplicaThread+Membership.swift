@@ -56,7 +56,11 @@ extension ReplicaThread {
         let old: Configuration = board.current.configuration
         let new: Configuration = member.replica.configuration
         board.update { $0.configuration = new }
-        for voter in new.voters where old.isVoter(voter) && old.disk(of: voter) != new.disk(of: voter) {
+        // In a cluster that release 0.1 bootstrapped, a member that replays the WAL onto an empty disk knows no
+        // configuration until the one that restores its vote.
+        let isFirstKnown: Bool = old.epoch == 0 && ownFormation.known == .unrecorded
+        for voter in new.voters
+        where (old.isVoter(voter) || isFirstKnown) && old.disk(of: voter) != new.disk(of: voter) {
             if voter == identity.memberID, member.replica.takesPart {
                 report(.info, "this member has caught up and its vote is restored")
             } else if member.replica.isLeader {

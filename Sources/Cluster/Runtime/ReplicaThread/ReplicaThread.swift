@@ -112,6 +112,7 @@ final class ReplicaThread {
 
     /// The body of the replica thread.
     func run() {
+        board.update { $0.configuration = member.replica.configuration }
         do {
             onStoreRead()
             tell(.start)
