@@ -39,6 +39,15 @@ def permitted(differences: str) -> dict[str, str]:
     return {row[0]: row[1] for row in rows}
 
 
+def without_own_delays(transcript: str) -> str:
+    """Removes `held 1 s` from the response to a background query.
+
+    The script itself keeps such a query waiting for up to 0.9 s plus several fsyncs, so that note measures the disk. A query
+    that is not woken still differs, because it is held for its whole wait of 2 s or more.
+    """
+    return re.sub(r"^(\w+: answer to .*\n.*), held 1 s$", r"\1", transcript, flags=re.MULTILINE)
+
+
 class Judged:
     """A new server, which is asked one section after the other: later ones build on what earlier ones have left."""
 
@@ -62,8 +71,9 @@ class Judged:
             done = subprocess.run(
                 [sys.executable, os.path.join(folder, "record.py"), "--http", f"127.0.0.1:{self.port}",
                  "--dns", f"127.0.0.1:{self.names}", "--only", section, os.path.join(folder, f"{questions}.txt")],
-                stdout=file, stderr=subprocess.PIPE, text=True, timeout=120, cwd=self.cluster.directory,
+                capture_output=True, text=True, timeout=120, cwd=self.cluster.directory,
                 env=dict(os.environ, PATH=path + os.pathsep + os.environ["PATH"]))
+            file.write(without_own_delays(done.stdout))
         expect(done.returncode == 0, done.stderr)
         compared = subprocess.run(
             [sys.executable, os.path.join(folder, "compare.py"), transcript,
