@@ -50,7 +50,7 @@ struct AccessRules: Sendable {
     }
 
     private static func level(_ word: String) -> Level? {
-        ["deny": .deny, "read": .read, "list": .list, "write": .write][word]
+        ["deny": .deny, "read": .read, "list": .list, "write": .write][word.lowercased()]
     }
 
     private static func quoted(_ value: JSONValue?) -> String {
@@ -67,6 +67,11 @@ struct AccessRules: Sendable {
         case .list(let parts):
             for case .members(let members) in parts { named += members }
         default: break
+        }
+        // JSON that was converted from HCL also wraps each rule in a list.
+        named = named.flatMap { (rule: JSONValue.Member) -> [JSONValue.Member] in
+            guard case .list(let blocks) = rule.value, !blocks.isEmpty else { return [rule] }
+            return blocks.map { JSONValue.Member(name: rule.name, value: $0) }
         }
         for one in named {
             let word = one.value["policy"]

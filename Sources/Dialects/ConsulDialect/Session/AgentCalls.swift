@@ -45,7 +45,7 @@ extension ConsulCall {
             let version = JSONValue.text(ConsulServer.version)
             respond(.json(.object(["SHA": .text(""), "HumanVersion": version, "FIPS": .text("")])))
         case .services:
-            let filter = try filter(of: Self.json(CatalogService(id: "", name: ""), in: ""), isOfRead: false)
+            let filter = try filter(of: FilterSchema.agentService, isOfRead: false)
             inspect { [self] reader in
                 let services = try ownServices(reader).map { ($0.id, Self.json($0, in: datacenter)) }
                 return .json(
@@ -57,8 +57,7 @@ extension ConsulCall {
             }
         case .service(let id): try showOwnService(id)
         case .checks:
-            let sample = JSONValue.check(CatalogCheck(id: ""), on: "", of: nil)
-            let filter = try filter(of: sample, isOfRead: false)
+            let filter = try filter(of: FilterSchema.check, isOfRead: false)
             inspect { [self] reader in
                 let checks = try ownChecks(reader).map { own in
                     (own.check.id, agent != nil && query.contains("probes") ? own.check.plan : own.json)

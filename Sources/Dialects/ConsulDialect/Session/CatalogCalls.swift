@@ -153,14 +153,11 @@ extension ConsulCall {
         return tags.allSatisfy { present.contains(CatalogNames.identity(of: $0)) }
     }
 
-    private static let sampleNode = CatalogNode(name: "", address: "")
-    private static let sampleService = CatalogService(id: "", name: "")
-
     func showCatalog(_ route: ConsulRoute) throws(ConsulFault) {
         let (datacenter, meta) = (datacenter, wantedMeta)
         switch route {
         case .nodes:
-            let filter = try filter(of: .node(Self.sampleNode, in: ""))
+            let filter = try filter(of: FilterSchema.node)
             let nearness = nearness
             try find { reader, _ in
                 let wanted = try reader.nodes().filter { Self.has($0, meta) }
@@ -176,7 +173,7 @@ extension ConsulCall {
         case .services: try showServices(datacenter, meta)
         case .service(let name):
             guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }
-            let filter = try filter(of: .offer(Self.sampleNode, Self.sampleService, in: ""))
+            let filter = try filter(of: FilterSchema.serviceNode)
             let (tags, isElsewhere) = (query.values("tag").filter { !$0.isEmpty }, asksOtherCluster)
             let nearness = nearness
             try find { reader, _ in
@@ -197,14 +194,14 @@ extension ConsulCall {
                     watched: CatalogKind.service.place("\0"), tells: .consistency)
             }
         case .node(let name):
-            let filter = try filter(of: .service(Self.sampleService))
+            let filter = try filter(of: FilterSchema.service)
             try showNode(name, datacenter) { node, services, reader in
                 let members = try services.map { JSONValue.Member(name: $0.id, value: .service($0)) }
                     .filter { try filter.takes($0.value, in: reader) }
                 return node.map { .object(["Node": $0, "Services": .members(members)]) } ?? .null
             }
         case .nodeServices(let name):
-            let filter = try filter(of: .service(Self.sampleService))
+            let filter = try filter(of: FilterSchema.service)
             try showNode(name, datacenter) { node, services, reader in
                 let wanted = try filter.select(services.map { JSONValue.service($0) }, in: reader)
                 return .object(["Node": node ?? .null, "Services": node == nil ? .null : .list(wanted)])
@@ -214,7 +211,7 @@ extension ConsulCall {
     }
 
     private func showServices(_ datacenter: String, _ meta: [CatalogPair]) throws(ConsulFault) {
-        let filter = try filter(of: .offer(Self.sampleNode, Self.sampleService, in: ""))
+        let filter = try filter(of: FilterSchema.serviceNode)
         try find { reader, _ in
             var tags: [[UInt8]: [String]] = [:]
             for (node, service) in try reader.allServices() where Self.has(node, meta) {

@@ -2,13 +2,11 @@ import Coordination
 
 // `/v1/health/`: how well nodes and services are.
 extension ConsulCall {
-    private static let sampleCheck = JSONValue.check(CatalogCheck(id: ""), on: "", of: nil)
-
     func showHealth(_ route: ConsulRoute) throws(ConsulFault) {
         switch route {
         case .nodeHealth(let name):
             guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing node name") }
-            let filter = try filter(of: Self.sampleCheck)
+            let filter = try filter(of: FilterSchema.check)
             try find { reader, _ in
                 let checks = try reader.node(name).map { try Self.checks(of: $0, in: reader) } ?? []
                 let index = try reader.all.index(of: .node, name)
@@ -20,7 +18,7 @@ extension ConsulCall {
         case .serviceHealth(let name): try showService(name)
         case .serviceChecks(let name):
             guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }
-            let (filter, meta) = (try filter(of: Self.sampleCheck), wantedMeta)
+            let (filter, meta) = (try filter(of: FilterSchema.check), wantedMeta)
             try find { reader, _ in
                 var found: [JSONValue] = []
                 for instance in try reader.instances(of: name) where Self.has(instance.node, meta) {
@@ -33,7 +31,7 @@ extension ConsulCall {
             }
         case .checks(let status):
             guard !status.isEmpty else { throw ConsulFault(.badRequest, "Missing check state") }
-            let (filter, meta) = (try filter(of: Self.sampleCheck), wantedMeta)
+            let (filter, meta) = (try filter(of: FilterSchema.check), wantedMeta)
             let catalogIndex: CatalogIndex = endpoint.server.index
             try find { reader, _ in
                 let checks = try catalogIndex.checks(withStatus: status, in: reader) { Self.has($0, meta) }
@@ -63,11 +61,7 @@ extension ConsulCall {
         case "0", "f", "F", "false", "FALSE", "False": onlyPassing = false
         default: throw ConsulFault(.badRequest, "Invalid value for ?passing")
         }
-        let sample = JSONValue.object([
-            "Node": .node(CatalogNode(name: "", address: ""), in: ""),
-            "Service": .service(CatalogService(id: "", name: "")), "Checks": .list([Self.sampleCheck]),
-        ])
-        let (filter, meta, datacenter) = (try filter(of: sample), wantedMeta, datacenter)
+        let (filter, meta, datacenter) = (try filter(of: FilterSchema.instance), wantedMeta, datacenter)
         let (tags, isElsewhere) = (query.values("tag").filter { !$0.isEmpty }, asksOtherCluster)
         let nearness = nearness
         try find { reader, _ in

@@ -17,6 +17,8 @@ package struct HCLReader {
 
     private let characters: [Unicode.Scalar]
     private var place = 0
+    /// Set after a `${` without its `}`, so that the rest of the input is searched only once.
+    private var hasOpenInterpolation: Bool = false
 
     package static func value(in text: String) throws(Fault) -> JSONValue {
         if text.unicodeScalars.first(where: { !$0.properties.isWhitespace }) == "{" {
@@ -172,29 +174,45 @@ package struct HCLReader {
     private mutating func quoted() throws(Fault) -> String {
         let start = place
         place += 1
-        var text = ""
-        while let next, next != "\"" {
-            guard next != "\n" else { break }
-            place += 1
-            guard next == "\\", let escaped = self.next else {
-                text.unicodeScalars.append(next)
+        var bytes: [UInt8] = []
+        while let next, next != "\"", next != "\n" {
+            if let end: Int = endOfInterpolation() {
+                bytes += text(place..<end).utf8
+                place = end
                 continue
             }
             place += 1
-            switch escaped {
-            case "n": text.unicodeScalars.append("\n")
-            case "t": text.unicodeScalars.append("\t")
-            case "r": text.unicodeScalars.append("\r")
-            case "\"", "\\": text.unicodeScalars.append(escaped)
-            default: throw fault("illegal char escape")
+            guard next == "\\", self.next != nil else {
+                bytes += next.utf8
+                continue
             }
+            guard let (decoded, length) = GoEscape.decode(characters[place...]) else {
+                throw fault("illegal char escape", beyond: 1)
+            }
+            bytes += decoded
+            place += length
         }
         guard next == "\"" else {
             place = start
             throw fault("literal not terminated")
         }
+        guard let text: String = String(validating: bytes, as: UTF8.self) else {
+            throw fault("the string is not valid UTF-8")
+        }
         place += 1
         return text
+    }
+
+    /// The position after a `${...}` that begins here. Quotes and backslashes have no meaning inside it.
+    private mutating func endOfInterpolation() -> Int? {
+        guard next == "$", !hasOpenInterpolation, characters[(place + 1)...].first == "{" else { return nil }
+        var depth: Int = 0
+        for position: Int in (place + 1)..<characters.count {
+            depth += characters[position] == "{" ? 1 : characters[position] == "}" ? -1 : 0
+            if depth == 0 { return position + 1 }
+        }
+        hasOpenInterpolation = true
+        return nil
     }
 
     /// `<<END`, and lines until one that is `END`; after `<<-` what all lines begin with is left out.

@@ -1,4 +1,4 @@
-/// A regular expression as Go reads it (RE2's syntax without classes of Unicode), matched in a time that grows with pattern and text
+/// A regular expression as Go reads it (RE2's syntax without Unicode script classes), matched in a time that grows with pattern and text
 /// alone: any client may write one.
 struct Pattern: Sendable {
     struct Fault: Error, Equatable {
@@ -24,6 +24,7 @@ struct Pattern: Sendable {
         var ranges: [ClosedRange<UInt32>] = []
         var isInverted = false
         var ignoresCase = false
+        var categories: UnicodeCategories = []
 
         fileprivate func has(_ forms: CaseForms) -> Bool {
             for range in ranges
@@ -32,7 +33,10 @@ struct Pattern: Sendable {
             {
                 return !isInverted
             }
-            return isInverted
+            guard !categories.isEmpty else { return isInverted }
+            let isListed: Bool =
+                categories.has(forms.exact) || ignoresCase && (categories.has(forms.lower) || categories.has(forms.upper))
+            return isListed != isInverted
         }
     }
 
@@ -58,7 +62,7 @@ struct Pattern: Sendable {
         }
     }
 
-    static let mostSteps = 1000
+    static let mostSteps = 10_000
 
     private let steps: [Step]
     private let groups: Int
@@ -67,16 +71,17 @@ struct Pattern: Sendable {
 
     var stepCount: Int { steps.count }
 
-    /// An upper estimate of the work to compile `text`, in which a repetition visits its operand up to 1,000
+    /// An upper estimate of the work to compile `text`, in which a repetition visits its operand up to 10,000
     /// times.
-    static func compilationUnits(of text: String) -> Int { text.utf8.count * 4 }
+    static func compilationUnits(of text: String) -> Int { text.utf8.count * (text.contains("{") ? 40 : 4) }
 
     init(_ text: String) throws(Fault) {
         var parser = PatternParser(text)
         steps = try parser.whole()
         groups = parser.groups
         stepCost = steps.reduce(1) { cost, step in
-            if case .take(let characters) = step { max(cost, characters.ranges.count / 8) } else { cost }
+            guard case .take(let characters) = step else { return cost }
+            return max(cost, characters.ranges.count / 8 + (characters.categories.isEmpty ? 0 : 8))
         }
     }
 

@@ -14,6 +14,7 @@ struct PatternParser {
         var ignoresCase = false
         var hasLines = false
         var dotTakesAll = false
+        var isUngreedy: Bool = false
     }
 
     static let digits: [ClosedRange<UInt32>] = [0x30...0x39]
@@ -66,17 +67,35 @@ struct PatternParser {
         var parts: [Part] = []
         while let scalar = next, scalar != "|", scalar != ")" {
             let start = place
-            if try setOptions() { continue }
+            if try setOptions(until: ")") { continue }
+            if var literals: [Part] = quotedLiterals() {
+                guard let last: Part = literals.popLast() else { continue }
+                parts += literals + [try repeated(last, from: start)]
+                continue
+            }
             let part = try one(depth)
             parts.append(try repeated(part, from: start))
         }
         return .sequence(parts)
     }
 
+    /// The characters of `\Q...\E`, or nil if none begins here.
+    private mutating func quotedLiterals() -> [Part]? {
+        guard text[place...].starts(with: ["\\", "Q"]) else { return nil }
+        place += 2
+        var parts: [Part] = []
+        while let scalar: Unicode.Scalar = next {
+            place += 1
+            if scalar == "\\", take("E") { break }
+            parts.append(.step(.take(literal(scalar))))
+        }
+        return parts
+    }
+
     private mutating func repeated(_ part: Part, from start: Int) throws(Pattern.Fault) -> Part {
         let sign = place
         guard let (least, most) = try repetition() else { return part }
-        let isShort = take("?")
+        let isShort = take("?") != options.isUngreedy
         let end = place
         if try repetition() != nil {
             throw fault(
@@ -118,7 +137,7 @@ struct PatternParser {
     }
 
     /// `(?i)` and the like, which are no part of what is matched.
-    private mutating func setOptions() throws(Pattern.Fault) -> Bool {
+    private mutating func setOptions(until end: Unicode.Scalar) throws(Pattern.Fault) -> Bool {
         let start = place
         var (changed, isOn) = (options, true)
         guard take("("), take("?") else {
@@ -131,9 +150,9 @@ struct PatternParser {
             case "i": changed.ignoresCase = isOn
             case "m": changed.hasLines = isOn
             case "s": changed.dotTakesAll = isOn
-            case "U": break
+            case "U": changed.isUngreedy = isOn
             case "-": isOn = false
-            case ")":
+            case end:
                 options = changed
                 return true
             default:
@@ -172,25 +191,16 @@ struct PatternParser {
         if !take("?") {
             groups += 1
             number = groups
+        } else if next == "P" || next == "<" {
+            groups += 1
+            number = groups
+            while let scalar = next, scalar != ">", scalar != ")" { place += 1 }
+            guard take(">") else { throw fault("missing closing )", text(from: 0)) }
         } else {
-            // A name, or options for this group.
-            let isNamed = next == "P" || next == "<"
-            if isNamed {
-                groups += 1
-                number = groups
+            place = start
+            guard try setOptions(until: ":") else {
+                throw fault("invalid or unsupported Perl syntax", text(from: start))
             }
-            while let scalar = next, scalar != (isNamed ? ">" : ":"), scalar != ")" {
-                if !isNamed {
-                    guard "ims".unicodeScalars.contains(scalar) else {
-                        throw fault("invalid or unsupported Perl syntax", text(from: start))
-                    }
-                    if scalar == "i" { options.ignoresCase = true }
-                    if scalar == "m" { options.hasLines = true }
-                    if scalar == "s" { options.dotTakesAll = true }
-                }
-                place += 1
-            }
-            guard take(isNamed ? ">" : ":") else { throw fault("missing closing )", text(from: 0)) }
         }
         let part = try any(depth + 1)
         guard take(")") else { throw fault("missing closing )", text(from: 0)) }
@@ -222,11 +232,31 @@ struct PatternParser {
         case "a": return literal("\u{07}")
         case "x":
             if let code = hexadecimal(), let scalar = Unicode.Scalar(code) { return literal(scalar) }
+        case "p", "P": return try category(isNegated: scalar == "P", from: start)
+        case "0"..."7":
+            let digits: ArraySlice<Unicode.Scalar> = text[(place - 1)...].prefix(3).prefix { "0"..."7" ~= $0 }
+            // One digit other than 0 would be a backreference, which RE2 does not have.
+            guard scalar == "0" || digits.count > 1 else { break }
+            place = digits.endIndex
+            let code: UInt32 = digits.reduce(0) { $0 * 8 + $1.value - 0x30 }
+            return .init(ranges: [code...code], ignoresCase: options.ignoresCase)
+        case "_": return literal(scalar)
         case _ where scalar.value < 0x80 && !Self.word.contains { $0.contains(scalar.value) }:
             return literal(scalar)
         default: break
         }
         throw fault("invalid escape sequence", String(String.UnicodeScalarView(text[start..<place])))
+    }
+
+    /// The rest of `\pL`, `\p{Lu}` or `\p{^Lu}`.
+    private mutating func category(isNegated: Bool, from start: Int) throws(Pattern.Fault) -> Pattern.Characters {
+        let isLong: Bool = take("{")
+        let isNegated: Bool = isNegated != (isLong && take("^"))
+        let name: ArraySlice<Unicode.Scalar> = isLong ? text[place...].prefix { $0 != "}" } : text[place...].prefix(1)
+        place = name.endIndex
+        guard !isLong || take("}"), let found: UnicodeCategories = .named(String(String.UnicodeScalarView(name)))
+        else { throw fault("unsupported Unicode class", String(String.UnicodeScalarView(text[start..<place]))) }
+        return .init(ignoresCase: options.ignoresCase && !isNegated, categories: isNegated ? found.inverted : found)
     }
 
     /// `7F` or `{10FFFF}`.
@@ -241,13 +271,28 @@ struct PatternParser {
         return isLong ? (take("}") && count > 0 ? value : nil) : (count == 2 ? value : nil)
     }
 
-    private static let named: [(String, [ClosedRange<UInt32>])] = [
-        ("[:alpha:]", [0x41...0x5A, 0x61...0x7A]), ("[:digit:]", digits),
-        ("[:space:]", blanks + [0x0B...0x0B]),
-        ("[:alnum:]", digits + [0x41...0x5A, 0x61...0x7A]), ("[:lower:]", [0x61...0x7A]), ("[:word:]", word),
-        ("[:upper:]", [0x41...0x5A]), ("[:xdigit:]", digits + [0x41...0x46, 0x61...0x66]),
-        ("[:punct:]", [0x21...0x2F, 0x3A...0x40, 0x5B...0x60, 0x7B...0x7E]),
+    private static let named: [String: [ClosedRange<UInt32>]] = [
+        "alpha": [0x41...0x5A, 0x61...0x7A], "digit": digits, "space": [0x09...0x0D, 0x20...0x20],
+        "alnum": [0x30...0x39, 0x41...0x5A, 0x61...0x7A], "lower": [0x61...0x7A], "word": word,
+        "upper": [0x41...0x5A], "xdigit": [0x30...0x39, 0x41...0x46, 0x61...0x66],
+        "punct": [0x21...0x2F, 0x3A...0x40, 0x5B...0x60, 0x7B...0x7E], "ascii": [0...0x7F],
+        "blank": [0x09...0x09, 0x20...0x20], "cntrl": [0...0x1F, 0x7F...0x7F], "graph": [0x21...0x7E],
+        "print": [0x20...0x7E],
     ]
+
+    /// The characters of `[:alpha:]` or `[:^alpha:]`, or nil if no such class begins here.
+    private mutating func namedClass() throws(Pattern.Fault) -> [ClosedRange<UInt32>]? {
+        guard text[place...].starts(with: ["[", ":"]) else { return nil }
+        let inner: ArraySlice<Unicode.Scalar> = text[(place + 2)...].prefix { $0 != ":" }
+        guard text[inner.endIndex...].starts(with: [":", "]"]) else { return nil }
+        let isNegated: Bool = inner.first == "^"
+        let name: String = String(String.UnicodeScalarView(inner.dropFirst(isNegated ? 1 : 0)))
+        guard let ranges: [ClosedRange<UInt32>] = Self.named[name] else {
+            throw fault("invalid character class range", "[:\(name):]")
+        }
+        place = inner.endIndex + 2
+        return isNegated ? Self.others(than: ranges) : ranges
+    }
 
     private mutating func characters(from start: Int) throws(Pattern.Fault) -> Pattern.Characters {
         var found = Pattern.Characters(ignoresCase: options.ignoresCase)
@@ -256,15 +301,14 @@ struct PatternParser {
         while isFirst || next != "]" {
             isFirst = false
             guard let scalar = next else { throw fault("missing closing ]", text(from: start)) }
-            let rest = text[place...]
-            if let (name, ranges) = Self.named.first(where: { rest.starts(with: $0.0.unicodeScalars) }) {
-                place += name.unicodeScalars.count
+            if let ranges: [ClosedRange<UInt32>] = try namedClass() {
                 found.ranges += ranges
                 continue
             }
             let begin = place
             place += 1
             let low = scalar == "\\" ? try escaped(from: begin) : literal(scalar)
+            found.categories.formUnion(low.categories)
             guard !low.isInverted else {
                 found.ranges += Self.others(than: low.ranges)
                 continue
