@@ -5,60 +5,12 @@ import NIOPosix
 /// A request over HTTP, whose status says how well its server is: 2xx well, 429 a warning.
 struct HTTPProbe: Sendable {
     private let url: String
-    private var place: Place
+    private var place: CheckURL
     private var method: HTTPMethod
     private var headers: [(String, String)]
     private var body: String
     private let encryption: ProbeEncryption
     private let followsMoves: Bool
-
-    private struct Place: Sendable {
-        let (host, port, path): (String, Int, String)
-        let isEncrypted: Bool
-
-        /// Nil for what is no address.
-        init?(_ url: String) {
-            isEncrypted = url.hasPrefix("https://")
-            guard isEncrypted || url.hasPrefix("http://") else { return nil }
-            let rest = url.dropFirst(isEncrypted ? 8 : 7).prefix { $0 != "#" }
-            let authority = rest.prefix { $0 != "/" && $0 != "?" }
-            let target = String(rest[authority.endIndex...])
-            path = target.hasPrefix("/") ? target : "/" + target
-            let colon = authority.hasSuffix("]") ? nil : authority.lastIndex(of: ":")
-            host = String(
-                (colon.map { authority[..<$0] } ?? authority).drop { $0 == "[" }.prefix { $0 != "]" })
-            guard
-                let port = colon.map({ Int(authority[authority.index(after: $0)...]) })
-                    ?? (isEncrypted ? 443 : 80),
-                (1...65_535).contains(port), !host.isEmpty
-            else { return nil }
-            self.port = port
-        }
-
-        /// The value of the `Host` header.
-        var authority: String {
-            (host.contains(":") ? "[\(host)]" : host) + (port == (isEncrypted ? 443 : 80) ? "" : ":\(port)")
-        }
-
-        /// Resolves the `Location` of a redirect against this URL (RFC 3986, 5.2).
-        func moved(to location: String) -> Place? {
-            let scheme = isEncrypted ? "https:" : "http:"
-            let reference = location.prefix { $0 != "#" }
-            if reference.hasPrefix("//") { return Place(scheme + reference) }
-            let (target, base) = (reference.prefix { $0 != "?" }, path.prefix { $0 != "?" })
-            if target.prefix(while: { $0 != "/" }).contains(":") { return Place(location) }
-            let directory = base.lastIndex(of: "/").map { base[...$0] } ?? "/"
-            let merged = target.isEmpty ? base : target.hasPrefix("/") ? target : directory + target
-            var segments: [Substring] = []
-            let parts = merged.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
-            for part in parts where part != "." {
-                if part == ".." { _ = segments.popLast() } else { segments.append(part) }
-            }
-            if parts.last == "." || parts.last == ".." { segments.append("") }
-            let query = reference[target.endIndex...]
-            return Place("\(scheme)//\(authority)/\(segments.joined(separator: "/"))\(query)")
-        }
-    }
 
     /// What came back, and where it sends its client.
     private struct Answer: Sendable {
@@ -75,11 +27,12 @@ struct HTTPProbe: Sendable {
     private static let mostMoves = 10
 
     init(_ fields: RequestFields) throws(ConsulFault) {
-        url = try fields.text("HTTP") ?? ""
-        guard let place = Place(url) else {
+        let url: String = try fields.text("HTTP") ?? ""
+        guard let place = CheckURL(url) else {
             throw ConsulFault(.badRequest, "Invalid check: HTTP is not a valid URL: \(url)")
         }
         self.place = place
+        self.url = place.redacted
         method = HTTPMethod(rawValue: try fields.text("Method").flatMap { $0.isEmpty ? nil : $0 } ?? "GET")
         body = try fields.text("Body") ?? ""
         encryption = try ProbeEncryption(fields)
@@ -91,6 +44,9 @@ struct HTTPProbe: Sendable {
                     headers.append((member.name, value))
                 }
             }
+        }
+        if let value: String = place.authorization, !headers.contains(where: { $0.0.lowercased() == "authorization" }) {
+            headers.append(("Authorization", value))
         }
         self.headers = headers
     }
@@ -110,7 +66,7 @@ struct HTTPProbe: Sendable {
 
     /// The request that follows a redirect (RFC 9110, 15.4). A header that is dropped stays dropped for the
     /// rest of the chain, so another host cannot direct credentials to a URL of its choice on the first host.
-    private func redirected(to target: Place, keepsMethod: Bool) -> HTTPProbe {
+    private func redirected(to target: CheckURL, keepsMethod: Bool) -> HTTPProbe {
         var next = self
         next.place = target
         var dropped: Set<String> = []
@@ -149,10 +105,14 @@ struct HTTPProbe: Sendable {
                 var fields = HTTPHeaders([
                     ("Host", place.authority),
                     ("User-Agent", "Consul Health Check"),
+                    ("Accept", "text/plain, text/*, */*"),
                     ("Connection", "close"),
                 ])
-                if !body.isEmpty { fields.add(name: "Content-Length", value: "\(body.utf8.count)") }
-                for (name, value) in headers { fields.replaceOrAdd(name: name, value: value) }
+                if !body.isEmpty || [.POST, .PUT, .PATCH].contains(method) {
+                    fields.add(name: "Content-Length", value: "\(body.utf8.count)")
+                }
+                for (name, _) in headers { fields.remove(name: name) }
+                fields.add(contentsOf: headers)
                 let head = HTTPRequestHead(
                     version: .http1_1, method: method, uri: place.path, headers: fields)
                 channel.write(HTTPClientRequestPart.head(head), promise: nil)
@@ -167,7 +127,7 @@ struct HTTPProbe: Sendable {
         return answer.futureResult.always { _ in timer.cancel() }
     }
 
-    /// Reads the status, and of the body as much as is kept.
+    /// Reads the status, and keeps the end of the body.
     private final class AnswerReader: ChannelInboundHandler {
         typealias InboundIn = HTTPClientResponsePart
         private static let mostBytes = 4096
@@ -177,6 +137,7 @@ struct HTTPProbe: Sendable {
         private var status: HTTPResponseStatus?
         private var location: String?
         private var body: [UInt8] = []
+        private var failure: String?
 
         init(_ request: String, _ answer: EventLoopPromise<Answer>) {
             (self.request, self.answer) = (request, answer)
@@ -187,17 +148,20 @@ struct HTTPProbe: Sendable {
             case .head(let head):
                 status = head.status
                 if 300..<400 ~= head.status.code { location = head.headers.first(name: "location") }
-            case .body(let bytes): body += bytes.readableBytesView.prefix(Self.mostBytes - body.count)
+            case .body(let bytes): body = (body + bytes.readableBytesView).suffix(Self.mostBytes)
             case .end: finish()
             }
         }
 
         func channelInactive(context: ChannelHandlerContext) { finish() }
-        func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+        func errorCaught(context: ChannelHandlerContext, error: any Error) {
+            failure = failure ?? Probe.reason(of: error)
+            context.close(promise: nil)
+        }
 
         private func finish() {
             guard let status else {
-                return answer.succeed(.init(result: .init(status: "critical", output: "\(request): EOF")))
+                return answer.succeed(.init(result: .init(status: "critical", output: "\(request): \(failure ?? "EOF")")))
             }
             let word = 200..<300 ~= status.code ? "passing" : status.code == 429 ? "warning" : "critical"
             let text = String(decoding: body, as: UTF8.self)

@@ -65,7 +65,8 @@ struct Probe: Sendable {
         guard let colon = address.lastIndex(of: ":"), let port = Int(address[address.index(after: colon)...]),
             (1...65_535).contains(port)
         else { throw ConsulFault(.badRequest, "Invalid check: \(field) is not a valid address: \(address)") }
-        return (String(address[..<colon].drop { $0 == "[" }.prefix { $0 != "]" }), port)
+        let host: Substring = address[..<colon].drop { $0 == "[" }.prefix { $0 != "]" }
+        return (host.isEmpty ? "127.0.0.1" : String(host), port)
     }
 
     func run(on loop: any EventLoop) -> EventLoopFuture<Result> {

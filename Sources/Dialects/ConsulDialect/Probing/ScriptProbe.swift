@@ -1,22 +1,15 @@
 import CLinux
 import Glibc
 import NIOCore
-import NIOPosix
 
 /// A program, whose exit code says how well something is: 0 well, 1 a warning.
 struct ScriptProbe: Sendable {
     private static let mostBytes = 4096
-    /// Programs may take long, and nobody else waits for them.
-    private static let threads = {
-        let threads = NIOThreadPool(numberOfThreads: 4)
-        threads.start()
-        return threads
-    }()
 
     let arguments: [String]
 
     func run(on loop: any EventLoop, timeout: TimeAmount) -> EventLoopFuture<Probe.Result> {
-        Self.threads.runIfActive(eventLoop: loop) { run(within: timeout) }
+        ScriptThreads.shared.run(on: loop) { run(within: timeout) }
     }
 
     /// Blocks until it has ended, or is ended.
@@ -109,7 +102,7 @@ struct ScriptProbe: Sendable {
             let length = Glibc.read(descriptor, &chunk, chunk.count)
             if length < 0, errno == EINTR { continue }
             guard length > 0 else { return String(decoding: output, as: UTF8.self) }
-            output += chunk[..<length].prefix(Self.mostBytes - output.count)
+            output = (output + chunk[..<length]).suffix(Self.mostBytes)
         }
     }
 
