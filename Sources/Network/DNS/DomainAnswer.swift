@@ -21,6 +21,9 @@ package struct DomainAnswer: Hashable, Sendable {
     package var code = Code.done
     /// Whether who answers has the domain itself.
     package var isAuthoritative = true
+    package var isRecursionAvailable: Bool = false
+    /// Whether the TC flag is set when only some of the records fit.
+    package var marksTruncation: Bool = true
     package var found: [Found] = []
     package var authority: [DomainRecord] = []
     package var additional: [DomainRecord] = []
@@ -49,10 +52,11 @@ package struct DomainAnswer: Hashable, Sendable {
         let kept = found.prefix(count)
         let all = kept.flatMap(\.additional) + additional
         let more = tellsMore ? all : []
-        let isCut = count < found.count || more.count < all.count
+        let isCut = (count < found.count || more.count < all.count) && (marksTruncation || count == 0)
+        let lowFlags: UInt16 = (isRecursionAvailable ? 0x80 : 0) | UInt16(code.rawValue)
         writer.write(
             UInt16(0x8000) | (isAuthoritative ? 0x400 : 0) | (isCut ? 0x200 : 0)
-                | (question.wantsRecursion ? 0x100 : 0) | UInt16(code.rawValue))
+                | (question.wantsRecursion ? 0x100 : 0) | lowFlags)
         for number in [1, kept.count, authority.count, more.count + (question.room == nil ? 0 : 1)] {
             // What has more records than this is too long in any case.
             writer.write(UInt16(clamping: number))
@@ -82,7 +86,7 @@ package struct DomainAnswer: Hashable, Sendable {
 }
 
 /// Writes names once, and refers to them from then on.
-private struct RecordWriter {
+struct RecordWriter {
     var bytes: [UInt8] = []
     private var places: [[String]: Int] = [:]
 
@@ -95,10 +99,10 @@ private struct RecordWriter {
         write(UInt16(truncatingIfNeeded: number))
     }
 
-    mutating func write(_ name: DomainName) {
+    mutating func write(_ name: DomainName, isCompressed: Bool = true) {
         var rest = name.labels[...]
         while let label = rest.first {
-            if let place = places[Array(rest)] { return write(UInt16(0xC000 | place)) }
+            if isCompressed, let place = places[Array(rest)] { return write(UInt16(0xC000 | place)) }
             if bytes.count < 0x4000 { places[Array(rest)] = bytes.count }
             let letters = label.unicodeScalars.map { UInt8(truncatingIfNeeded: $0.value) }.prefix(63)
             bytes.append(UInt8(letters.count))
@@ -133,7 +137,8 @@ private struct RecordWriter {
             } while !rest.isEmpty
         case .service(let priority, let weight, let port, let target):
             for number in [priority, weight, port] { write(number) }
-            write(target)
+            // RFC 2782 forbids compression here.
+            write(target, isCompressed: false)
         }
         let length = UInt16(truncatingIfNeeded: bytes.count - start - 2)
         (bytes[start], bytes[start + 1]) = (UInt8(length >> 8), UInt8(truncatingIfNeeded: length))

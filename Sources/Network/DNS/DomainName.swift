@@ -5,7 +5,19 @@ package struct DomainName: Hashable, Sendable, CustomStringConvertible {
     package init(_ labels: [String]) { self.labels = labels }
 
     /// Written with dots; one at the end changes nothing.
-    package init(_ text: some StringProtocol) { labels = text.split { $0 == "." }.map { String($0) } }
+    package init(_ text: some StringProtocol) {
+        labels = Array(text.utf8).split(separator: UInt8(ascii: ".")).map(Self.label)
+    }
+
+    /// A label holds one Latin-1 character for each byte, so that any name can be sent back as it arrived.
+    static func label(_ bytes: ArraySlice<UInt8>) -> String {
+        String(String.UnicodeScalarView(bytes.map { Unicode.Scalar($0) }))
+    }
+
+    /// The bytes of a label, read as UTF-8.
+    package static func text(of label: String) -> String {
+        String(decoding: label.unicodeScalars.map { UInt8(truncatingIfNeeded: $0.value) }, as: UTF8.self)
+    }
 
     package static func == (a: DomainName, b: DomainName) -> Bool {
         a.labels.count == b.labels.count

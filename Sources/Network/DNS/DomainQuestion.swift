@@ -55,9 +55,7 @@ package struct DomainQuestion: Hashable, Sendable {
             guard count > 0 else { return DomainName(labels) }
             size += count + 1
             guard count < 64, size < 255, place + count <= packet.count else { return nil }
-            // A byte is a letter of Latin-1, so that every name is told again as it came.
-            labels.append(
-                String(String.UnicodeScalarView(packet[place..<place + count].map { Unicode.Scalar($0) })))
+            labels.append(DomainName.label(packet[place..<place + count]))
             place += count
         }
         return nil

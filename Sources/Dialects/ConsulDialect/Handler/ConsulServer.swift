@@ -20,6 +20,7 @@ public struct ConsulSettings: Sendable {
     public var scripts = Scripts.none
     /// Whom to ask for names of other domains, in their order.
     public var nameServers: [SocketAddress] = []
+    package var dns: DNSSettings = DNSSettings()
     /// Whoever writes the log tells them.
     public let logReaders = LogReaders()
     /// Ends the process, as an operator would.

@@ -4,8 +4,8 @@ import Glibc
 import NIOCore
 
 extension ConsulServer {
-    /// What every client has room for in a packet, and how many records it then gets.
-    private static let (usualRoom, usualCount) = (512, 3)
+    /// What every client has room for in a packet.
+    private static let usualRoom: Int = 512
     /// The work that a query may do on the event loop: enough for a service with about 70 instances.
     private static let eventLoopUnits: Int = 512
 
@@ -20,11 +20,15 @@ extension ConsulServer {
             return loop.makeSucceededFuture(DomainAnswer.refusal(error))
         }
         @Sendable func encoded(_ answer: DomainAnswer) -> [UInt8] {
+            var answer: DomainAnswer = answer
+            answer.isRecursionAvailable = !settings.nameServers.isEmpty
+            answer.marksTruncation = settings.dns.marksTruncation
             guard !isWhole else { return answer.encoded(to: question, limit: Int(UInt16.max)) }
+            let count: Int = settings.dns.udpAnswerLimit + answer.found.count { $0.record.type == .alias }
             let room = Int(question.room ?? 0)
             return room > Self.usualRoom
                 ? answer.encoded(to: question, limit: room)
-                : answer.encoded(to: question, limit: Self.usualRoom, mostFound: Self.usualCount)
+                : answer.encoded(to: question, limit: Self.usualRoom, mostFound: count)
         }
         @Sendable func resolve(in view: any OrderedReader, within budget: RequestBudget) throws -> Resolution
         {
@@ -32,8 +36,13 @@ extension ConsulServer {
                 // A DNS query has no token.
                 reader: try SeenCatalog(view, for: "", access, within: budget), index: index, access: access,
                 datacenter: settings.datacenter, own: settings.nodeName,
-                serial: UInt32(truncatingIfNeeded: time(nil)))
+                serial: UInt32(truncatingIfNeeded: time(nil)), settings: settings.dns, domain: settings.dns.domain(for: question.name))
             let answer = try answers.answer(to: question)
+            if !settings.nameServers.isEmpty, let target: DomainName = answer.unresolvedAlias(for: question),
+                settings.dns.isForeign(target)
+            {
+                return .follow(answer, target)
+            }
             // A recursor may know an address that is not in the catalog.
             let isForeign =
                 answer.code == .refused || answer.code == .noSuchName && question.name.isOfAddresses
@@ -44,9 +53,18 @@ extension ConsulServer {
             service.note(failedReading: error)
             return .respond(encoded(DomainAnswer(.failed)))
         }.flatMap { [settings] resolution in
-            if case .respond(let bytes) = resolution { return loop.makeSucceededFuture(bytes) }
-            return NameRelay(servers: settings.nameServers).ask(packet, isWhole: isWhole, on: loop).map {
-                $0 ?? encoded(DomainAnswer(.failed))
+            let recursors: NameRelay = NameRelay(recursors: settings.nameServers, settings.dns)
+            switch resolution {
+            case .respond(let bytes): return loop.makeSucceededFuture(bytes)
+            case .forward:
+                return recursors.ask(packet, isWhole: isWhole, on: loop).map { $0 ?? encoded(DomainAnswer(.failed)) }
+            case .follow(let answer, let target):
+                let lookup: AddressLookup = AddressLookup(target, type: question.type, id: .random(in: 0 ... .max))
+                return recursors.ask(lookup.packet, isWhole: false, on: loop).map { response in
+                    var answer: DomainAnswer = answer
+                    answer.found += AddressLookup.records(in: response ?? []).map { DomainAnswer.Found($0) }
+                    return encoded(answer)
+                }
             }
         }
     }
@@ -55,6 +73,8 @@ extension ConsulServer {
         case respond([UInt8])
         /// The query goes to the recursors.
         case forward
+        /// The response ends with a CNAME whose target the recursors resolve.
+        case follow(DomainAnswer, DomainName)
     }
 
     /// Resolves on the event loop if that is cheap, and otherwise on the pool.

@@ -12,9 +12,30 @@ struct NameAnswers {
     let own: String
     /// Seconds since 1970, by which other name servers see that something has changed.
     let serial: UInt32
+    let settings: DNSSettings
+    /// The domain of the names in the response.
+    let domain: DomainName
 
+    private typealias Query = (name: DomainName, type: RecordType)
+
+    /// CNAMEs in the catalog may form a loop.
+    private static let maxAliasDepth: Int = 3
+
+    /// Follows CNAMEs as far as the catalog knows their targets (RFC 1034, 4.3.2).
     func answer(to question: DomainQuestion) throws -> DomainAnswer {
-        let meaning = NameMeaning(question.name, datacenter: datacenter)
+        var answer: DomainAnswer = try lookUp((question.name, question.type))
+        for _ in 0..<Self.maxAliasDepth {
+            guard let target: DomainName = answer.unresolvedAlias(for: question), !settings.isForeign(target)
+            else { break }
+            let found: [DomainAnswer.Found] = try lookUp((target, question.type)).found
+            if found.isEmpty { break }
+            answer.found += found
+        }
+        return answer
+    }
+
+    private func lookUp(_ question: Query) throws -> DomainAnswer {
+        let meaning = NameMeaning(question.name, datacenter: datacenter, domain: settings.domain(for: question.name))
         if meaning == .foreign {
             var answer = DomainAnswer(.refused)
             answer.isAuthoritative = false
@@ -30,10 +51,10 @@ struct NameAnswers {
             guard let kept = try reader.all.query(named: name) else { return nothing(.noSuchName) }
             let prepared = try PreparedQuery(kept, askedAs: name, within: reader.budget)
             let instances = try prepared.instances(in: try access.reader(for: prepared, of: reader), own: own)
-            return answer(instances, question, seconds: prepared.seconds)
+            return answer(instances, question, seconds: prepared.ttl(default: settings))
         case .address(let bytes):
             var answer = DomainAnswer()
-            answer.found = [.init(DomainRecord(question.name, .address(bytes)))]
+            answer.found = [.init(DomainRecord(question.name, .address(bytes), seconds: settings.nodeTTL))]
             return answer
         case .brokenAddress: return DomainAnswer()
         case .nothing, .owner, .foreign: return nothing(.noSuchName)
@@ -44,10 +65,10 @@ struct NameAnswers {
 
     private var authority: DomainRecord {
         DomainRecord(
-            NameMeaning.domain,
+            domain,
             .authority(
-                server: DomainName("ns.consul"), mailbox: DomainName("hostmaster.consul"), serial: serial,
-                times: [3600, 600, 86400, 0]))
+                server: DomainName(["ns"] + domain.labels), mailbox: DomainName(["hostmaster"] + domain.labels), serial: serial,
+                times: settings.soaTimes), seconds: settings.soaTimes.last ?? 0)
     }
 
     private func nothing(_ code: DomainAnswer.Code) -> DomainAnswer {
@@ -59,7 +80,7 @@ struct NameAnswers {
     private func servers(_ type: RecordType) throws -> DomainAnswer {
         var answer = DomainAnswer()
         let nodes = try reader.all.offers(of: MemberNodes.service).map(\.node)
-        let servers = nodes.map { DomainRecord(NameMeaning.domain, .nameServer(name(of: $0))) }
+        let servers = nodes.map { DomainRecord(domain, .nameServer(name(of: $0))) }
         answer.additional = nodes.compactMap { node in
             Self.address(node.address).map { DomainRecord(name(of: node), .address($0)) }
         }
@@ -73,9 +94,7 @@ struct NameAnswers {
     }
 
     private func name(of node: CatalogNode) -> DomainName {
-        DomainName(
-            node.name.split(separator: ".").map(String.init) + ["node", datacenter]
-                + NameMeaning.domain.labels)
+        DomainName(DomainName(node.name).labels + ["node", datacenter] + domain.labels)
     }
 
     /// Nil where the text is a host's name.
@@ -90,7 +109,7 @@ struct NameAnswers {
 
     // MARK: Nodes
 
-    private func node(_ name: String, _ question: DomainQuestion) throws -> DomainAnswer {
+    private func node(_ name: String, _ question: Query) throws -> DomainAnswer {
         guard let node = try reader.node(name) else { return nothing(.noSuchName) }
         var answer = DomainAnswer()
         let texts = Self.texts(of: node, question.name)
@@ -100,10 +119,10 @@ struct NameAnswers {
         }
         if question.type == .text || question.type == .any {
             answer.found += texts.map { .init($0) }
-        } else {
+        } else if settings.addsNodeMeta {
             answer.additional = texts
         }
-        return answer
+        return answer.withTTL(settings.nodeTTL)
     }
 
     /// What is known of a node: `NAME=VALUE`, and the value alone where the name says that it is a text of this kind.
@@ -127,37 +146,34 @@ struct NameAnswers {
     // MARK: Services
 
     /// Those that are well, in an order by chance, so that clients share them.
-    private func service(_ name: String, _ tag: String?, _ question: DomainQuestion) throws -> DomainAnswer {
+    private func service(_ name: String, _ tag: String?, _ question: Query) throws -> DomainAnswer {
         let found = try reader.instances(of: name).filter { instance in
-            instance.isWell() && tag.map { ConsulCall.has(instance.service, tags: [$0]) } ?? true
+            instance.isWell(onlyPassing: settings.onlyPassing) && tag.map { ConsulCall.has(instance.service, tags: [$0]) } ?? true
         }
-        return answer(found.shuffled(), question, seconds: 0)
+        return answer(found.shuffled(), question, seconds: settings.ttl(ofService: name))
     }
 
-    private func answer(_ instances: [ServiceInstance], _ question: DomainQuestion, seconds: UInt32)
+    private func answer(_ instances: [ServiceInstance], _ question: Query, seconds: UInt32)
         -> DomainAnswer
     {
         guard !instances.isEmpty else { return nothing(.noSuchName) }
         var answer = DomainAnswer()
+        // A response must not repeat a record (RFC 2181, 5).
+        var seen: Set<DomainRecord.Data> = []
         if question.type == .service {
-            answer.found = instances.map { place(of: $0, question.name) }
+            answer.found = instances.map { place(of: $0, question.name) }.filter { seen.insert($0.record.data).inserted }
         } else {
             // Texts are asked for by whoever wants to see anything.
             let type = question.type == .text ? .any : question.type
             let records = instances.compactMap { record(question.name, $0.address, type) }
             // A name may not have addresses and another name.
-            let addresses = records.filter { $0.type != .alias }
+            let addresses = records.filter { $0.type != .alias && seen.insert($0.data).inserted }
+.prefix(settings.addressLimit > 0 ? settings.addressLimit : .max)
             let aliases = records.filter { $0.type == .alias }.prefix(1)
-            answer.found = (addresses.isEmpty ? Array(aliases) : addresses).map { .init($0) }
+            answer.found = (addresses.isEmpty ? aliases : addresses).map { .init($0) }
         }
         guard !answer.found.isEmpty else { return nothing(.done) }
-        answer.found = answer.found.map { found in
-            func lasting(_ record: DomainRecord) -> DomainRecord {
-                DomainRecord(record.name, record.data, seconds: seconds)
-            }
-            return .init(lasting(found.record), additional: found.additional.map(lasting))
-        }
-        return answer
+        return answer.withTTL(seconds)
     }
 
     private func place(of instance: ServiceInstance, _ name: DomainName) -> DomainAnswer.Found {
@@ -165,7 +181,7 @@ struct NameAnswers {
         let target: DomainName
         if let bytes, !instance.service.address.isEmpty {
             let digits = bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-            target = DomainName([digits, "addr", datacenter] + NameMeaning.domain.labels)
+            target = DomainName([digits, "addr", datacenter] + domain.labels)
         } else {
             target = bytes == nil ? DomainName(instance.address) : self.name(of: instance.node)
         }
@@ -175,13 +191,13 @@ struct NameAnswers {
                 priority: 1, weight: UInt16(clamping: instance.weight),
                 port: UInt16(clamping: instance.service.port), target: target))
         let address = bytes.map { [DomainRecord(target, .address($0))] } ?? []
-        return .init(
-            record, additional: address + Self.texts(of: instance.node, self.name(of: instance.node)))
+        let texts: [DomainRecord] = settings.addsNodeMeta ? Self.texts(of: instance.node, self.name(of: instance.node)) : []
+        return .init(record, additional: address + texts)
     }
 
     // MARK: Addresses
 
-    private func owner(of address: [UInt8], _ question: DomainQuestion) throws -> DomainAnswer {
+    private func owner(of address: [UInt8], _ question: Query) throws -> DomainAnswer {
         var answer = DomainAnswer()
         if let node = try index.node(withAddress: address, in: reader) {
             answer.found = [.init(DomainRecord(question.name, .pointer(name(of: node))))]
@@ -190,8 +206,26 @@ struct NameAnswers {
         guard let service = try index.service(withAddress: address, in: reader) else {
             return nothing(.noSuchName)
         }
-        let name = DomainName([service.name, "service", datacenter] + NameMeaning.domain.labels)
+        let name = DomainName(DomainName(service.name).labels + ["service", datacenter] + domain.labels)
         answer.found = [.init(DomainRecord(question.name, .pointer(name)))]
+        return answer
+    }
+}
+
+extension DomainAnswer {
+    /// The target of a final CNAME in the response to an address query, unless it leads back into the response.
+    func unresolvedAlias(for question: DomainQuestion) -> DomainName? {
+        guard [.address, .address6].contains(question.type), case .alias(let target)? = found.last?.record.data
+        else { return nil }
+        return found.contains { $0.record.name == target } ? nil : target
+    }
+
+    fileprivate func withTTL(_ seconds: UInt32) -> DomainAnswer {
+        guard seconds > 0 else { return self }
+        func lasting(_ record: DomainRecord) -> DomainRecord { DomainRecord(record.name, record.data, seconds: seconds) }
+        var answer: DomainAnswer = self
+        answer.found = found.map { Found(lasting($0.record), additional: $0.additional.map(lasting)) }
+        answer.additional = additional.map(lasting)
         return answer
     }
 }

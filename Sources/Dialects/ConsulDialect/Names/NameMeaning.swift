@@ -15,15 +15,13 @@ enum NameMeaning: Equatable {
     /// Somebody else's.
     case foreign
 
-    static let domain = DomainName("consul")
-
     /// - Parameter datacenter: the one that there is; it may stand last.
-    init(_ name: DomainName, datacenter: String) {
+    init(_ name: DomainName, datacenter: String, domain: DomainName = DomainName("consul")) {
         if let address = Self.reversedAddress(name) {
             self = .owner(address)
             return
         }
-        guard var labels = name.labels(before: Self.domain) else {
+        guard var labels = name.labels(before: domain)?.map(DomainName.text(of:)) else {
             self = .foreign
             return
         }

@@ -7,10 +7,30 @@ import NIOPosix
 public struct NameRelay: Sendable {
     /// In the order in which they are asked.
     let servers: [SocketAddress]
+    private var patience: TimeAmount = .seconds(2)
+    private var skipsErrors: Bool = false
 
     public init(servers: [SocketAddress]) { self.servers = servers }
 
-    private static let patience = TimeAmount.seconds(2)
+    /// Also tries the next server after any response other than NOERROR and NXDOMAIN.
+    package init(recursors: [SocketAddress], _ settings: DNSSettings) {
+        servers = recursors
+        patience = settings.recursorTimeout
+        skipsErrors = true
+    }
+
+    /// Parses `IP`, `IPv4:PORT` or `[IPv6]:PORT`.
+    package static func address(_ text: String) -> SocketAddress? {
+        var (host, port): (Substring, Int) = (text[...], 53)
+        if let colon = text.lastIndex(of: ":"), text.hasPrefix("[") || text.firstIndex(of: ":") == colon,
+            text[..<colon].last == "]" || !text.hasPrefix("[")
+        {
+            host = text[..<colon]
+            port = Int(text[text.index(after: colon)...]) ?? 0
+        }
+        let bare: String = String(host.drop { $0 == "[" }.prefix { $0 != "]" })
+        return (1...65_535).contains(port) ? try? SocketAddress(ipAddress: bare, port: port) : nil
+    }
 
     /// What the first that answers says; nil where none does.
     ///
@@ -27,10 +47,10 @@ public struct NameRelay: Sendable {
     ) -> EventLoopFuture<[UInt8]?> {
         guard let server = servers.first else { return loop.makeSucceededFuture(nil) }
         let answer = loop.makePromise(of: [UInt8]?.self)
-        let timer = loop.scheduleTask(in: Self.patience) { answer.succeed(nil) }
+        let timer = loop.scheduleTask(in: patience) { answer.succeed(nil) }
         let opened =
             isWhole
-            ? ClientBootstrap(group: loop).connectTimeout(Self.patience).channelInitializer { channel in
+            ? ClientBootstrap(group: loop).connectTimeout(patience).channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(StreamReader(question, answer))
                 }
@@ -54,8 +74,10 @@ public struct NameRelay: Sendable {
             }
         }
         return answer.futureResult.always { _ in timer.cancel() }.flatMap { found in
-            found == nil
-                ? ask(question, servers.dropFirst(), isWhole, on: loop) : loop.makeSucceededFuture(found)
+            if let found, !skipsErrors || [.done, .noSuchName].contains(DomainAnswer.Code(rawValue: found[3] & 15)) {
+                return loop.makeSucceededFuture(found)
+            }
+            return ask(question, servers.dropFirst(), isWhole, on: loop).map { $0 ?? found }
         }
     }
 

@@ -85,6 +85,13 @@ struct PreparedQuery: Sendable {
 
     var isTemplate: Bool { definition["Template"]?["Type"] == .text(Self.byPrefix) }
 
+    /// The query's own TTL, or else that of its service.
+    func ttl(default settings: DNSSettings) -> UInt32 {
+        guard definition["DNS"]?["TTL"] == .text(""), case .text(let name)? = definition["Service"]?["Service"]
+        else { return seconds }
+        return settings.ttl(ofService: name)
+    }
+
     private static func seconds(_ span: String) -> UInt32 {
         UInt32(clamping: (GoDuration.nanoseconds(span) ?? 0) / 1_000_000_000)
     }

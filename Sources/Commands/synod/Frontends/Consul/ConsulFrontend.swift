@@ -75,16 +75,7 @@ struct ConsulFrontend: Frontend {
 
     /// An address of IPv4 or IPv6, which has brackets where a port follows.
     private static func nameServer(_ text: String) throws(UsageError) -> SocketAddress {
-        var (host, port) = (text[...], 53)
-        if let colon = text.lastIndex(of: ":"), text.hasPrefix("[") || text.firstIndex(of: ":") == colon,
-            text[..<colon].last == "]" || !text.hasPrefix("[")
-        {
-            host = text[..<colon]
-            port = Int(text[text.index(after: colon)...]) ?? 0
-        }
-        let bare = String(host.drop { $0 == "[" }.prefix { $0 != "]" })
-        guard (1...65_535).contains(port), let address = try? SocketAddress(ipAddress: bare, port: port)
-        else {
+        guard let address: SocketAddress = NameRelay.address(text) else {
             throw UsageError(message: "--consul-recursors: expected ADDRESS or ADDRESS:PORT, found \(text)")
         }
         return address
