@@ -10,18 +10,21 @@ enum SnapshotVerbs {
             name: "snapshot save", form: "FILE",
             abstract: "Save a snapshot of the Consul state to a file.",
             details: """
-                The snapshot contains only the data of the Consul API. Synod and HashiCorp's Consul \
-                cannot restore each other's snapshots; use consul copy to move data between them.
+                The snapshot contains only the data of the Consul API. HashiCorp's Consul cannot restore \
+                a snapshot of Synod; use consul copy to move data there.
                 """,
             body: save),
         ConsulVerb(
             name: "snapshot restore", form: "FILE", abstract: "Replace the Consul state with a snapshot.",
-            details: "Changes made through the Consul API since the snapshot was saved are lost."
+            details: """
+                Changes made through the Consul API since the snapshot was saved are lost. The file may \
+                also come from HashiCorp's Consul, and the command then lists what it has skipped.
+                """
         ) {
             line, caller in
             let bytes = try content(line)
-            _ = try caller.ask("snapshot", .PUT, body: bytes, doing: "Error restoring snapshot")
-            writeAll("Restored snapshot\n", to: 1)
+            let reply: ConsulCaller.Reply = try caller.ask("snapshot", .PUT, body: bytes, doing: "Error restoring snapshot")
+            writeAll(reply.text + "Restored snapshot\n", to: 1)
         },
         ConsulVerb(
             name: "snapshot inspect", form: "FILE",

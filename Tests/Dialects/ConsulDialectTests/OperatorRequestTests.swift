@@ -12,11 +12,11 @@ import Testing
         #expect(try world.ask("PUT", "/v1/kv/a", "1").status == 200)
         let rows = try world.service.read { try CatalogReader($0).snapshot() }
         let archive = SnapshotArchive.encoded(rows, index: 7)
-        #expect(try SnapshotArchive.rows(in: archive) == rows)
+        #expect(try SnapshotArchive.contents(of: archive).rows == rows)
         var broken = archive
         broken[broken.count / 2] ^= 1
-        #expect(throws: SnapshotArchive.Fault.self) { try SnapshotArchive.rows(in: broken) }
-        #expect(throws: SnapshotArchive.Fault.self) { try SnapshotArchive.rows(in: []) }
+        #expect(throws: SnapshotArchive.Fault.self) { try SnapshotArchive.contents(of: broken).rows }
+        #expect(throws: SnapshotArchive.Fault.self) { try SnapshotArchive.contents(of: []).rows }
         let refused = try world.ask("PUT", "/v1/snapshot", "x")
         #expect(refused.status == 500 && refused.body.hasPrefix("failed to decompress snapshot"))
     }

@@ -73,7 +73,7 @@ extension CommandEncoder {
         }
     }
 
-    fileprivate mutating func write(row document: CatalogDocument) {
+    mutating func write(row document: CatalogDocument) {
         write(document.created)
         write(document.modified)
         write(document.alias)

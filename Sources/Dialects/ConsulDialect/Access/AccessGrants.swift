@@ -30,8 +30,13 @@ struct AccessGrants {
 
     /// Reads what a client has written, or what is kept. Policies and roles may be named; they are kept by their ids.
     init(_ fields: RequestFields, in reader: CatalogReader) throws {
+        try self.init(identitiesIn: fields)
         policies = try Self.links(fields.value["Policies"], .policy, in: reader)
         roles = try Self.links(fields.value["Roles"], .role, in: reader)
+    }
+
+    /// Reads only the identities and templated policies, which refer to nothing else.
+    init(identitiesIn fields: RequestFields) throws {
         services = try Self.elements(fields.value["ServiceIdentities"]).map { element in
             let name = try element.text("ServiceName") ?? ""
             guard !name.isEmpty else {

@@ -23,6 +23,7 @@ public struct ConsulSettings: Sendable {
     package var dns: DNSSettings = DNSSettings()
     /// Whoever writes the log tells them.
     public let logReaders = LogReaders()
+    package var log: @Sendable (String) -> Void = { _ in }
     /// Ends the process, as an operator would.
     public var stop: @Sendable () -> Void = {}
     /// Serves `PUT /v1/agent/reload`. If nil, that request succeeds without effect.

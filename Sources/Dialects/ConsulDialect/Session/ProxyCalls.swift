@@ -27,7 +27,7 @@ extension ConsulCall {
 
     // MARK: Settings
 
-    private static let kinds = [
+    static let kinds = [
         "service-defaults", "proxy-defaults", "service-router", "service-splitter", "service-resolver",
         "service-intentions", "ingress-gateway", "terminating-gateway", "mesh", "exported-services",
         "api-gateway",
@@ -94,13 +94,17 @@ extension ConsulCall {
         try demand(.write, kind, name)
         guard !name.isEmpty else { throw ConsulFault("Name is required") }
         guard case .members(let given) = fields.value else { return }
+        keep(Self.configEntry(kind, name, given), index: try number("cas"))
+    }
+
+    static func configEntry(_ kind: String, _ name: String, _ given: [JSONValue.Member]) -> CatalogDocument {
         let usual = kind == "service-defaults" ? ["MeshGateway", "Expose", "TransparentProxy"] : []
         let left = ["kind", "name", "createindex", "modifyindex"]
         let members =
             [.init(name: "Kind", value: .text(kind)), .init(name: "Name", value: .text(name))]
             + given.filter { !left.contains($0.name.lowercased()) }
-            + usual.filter { fields.value[$0] == nil }.map { .init(name: $0, value: .object([:])) }
-        keep(Self.newDocument(.proxySetting, "\(kind)/\(name)", .members(members)), index: try number("cas"))
+            + usual.filter { JSONValue.members(given)[$0] == nil }.map { .init(name: $0, value: .object([:])) }
+        return newDocument(.proxySetting, "\(kind)/\(name)", .members(members))
     }
 
     private func showServices(ofGateway gateway: String) throws(ConsulFault) {

@@ -24,16 +24,17 @@ extension ConsulCall {
             }
         }
         let (kept, body) = (NIOLoopBound(self, eventLoop: endpoint.eventLoop), body)
+        let needsTokens: Bool = endpoint.server.access.settings.isOn
         endpoint.server.reads.submit(for: ObjectIdentifier(self)) {
-            let rows = Result { () throws(SnapshotArchive.Fault) in try SnapshotArchive.rows(in: body) }
+            let contents = Result { () throws(SnapshotArchive.Fault) in try SnapshotArchive.contents(of: body, needsTokens: needsTokens) }
             kept.eventLoop.execute {
                 let call = kept.value
                 guard !call.isOver else { return }
-                switch rows {
-                case .success(let rows):
+                switch contents {
+                case .success(let contents):
                     let picture = UniqueID(
                         high: .random(in: 0...UInt64.max), low: .random(in: 0...UInt64.max))
-                    call.send(rows[...], of: picture, from: 0)
+                    call.send(contents.rows[...], of: picture, from: 0, reporting: contents.omissions)
                 case .failure(let fault): call.fail(ConsulFault(fault.text))
                 }
                 call.endpoint.flush()
@@ -41,7 +42,7 @@ extension ConsulCall {
         }
     }
 
-    private func send(_ rows: ArraySlice<SnapshotRow>, of picture: UniqueID, from number: UInt64) {
+    private func send(_ rows: ArraySlice<SnapshotRow>, of picture: UniqueID, from number: UInt64, reporting omissions: [String]) {
         var (end, bytes) = (rows.startIndex, 0)
         while end < rows.endIndex, bytes < Self.mostBytesAtOnce {
             bytes += rows[end].key.count + rows[end].value.count + 16
@@ -56,8 +57,11 @@ extension ConsulCall {
             if case .unreadableSnapshot = outcome {
                 throw ConsulFault("the snapshot contains a row that cannot be decoded; nothing was restored")
             }
-            guard end < rows.endIndex else { return ConsulAnswer() }
-            send(rows[end...], of: picture, from: number + UInt64(part.rows.count))
+            guard end < rows.endIndex else {
+                for line: String in omissions { endpoint.server.settings.log("restored a snapshot of Consul. \(line)") }
+                return ConsulAnswer(body: omissions.isEmpty ? .none : .text(omissions.map { $0 + "\n" }.joined()))
+            }
+            send(rows[end...], of: picture, from: number + UInt64(part.rows.count), reporting: omissions)
             endpoint.flush()
             return nil
         }

@@ -76,14 +76,28 @@ package enum SnapshotArchive {
         }
     }
 
-    static func rows(in archive: [UInt8]) throws(Fault) -> [SnapshotRow] {
-        let content = try verifiedFiles(in: archive)["state.bin"] ?? []
-        guard content.starts(with: mark) else {
-            throw Fault(
-                text:
-                    "cannot restore a snapshot written by Consul; copy its keys and catalog over the HTTP API"
-            )
+    struct Contents: Sendable {
+        var rows: [SnapshotRow]
+        /// One line for each kind of data that a snapshot of HashiCorp's Consul has and the rows lack.
+        var omissions: [String] = []
+    }
+
+    /// Reads a snapshot of Synod or of HashiCorp's Consul.
+    ///
+    /// - Parameter needsTokens: refuses a snapshot of Consul without ACL tokens, which would lock every client out.
+    static func contents(of archive: [UInt8], needsTokens: Bool = false) throws(Fault) -> Contents {
+        let content: [UInt8] = try verifiedFiles(in: archive)["state.bin"] ?? []
+        if content.starts(with: mark) { return Contents(rows: try rows(in: content)) }
+        let imported: ConsulStateImport
+        do { imported = try ConsulStateImport(content) } catch { throw Fault(text: error.text) }
+        do { try CatalogReader.check(imported.rows) } catch { throw Fault(text: "the snapshot cannot be read: \(error)") }
+        guard imported.hasTokens || !needsTokens else {
+            throw Fault(text: "the snapshot has no ACL tokens, so it would lock all clients out; restore it with ACLs disabled")
         }
+        return Contents(rows: imported.rows, omissions: imported.skipped.map { "Skipped \($0.key): \($0.value)" }.sorted())
+    }
+
+    private static func rows(in content: [UInt8]) throws(Fault) -> [SnapshotRow] {
         var (rows, rest): ([SnapshotRow], ArraySlice<UInt8>) = ([], content.dropFirst(mark.count))
         func part() throws(Fault) -> [UInt8] {
             let count = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }

@@ -125,6 +125,7 @@ struct ConsulFrontend: Frontend {
 
     mutating func logEvents(to info: @escaping @Sendable (String) -> Void) {
         self.info = info
+        server.log = info
         server.reload = { [reloader] completion in
             if let reloader { return reloader.reload(completion: completion) }
             info("reloaded nothing, because the server was not started from Consul's configuration files")

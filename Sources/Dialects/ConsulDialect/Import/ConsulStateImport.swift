@@ -1,0 +1,110 @@
+import Coordination
+
+/// Converts the `state.bin` of a snapshot from HashiCorp's Consul into rows for a restore.
+///
+/// The file is a MessagePack header followed by records. A record is a type byte and one MessagePack value, whose fields have
+/// the names of the HTTP API.
+struct ConsulStateImport {
+    private enum RecordType: UInt8 {
+        case registration = 0, key = 2, session = 3, legacyToken = 4, tombstone = 5, coordinates = 6, query = 7
+        case autopilot = 9, bootstrap = 11, intention = 12, caRoot = 13, caProvider = 14, caConfiguration = 15
+        case index = 16, token = 17, policy = 19, configEntry = 22, role = 23, bindingRule = 25, authMethod = 27
+        case chunks = 29, federationState = 30, systemMetadata = 31
+    }
+
+    private static let maxRecords: Int = 4_000_000
+    /// A node that ran an agent turns critical after this time, unless an agent sends heartbeats for it by then.
+    private static let agentGraceMinutes: UInt64 = 10
+
+    var rows: [SnapshotRow] = []
+    /// The number of records that have no counterpart in Synod, by their description.
+    private(set) var skipped: [String: Int] = [:]
+    var hasTokens: Bool = false
+
+    init(_ state: [UInt8]) throws(ConsulFault) {
+        var reader: MessagePackReader = MessagePackReader(state)
+        guard (try? reader.nextValue())?["LastIndex"] != nil else {
+            throw ConsulFault("the snapshot was written by neither Consul nor Synod")
+        }
+        var number: Int = 0
+        while let type: UInt8 = reader.nextByte() {
+            number += 1
+            guard number <= Self.maxRecords else { throw ConsulFault("the snapshot has more than \(Self.maxRecords) records") }
+            do { try add(type, reader.nextValue()) } catch {
+                throw ConsulFault("cannot restore record \(number) of the snapshot: \(error.text)")
+            }
+        }
+        // Otherwise anyone could bootstrap the ACL system again.
+        if hasTokens { rows.append(SnapshotRow(CatalogDocument(.setting, AccessDesk.beginning, text: ""))) }
+    }
+
+    mutating func skip(_ description: String) { skipped[description, default: 0] += 1 }
+
+    private mutating func add(_ type: UInt8, _ record: JSONValue) throws(ConsulFault) {
+        var fields: RequestFields { RequestFields(record.withBytesAsText) }
+        switch RecordType(rawValue: type) {
+        case .key: try addKey(record)
+        case .registration: try addRegistration(fields)
+        case .query: try addQuery(fields)
+        case .token: try addToken(record)
+        case .policy: try addPolicy(fields)
+        case .role: try addRole(fields)
+        case .authMethod: addAuthMethod(fields)
+        case .bindingRule: try addBindingRule(fields)
+        case .configEntry: try addConfigEntry(record)
+        case .session: skip("sessions, whose locks are released")
+        case .legacyToken: skip("legacy ACL tokens")
+        case .intention: skip("intentions")
+        case .caRoot, .caProvider, .caConfiguration: skip("records of the service mesh's CA")
+        case .coordinates: skip("network coordinates")
+        case .autopilot: skip("Autopilot configurations")
+        // These hold only Consul's own bookkeeping.
+        case .tombstone, .bootstrap, .index, .chunks, .federationState, .systemMetadata: break
+        case nil: skip("records of type \(type)")
+        }
+    }
+
+    private mutating func addKey(_ record: JSONValue) throws(ConsulFault) {
+        func unsigned(_ name: String) throws(ConsulFault) -> UInt64 {
+            guard case .number(let text) = record[name] ?? .number(0), let number: UInt64 = UInt64(text) else {
+                throw ConsulFault("\(name) is not an unsigned integer")
+            }
+            return number
+        }
+        guard let key: [UInt8] = record["Key"]?.rawBytes, !key.isEmpty else { throw ConsulFault("the key is empty") }
+        rows.append(
+            SnapshotRow(
+                key: key, value: record["Value"]?.rawBytes ?? [], flags: try unsigned("Flags"),
+                lockIndex: try unsigned("LockIndex")))
+    }
+
+    /// Consul writes one record for a node, and then repeats the node with each of its services and checks.
+    private mutating func addRegistration(_ fields: RequestFields) throws(ConsulFault) {
+        guard try fields.text("PeerName") ?? "" == "" else { return skip("catalog entries of peered clusters") }
+        let node: CatalogNode = try fields.node(meta: "NodeMeta")
+        guard !node.name.isEmpty else { throw ConsulFault("the node has no name") }
+        if let record: JSONValue = fields.all("Check").first {
+            var check: CatalogCheck = try RequestFields(Self.inAPIForm("Definition", of: record)).check()
+            if check.id == MemberNodes.check { check.span = Self.agentGraceMinutes * 60_000 }
+            rows.append(SnapshotRow(check, on: node.name))
+        } else if let record: JSONValue = fields.all("Service").first {
+            let service: CatalogService = try RequestFields(Self.inAPIForm("Proxy", of: record)).service()
+            guard service.id != MemberNodes.service else { return skip("instances of the consul service") }
+            rows.append(SnapshotRow(service, on: node.name))
+        } else {
+            rows.append(SnapshotRow(node))
+        }
+    }
+
+    private mutating func addQuery(_ fields: RequestFields) throws(ConsulFault) {
+        guard try fields.text("Session") ?? "" == "" else { return skip("prepared queries that belong to a session") }
+        guard let id: UniqueID = UniqueID(try fields.text("ID") ?? "") else {
+            throw ConsulFault("the prepared query has no valid ID")
+        }
+        let prepared: PreparedQuery = try PreparedQuery(fields)
+        var query: CatalogQuery = CatalogQuery(id: id)
+        (query.name, query.isTemplate) = (try fields.text("Name") ?? "", prepared.isTemplate)
+        query.definition = String(decoding: prepared.kept.encoded(), as: UTF8.self)
+        rows.append(SnapshotRow(query))
+    }
+}
