@@ -14,6 +14,7 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var members = MemberNodes()
     private var nextLookAtMembers = Instant.zero
     private var hasMembers = false
+    private var nextNodeSync: Instant = Instant.zero
     /// Of the members, as they were at an index of the catalog's.
     private var memberNodes: (index: Int64, nodes: [(node: CatalogNode, status: String?)])?
     private var nextIndexUpdate: Instant = Instant.zero
@@ -124,8 +125,29 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
         if let command = clock.onLook(look, at: now) { shell.submit(.command(command.command)) }
         if look != nil, now >= nextLookAtMembers { lookAfterMembers(at: now) }
         if now >= nextIndexUpdate { updateIndex(at: now) }
+        if now >= nextNodeSync, status.leaderID != 0 { syncOwnNode(status, at: now) }
         if runsChecks { lookAfterChecks(at: now) }
         shell.flushAfterTurn()
+    }
+
+    /// Restores the configured address and metadata, which the leader overwrites when this member's health changes.
+    private func syncOwnNode(_ status: ServiceStatus, at now: Instant) {
+        nextNodeSync = now + .seconds(1)
+        guard server.settings.node != nil,
+            let member: ServiceMember = status.members.first(where: { $0.id == status.memberID }),
+            let known: CatalogNode = try? service.read({ try CatalogReader($0).node(member.name) })
+        else { return }
+        let wanted: CatalogNode = registration(of: member).node
+        guard known.id == wanted.id, !known.says(theSameAs: wanted) else { return }
+        shell.submit(.command(CatalogCommand.register(CatalogRegistration(wanted)).command))
+    }
+
+    private func registration(of member: ServiceMember) -> CatalogRegistration {
+        var registration: CatalogRegistration = MemberNodes.registration(of: member, isThere: true)
+        if member.name == server.settings.nodeName, let own: NodeSettings = server.settings.node {
+            registration.node = own.applied(to: registration.node)
+        }
+        return registration
     }
 
     /// Runs the checks of this node.
@@ -193,7 +215,7 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
             return try members.filter { try reader.node($0.name) == nil }
         }
         hasMembers = missing?.isEmpty == true && !members.isEmpty
-        return (missing ?? []).map { MemberNodes.registration(of: $0, isThere: true) }
+        return (missing ?? []).map(registration(of:))
     }
 
     /// Keeps an index that is in use close to the store, so that a request has few changes left to apply.

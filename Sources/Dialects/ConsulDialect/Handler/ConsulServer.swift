@@ -20,6 +20,10 @@ public struct ConsulSettings: Sendable {
     public var scripts = Scripts.none
     /// Whom to ask for names of other domains, in their order.
     public var nameServers: [SocketAddress] = []
+    /// For `agent/self`. A listener that is off has -1.
+    package var ports: (http: Int, https: Int, dns: Int) = (-1, -1, -1)
+    /// If set, this member keeps its own node in line with it.
+    package var node: NodeSettings?
     package var dns: DNSSettings = DNSSettings()
     /// Whoever writes the log tells them.
     public let logReaders = LogReaders()
@@ -51,6 +55,7 @@ public final class ConsulServer: Sendable {
     /// A pool of its own, so that finished responses do not wait in memory behind all queued reads.
     private let compression: ReadPool
     let pool: RequestPool
+    let writeLatencies: WriteLatencies = WriteLatencies()
     let index: CatalogIndex = CatalogIndex()
     /// The bytes that all snapshot uploads in progress have reserved.
     let snapshotUploadBytes: Mutex<Int> = Mutex(0)

@@ -99,6 +99,22 @@ extension ConsulCall {
         ])
     }
 
+    /// The settings that Nomad and `consul debug` read. A server does not know the ports of a client agent.
+    private var debugConfig: JSONValue {
+        let settings: ConsulSettings = endpoint.server.settings
+        let common: KeyValuePairs<String, JSONValue> = [
+            "NodeName": .text(nodeName), "Datacenter": .text(datacenter), "ServerMode": .flag(agent == nil),
+            "ACLsEnabled": .flag(settings.access.isOn), "ACLDefaultPolicy": .text(settings.access.policy),
+            "DNSDomain": .text(settings.dns.domainText), "ConnectEnabled": .flag(false), "EnableDebug": .flag(false),
+            "GRPCPort": .number(-1),
+        ]
+        let ports: KeyValuePairs<String, JSONValue> = [
+            "HTTPPort": .number(settings.ports.http), "HTTPSPort": .number(settings.ports.https),
+            "DNSPort": .number(settings.ports.dns),
+        ]
+        return .members((Array(common) + (agent == nil ? Array(ports) : [])).map { .init(name: $0.key, value: $0.value) })
+    }
+
     func aboutAgent(_ reader: SeenCatalog) throws -> ConsulAnswer {
         let status = endpoint.service.status
         let own = try status.members.first { $0.id == status.memberID }.map { try member($0, "", in: reader) }
@@ -110,7 +126,7 @@ extension ConsulCall {
                     "NodeName": .text(nodeName), "NodeID": .text(try reader.all.node(nodeName)?.id ?? ""),
                     "Revision": .text(""), "Server": .flag(agent == nil),
                     "Version": .text(ConsulServer.version),
-                ]), "DebugConfig": .object([:]),
+                ]), "DebugConfig": debugConfig,
                 "Coord": Self.coordinate,
                 "Member": try agent.map { agentMember(try reader.all.node($0), nil) } ?? own ?? .null,
                 "Stats": .object([
@@ -118,7 +134,7 @@ extension ConsulCall {
                         "leader": .text("\(isLeader)"), "leader_addr": .text(endpoint.leaderAddress),
                         "server": .text("true"),
                     ])
-                ]), "Meta": .object(["consul-network-segment": .text("")]), "xDS": .null,
+                ]), "Meta": .pairs(try reader.all.node(nodeName)?.meta ?? NodeSettings.builtInMeta), "xDS": .null,
             ]))
     }
 }

@@ -74,6 +74,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     /// The index that was found first, where the answer has waited.
     private var firstIndex: Int64?
     private var hasWaited = false
+    private var submittedAt: NIODeadline?
     /// The key of a `/v1/kv/` request, if it is not valid UTF-8.
     var binaryKey: [UInt8]?
     /// Set while a handler runs. Only the thread that runs the handler uses it.
@@ -165,7 +166,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
                 throw ConsulFault(
                     .badRequest, "The request has more than \(Self.maxQueryParameters) query parameters.")
             }
-            for name in ["ns", "partition"] where query.contains(name) {
+            for name in ["ns", "partition"] where query.values(name).contains(where: { !$0.isEmpty }) {
                 let thing = name == "ns" ? "Namespaces are" : "Partitions are"
                 throw ConsulFault(
                     .badRequest,
@@ -405,6 +406,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
         let request = ServiceRequest.command(command.command)
         perform { [self] in
             if !isOver { onOutcome = relinkingChecks(after: command, then: body) }
+            if tag != Self.readTag { submittedAt = .now() }
             endpoint.submit(request, for: self, tag: tag)
         }
     }
@@ -420,6 +422,9 @@ final class ConsulCall: ServiceCaller, TurnReader {
     var isOver: Bool { connection == nil }
 
     func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
+        if let start: NIODeadline = submittedAt.take() {
+            endpoint.server.writeLatencies.record(.now() - start, isKey: path.hasPrefix("/v1/kv/"))
+        }
         switch answer {
         case .success(.ready): endpoint.awaitView(self)
         case .success(.outcome(.refused(let refusal, _) as CatalogOutcome, _)): fail(ConsulFault(refusal))

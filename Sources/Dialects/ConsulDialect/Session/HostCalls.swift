@@ -56,8 +56,10 @@ extension ConsulCall {
 
     func showMetrics() throws(ConsulFault) {
         let totals: IndexContents.Totals = try now { try endpoint.server.index.totals(in: $0) }
+        let autopilot: AutopilotReport = try now { try AutopilotReport(endpoint.service.status, in: $0.all) }
         let readings =
-            AgentMetrics.readings(of: endpoint.service, totals: totals)
+            AgentMetrics.readings(of: endpoint.service, totals: totals, autopilot: autopilot)
+ + endpoint.server.writeLatencies.readings
             + AgentMetrics.readings(of: endpoint.server.pool.counters)
         guard query.values("format").first == "prometheus" else {
             return respond(.json(AgentMetrics.json(readings)))
@@ -97,12 +99,13 @@ enum AgentMetrics {
         ]
     }
 
-    static func readings(of service: any CoordinationService, totals: IndexContents.Totals) -> [Reading] {
+    static func readings(of service: any CoordinationService, totals: IndexContents.Totals, autopilot: AutopilotReport) -> [Reading] {
         let status = service.status
         let leads = status.leaderID != 0 && status.leaderID == status.memberID
         var readings = [
             Reading(name: "consul.server.isLeader", value: .gauge(leads ? 1 : 0)),
-            Reading(name: "consul.autopilot.healthy", value: .gauge(status.leaderID == 0 ? 0 : 1)),
+            Reading(name: "consul.autopilot.healthy", value: .gauge(autopilot.isHealthy ? 1 : 0)),
+            Reading(name: "consul.autopilot.failure_tolerance", value: .gauge(Double(autopilot.failureTolerance))),
             Reading(name: "consul.members.servers", value: .gauge(Double(status.members.count))),
             Reading(name: "consul.raft.last_index", value: .gauge(Double(status.chosenSlot))),
             Reading(name: "consul.raft.applied_index", value: .gauge(Double(status.appliedSlot))),

@@ -11,9 +11,12 @@ extension ConsulCall {
         case .peer: try removePeer()
         case .transfer: try transferLeader()
         case .autopilot: try answerAutopilot()
-        case .autopilotHealth:
+        case .autopilotHealth, .autopilotState:
             try rights().demand(.read, .operators)
-            showHealthOfServers()
+            inspect { [self] reader in
+                let report: AutopilotReport = try AutopilotReport(endpoint.service.status, in: reader.all)
+                return route == .autopilotState ? report.state : report.health
+            }
         case .keyring:
             try rights().demand(method == .GET ? .read : .write, .keyring)
             throw noKeyring()
@@ -24,6 +27,7 @@ extension ConsulCall {
         case .distances, .distancesOfNodes, .distance, .updateDistance: try answerDistances(route)
         case .servicesOverview: try showServicesOverview()
         case .nodesOverview: try showNodesOverview()
+        case .nodeOverview(let name): try showNodeOverview(name)
         default: try answerProxies(route)
         }
     }
@@ -143,44 +147,6 @@ extension ConsulCall {
             .json(.flag(false))
         } _: { _, _ in
             .json(.flag(true))
-        }
-    }
-
-    private func showHealthOfServers() {
-        inspect { [self] reader in
-            let status = endpoint.service.status
-            let reached = status.reachedMembers + [status.memberID]
-            let leads = status.leaderID == status.memberID
-            let servers = try status.members.map { member in
-                let (id, address) = try server(member, reader)
-                let check = try reader.all.registeredCheck(MemberNodes.check, on: member.name)
-                // The catalog learns of a failure only after several seconds, and only while there is a leader.
-                let isReached: Bool = reached.contains(member.id) || !leads && member.isLearner
-                let isAlive: Bool = isReached && (leads || check?.status != CatalogCheck.critical)
-                let isWell: Bool = isAlive && !status.membersWithoutVote.contains(member.id)
-                return (
-                    isWell,
-                    JSONValue.object([
-                        "ID": .text(id), "Name": .text(member.name), "Address": .text(address),
-                        "SerfStatus": .text(isAlive ? "alive" : "failed"),
-                        "Version": .text(ConsulServer.version),
-                        "Leader": .flag(member.id == status.leaderID), "LastContact": .text("0s"),
-                        "LastTerm": .number(2), "LastIndex": .number(status.revision),
-                        "Healthy": .flag(isWell), "Voter": .flag(status.hasVote(member)),
-                        "StableSince": .text(Timestamp.text(Timestamp.now)),
-                    ])
-                )
-            }
-            let well = servers.filter(\.0).count
-            let isWell = well == servers.count && status.leaderID != 0
-            var answer = ConsulAnswer.json(
-                .object([
-                    "Healthy": .flag(isWell),
-                    "FailureTolerance": .number(QuorumHealth(status).failureTolerance),
-                    "Servers": .list(servers.map(\.1)),
-                ]))
-            answer.status = isWell ? .ok : .tooManyRequests
-            return answer
         }
     }
 

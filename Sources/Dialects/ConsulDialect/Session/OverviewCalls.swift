@@ -35,7 +35,26 @@ extension ConsulCall {
 
     func showNodesOverview() throws(ConsulFault) {
         try find { reader, _ in
-            let found = try reader.nodes().map { node in
+            let found: [JSONValue] = try reader.nodes().map { try Self.overview(of: $0, in: reader) }
+            let index = max(
+                try reader.all.nodesIndex(), try reader.all.servicesIndex(), try reader.all.checksIndex())
+            return Finding(
+                answer: .json(.list(found)), index: index, changed: index,
+                watched: CatalogKind.node.range(of: []))
+        }
+    }
+
+    func showNodeOverview(_ name: String) throws(ConsulFault) {
+        try find { reader, _ in
+            let found: JSONValue? = try reader.node(name).map { try Self.overview(of: $0, in: reader) }
+            let index: Int64 = try reader.all.index(of: .node, name)
+            return Finding(
+                answer: found.map(ConsulAnswer.json) ?? .nothingThere, index: index > 0 ? index : try reader.all.nodesIndex(),
+                changed: index, watched: CatalogKind.node.place(name))
+        }
+    }
+
+    private static func overview(of node: CatalogNode, in reader: SeenCatalog) throws -> JSONValue {
                 let services = try reader.services(of: node.name)
                 let checks = try reader.checks(of: node.name).map { check, service in
                     JSONValue.check(
@@ -50,13 +69,6 @@ extension ConsulCall {
                     "Checks": .list(checks),
                 ])
             }
-            let index = max(
-                try reader.all.nodesIndex(), try reader.all.servicesIndex(), try reader.all.checksIndex())
-            return Finding(
-                answer: .json(.list(found)), index: index, changed: index,
-                watched: CatalogKind.node.range(of: []))
-        }
-    }
 
     /// Here one that has none has null.
     private static func withoutTags(_ service: CatalogService) -> CatalogService {

@@ -1,13 +1,14 @@
 /// What operators ask of the cluster, and what only proxies need.
 enum OperatorRoute: Equatable {
     case configuration, peer, transfer
-    case autopilot, autopilotHealth
+    case autopilot, autopilotHealth, autopilotState
     case keyring, usage
     case snapshot
     /// How far servers and nodes are from each other.
     case distances, distancesOfNodes, updateDistance
     case distance(String)
     case servicesOverview, nodesOverview
+    case nodeOverview(String)
     /// What proxies are to do: all of a kind, one, or a new one.
     case proxySettings(String)
     case proxySetting(String, String)
@@ -22,6 +23,7 @@ enum OperatorRoute: Equatable {
         "operator/raft/configuration": .configuration, "operator/raft/peer": .peer,
         "operator/raft/transfer-leader": .transfer, "operator/autopilot/configuration": .autopilot,
         "operator/autopilot/health": .autopilotHealth, "operator/keyring": .keyring,
+        "operator/autopilot/state": .autopilotState,
         "operator/usage": .usage, "snapshot": .snapshot, "coordinate/datacenters": .distances,
         "coordinate/nodes": .distancesOfNodes, "coordinate/update": .updateDistance,
         "internal/ui/services": .servicesOverview, "internal/ui/nodes": .nodesOverview,
@@ -40,7 +42,7 @@ enum OperatorRoute: Equatable {
         let named: [(String, (String) -> OperatorRoute)] = [
             ("coordinate/node/", OperatorRoute.distance), ("connect/intentions/", OperatorRoute.intention),
             ("catalog/gateway-services/", OperatorRoute.gatewayServices),
-            ("discovery-chain/", OperatorRoute.chain),
+            ("discovery-chain/", OperatorRoute.chain), ("internal/ui/node/", OperatorRoute.nodeOverview),
             (
                 "config/",
                 { rest in

@@ -98,7 +98,10 @@ struct ConsulListener: FrontDoor {
     var waitsForCluster: Bool { true }
 
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws {
-        let server = ConsulServer(service: service, settings: settings.server)
+        func port(_ addresses: [SocketAddress]?) -> Int { addresses?.first?.port ?? -1 }
+        var configured: ConsulSettings = settings.server
+        configured.ports = (port(clients?.localAddresses), port(secureClients?.localAddresses), port(names?.localAddresses))
+        let server = ConsulServer(service: service, settings: configured)
         slot.open(server)
         // Sessions and TTL checks must expire under any leader, also one without a listener.
         server.tellTime(on: loop, runsChecks: clients != nil || secureClients != nil || names != nil)
