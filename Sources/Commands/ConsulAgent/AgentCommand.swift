@@ -72,7 +72,8 @@ package enum AgentCommand {
         signal(SIGPIPE, SIG_IGN)
         var plan = plan
         if plan.address.isEmpty { plan.address = ownAddress(towards: plan.servers[0].url) ?? "127.0.0.1" }
-        let notice: @Sendable (String) -> Void = { writeAll("synod agent: \($0)\n", to: 2) }
+        let notice: @Sendable (String) -> Void = try AgentFiles.logger(file: plan.logFile)
+        for line: String in plan.notices { notice(line) }
         let loops = MultiThreadedEventLoopGroup.singleton
         reloader?.log(info: notice, warning: notice)
         let reload: ReloadHandler = { completion in
@@ -80,7 +81,7 @@ package enum AgentCommand {
             notice("reloaded nothing, because the agent has no configuration files")
             completion(nil)
         }
-        let (choice, marks) = (ServerChoice(plan.servers), marks(of: plan, reload: reload))
+        let (choice, marks) = (ServerChoice(plan.servers, node: plan.node), marks(of: plan, reload: reload))
         let listening = plan
         let doors = try loops.any().makeFutureWithTask {
             // Each client has a connection to a server too.
@@ -108,7 +109,7 @@ package enum AgentCommand {
             reloader.register(through: api) { attempt.succeed() }
             try? attempt.futureResult.wait()
         }
-        node.begin()
+        node.begin(choosingFrom: choice)
         let servers: String = plan.servers.map(\.url.text).joined(separator: ", ")
         print("Serving the Consul API on \(address), forwarding to \(servers)")
         fflush(nil)
@@ -118,6 +119,7 @@ package enum AgentCommand {
         }
         signal(SIGHUP, SIG_IGN)
         signals.release()
+        Supervisor.tell(.stopping)
         node.leave()
         try loops.any().makeFutureWithTask {
             await doors.names?.close()
@@ -144,12 +146,15 @@ package enum AgentCommand {
                 try plan.restrictions.apply(to: $0, before: relay, exemption: ownRequestHeader)
             }
             guard !plan.names.isEmpty else { return (clients, nil) }
-            let servers = plan.servers.compactMap { server in
+            let servers: [SocketAddress?] = plan.servers.map { server in
                 try? SocketAddress.makeAddressResolvingHost(server.url.host, port: Int(plan.namesPort))
             }
-            let relay = NameRelay(servers: servers)
             let names = try await NameListener.listen(on: try plan.names.map { try $0.address }, loops) {
-                relay.ask($0, isWhole: $2, on: $1)
+                let relay: NameRelay =
+                    !plan.recursors.isEmpty && plan.dns.isForeign(query: $0)
+                    ? NameRelay(recursors: plan.recursors, plan.dns)
+                    : NameRelay(servers: choice.order.compactMap { place in servers[place] })
+                return relay.ask($0, isWhole: $2, on: $1)
             }
             try await names.open()
             return (clients, names)

@@ -58,6 +58,7 @@ package struct AgentConfiguration: Sendable {
             }
         }
         documents += texts + own
+        documents += try expandedTemplates()
     }
 
     private static func document(
@@ -96,7 +97,11 @@ package struct AgentConfiguration: Sendable {
             let parts = text.split(separator: ":", maxSplits: 1).map(String.init)
             value = .members([.init(name: parts.first ?? "", value: .text(parts.count > 1 ? parts[1] : ""))])
         }
-        return flag.key.split(separator: ".").reversed().reduce(value) { inner, name in
+        return document(setting: flag.key, to: value)
+    }
+
+    static func document(setting key: String, to value: JSONValue) -> JSONValue {
+        key.split(separator: ".").reversed().reduce(value) { inner, name in
             .members([.init(name: String(name), value: inner)])
         }
     }

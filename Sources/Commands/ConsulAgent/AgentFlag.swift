@@ -12,6 +12,8 @@ struct AgentFlag {
 
     static let all: [AgentFlag] = [
         .init("advertise", "advertise_addr"), .init("advertise-wan", "advertise_addr_wan"),
+        .init("alt-domain", "alt_domain"), .init("join-wan", "start_join_wan", .list),
+        .init("retry-join-wan", "retry_join_wan", .list), .init("ui-dir", "ui_dir"),
         .init("bind", "bind_addr"), .init("bootstrap", "bootstrap", .flag),
         .init("bootstrap-expect", "bootstrap_expect", .number), .init("client", "client_addr"),
         .init("data-dir", "data_dir"), .init("datacenter", "datacenter"), .init("dev", "dev", .flag),

@@ -66,7 +66,12 @@ package enum AgentHelp {
         Start a development server. Without -data-dir, its data is deleted when it exits.
         """,
         "dns-port": "Port of the DNS listener, or -1 to disable it. Default: 8600.",
-        "domain": "DNS domain of a server. Only consul is supported.",
+        "domain": "DNS domain. Use the same on all agents. Default: consul.",
+        "alt-domain": "Second DNS domain with the same records.",
+        "log-file": "File to which the log is also appended, or a directory if it ends with a slash.",
+        "log-json": "Write a server's log as JSON.",
+        "node-meta": "Metadata of this node, as KEY:VALUE. Can be repeated.",
+        "pid-file": "File that holds the process ID while the agent runs.",
         "enable-local-script-checks": "Allow script checks that are defined in configuration files.",
         "enable-script-checks": """
         Allow all script checks. Every client that may register a check can then run commands \
@@ -88,7 +93,7 @@ package enum AgentHelp {
         name comes from its entry there.
         """,
         "recursor": """
-        DNS server to which a server forwards queries for other domains. Can be repeated.
+        DNS server to which the agent forwards queries for other domains. Can be repeated.
         """,
         "retry-join": """
         Address or DNS name of a server. Can be repeated. A server needs -advertise or -bind \

@@ -13,6 +13,9 @@ final class AgentNode: Sendable {
     private static let secondsBetweenSigns: Int64 = 3
 
     let plan: AgentPlan
+    private let claim: NodeClaim
+    /// When a server last acknowledged a heartbeat.
+    private let lastHeartbeat: Mutex<NIODeadline> = Mutex(.now())
     private let caller: ConsulCaller
     /// Registers the services and checks of the configuration, and returns after the first attempt.
     private let registerServices: @Sendable () -> Void
@@ -26,6 +29,7 @@ final class AgentNode: Sendable {
     ) {
         (self.plan, self.caller, self.notice) = (plan, caller, notice)
         self.registerServices = registerServices
+        claim = marks.claim
         let threads = threads
         runner = CheckRunner(on: MultiThreadedEventLoopGroup.singleton.next(), programs: marks.programs) {
             finding in
@@ -34,7 +38,8 @@ final class AgentNode: Sendable {
         }
     }
 
-    func begin() {
+    func begin(choosingFrom choice: ServerChoice) {
+        if choice.servers.count > 1 { failOverWhenOverdue(choice) }
         threads.start()
         threads.submit { _ in self.stay() }
         threads.submit { _ in self.followChecks() }
@@ -48,6 +53,19 @@ final class AgentNode: Sendable {
 
     // MARK: The node
 
+    /// A frozen server still accepts connections, so only an overdue heartbeat shows that it has failed.
+    private func failOverWhenOverdue(_ choice: ServerChoice) {
+        let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
+        let overdue: TimeAmount = .seconds(Self.secondsBetweenSigns) + .milliseconds(500)
+        loop.scheduleRepeatedAsyncTask(initialDelay: overdue, delay: .milliseconds(500)) { [self] _ in
+            guard lastHeartbeat.withLock({ $0 }) + overdue < .now() else { return loop.makeSucceededVoidFuture() }
+            return choice.failOver(on: loop).map { [notice] server in
+                guard let server else { return }
+                notice("switched to \(server.url.text), because the previous server is silent or has no leader")
+            }
+        }
+    }
+
     private func stay() {
         var (isThere, complaint) = (false, "")
         while true {
@@ -59,9 +77,11 @@ final class AgentNode: Sendable {
                 } else {
                     try register()
                     isThere = true
+                    Supervisor.tell(.ready)
                     notice("registered this machine as node \(plan.node)")
                 }
                 complaint = ""
+                lastHeartbeat.withLock { $0 = .now() }
             } catch {
                 // It may have been removed, or be another cluster's now.
                 isThere = false
@@ -71,16 +91,34 @@ final class AgentNode: Sendable {
                 }
                 complaint = reason
             }
-            ConsulCaller.pause(seconds: Self.secondsBetweenSigns)
+            ConsulCaller.pause(seconds: isThere ? Self.secondsBetweenSigns : 1)
         }
     }
 
+    /// Throws if the node's heartbeats come from another address. A failed node's name is free again.
+    private func claimName() throws {
+        let name: String = ConsulCaller.escaped(plan.node, keeping: "")
+        let owner: String = try caller.json("catalog/node/\(name)")["Node"]?.string("Address") ?? ""
+        let isTaken: Bool =
+            try !owner.isEmpty && owner != plan.address
+            && caller.json("health/node/\(name)").elements.contains {
+                $0.string("CheckID") == RemoteAgent.check && $0.string("Type") == "ttl" && $0.string("Status") == "passing"
+            }
+        claim.conflict =
+            isTaken ? "the node name \(plan.node) is in use by the agent at \(owner); choose another name" : nil
+        if let conflict: String = claim.conflict { throw UsageError(message: conflict) }
+    }
+
     private func register() throws {
+        try claimName()
+        let meta: [JSONValue.Member] = plan.nodeMeta.map { .init(name: $0.key, value: .text($0.value)) }
         let node = JSONValue.object([
             "Node": .text(plan.node), "Address": .text(plan.address),
+            "NodeMeta": meta.isEmpty ? .null : .members(meta),
             "TaggedAddresses": .object(["lan": .text(plan.address), "wan": .text(plan.address)]),
         ])
-        _ = try caller.ask("catalog/register", .PUT, body: node.encoded())
+        // The servers refuse an agent that is configured for another datacenter.
+        _ = try caller.ask("catalog/register", .PUT, plan.datacenter.map { [("dc", $0)] } ?? [], body: node.encoded())
         let check = JSONValue.object([
             "CheckID": .text(RemoteAgent.check), "Name": .text("Serf Health Status"),
             "TTL": .text(Self.timeToLive),

@@ -1,6 +1,7 @@
 import CommandSupport
 import ConsulCLI
 import ConsulDialect
+import NIOCore
 import TLS
 
 /// What an agent without data is to do.
@@ -58,6 +59,13 @@ package struct AgentPlan: Sendable {
     var clients: [ServerURL] = []
     package var names: [ServerURL] = []
     var namesPort: UInt16 = 8600
+    var recursors: [SocketAddress] = []
+    var dns: DNSSettings = DNSSettings()
+    var datacenter: String?
+    var nodeMeta: [String: String] = [:]
+    var logFile: String?
+    /// Warnings about keys that have no effect.
+    var notices: [String] = []
     var token = ""
     /// Of clients that show none.
     var clientToken = ""
@@ -104,6 +112,11 @@ package struct AgentPlan: Sendable {
         names = try Self.addresses(
             try security.listenAddresses("dns", defaultPort: 8600).joined(separator: ","), "client_addr")
         try refuseUnenforced(security)
+        (recursors, dns) = (try configuration.recursors(), try configuration.dnsSettings())
+        datacenter = configuration.nonEmptyText("datacenter")?.lowercased()
+        nodeMeta = try configuration.nodeMeta()
+        logFile = configuration.logFile
+        notices = AgentKeys.notices(for: configuration, isServer: false)
         restrictions = security.restrictions
         limits["max-connections-per-address"] = try security.connectionsPerAddress()
         token =

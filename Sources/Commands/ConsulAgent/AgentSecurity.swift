@@ -42,7 +42,7 @@ package struct AgentSecurity {
         self.configuration = configuration
         let verifiesName = Self.isOn("verify_server_hostname", for: "internal_rpc", in: configuration)
         let datacenter = configuration.nonEmptyText("datacenter")?.lowercased() ?? "dc1"
-        serverName = verifiesName ? "server.\(datacenter).consul" : nil
+        serverName = verifiesName ? "server.\(datacenter).\(configuration.domain)" : nil
         https = try Self.options(for: "https", alias: "verify_incoming_https", in: configuration)
         internalRPC = try Self.options(for: "internal_rpc", alias: "verify_incoming_rpc", in: configuration)
         hasGossipKey = configuration.nonEmptyText("encrypt") != nil
@@ -131,9 +131,7 @@ package struct AgentSecurity {
         var (addresses, sockets): ([String], [String]) = ([], [])
         for word in (configuration.text(key) ?? "127.0.0.1").split(whereSeparator: \.isWhitespace) {
             let host = ServerURL.unbracketed(String(word))
-            if host.contains("{") {
-                throw UsageError(message: "\(key): address templates are not supported; use an IP address")
-            } else if host.hasPrefix("unix://"), listener == "http", !host.contains(",") {
+            if host.hasPrefix("unix://"), listener == "http", !host.contains(",") {
                 sockets.append(host)
             } else if !host.contains("/"), ServerURL(host: host, port: 0).canBeBound {
                 addresses.append("\(host.contains(":") ? "[\(host)]" : host):\(port)")

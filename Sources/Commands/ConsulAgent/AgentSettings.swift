@@ -1,7 +1,6 @@
 import CommandSupport
 import ConsulCLI
 import ConsulDialect
-import TextForms
 
 /// What the configuration of a Consul's server asks for, as flags of `synod serve`.
 package struct AgentSettings {
@@ -16,65 +15,29 @@ package struct AgentSettings {
     package private(set) var notices: [String] = []
     package private(set) var ownTokens: [String: String] = [:]
 
+    package private(set) var ownNode: NodeSettings = NodeSettings()
+
     package let security: AgentSecurity
+    package let dns: DNSSettings
 
     private let configuration: AgentConfiguration
 
     package init(_ configuration: AgentConfiguration, _ surroundings: Surroundings) throws(UsageError) {
         self.configuration = configuration
         security = try AgentSecurity(configuration, isServer: true)
+        dns = try configuration.dnsSettings()
+        ownNode.meta = try configuration.nodeMeta()
         let isForTrying = configuration.isTrue("dev")
-        try refuse()
         try takeDirectory(isForTrying, surroundings)
         try takeClients()
         try takeMembers(surroundings)
         try takeAccess()
         try takeLimits()
-        note()
+        notices += AgentKeys.notices(for: configuration, isServer: true)
     }
 
     private func port(_ name: String, _ standard: Int) -> Int {
         configuration.text("ports.\(name)").flatMap { Int($0) } ?? standard
-    }
-
-    // MARK: What is not as it says
-
-    private static let used: Set<String> = [
-        "advertise_addr", "bootstrap", "bootstrap_expect", "check", "checks", "data_dir", "datacenter", "dev",
-        "domain", "log_level", "node_name", "primary_datacenter", "recursors", "retry_join", "server",
-        "service",
-        "services", "start_join",
-    ]
-    /// Passed over without a word, as nothing that an operator relies on depends on it.
-    private static let idle: Set<String> = [
-        "autopilot", "bootstrap", "connect", "disable_anonymous_signature", "disable_host_node_id",
-        "disable_keyring_file", "disable_update_check", "discovery_max_stale", "enable_debug",
-        "enable_syslog",
-        "leave_on_terminate", "log_file", "log_json", "node_id", "node_meta", "performance", "pid_file",
-        "protocol",
-        "raft_protocol", "rejoin_after_leave", "retry_interval", "retry_max", "skip_leave_on_interrupt",
-        "telemetry", "ui",
-        "ui_config", "ui_dir", "advertise_addr_wan", "gossip_lan", "gossip_wan",
-        "enable_central_service_config",
-        "raft_snapshot_interval", "raft_snapshot_threshold",
-        "raft_trailing_logs",
-    ]
-
-    private mutating func note() {
-        for name in Set(configuration.names).sorted()
-        where !Self.used.contains(name) && !Self.idle.contains(name)
-            && !AgentConfiguration.isSecuritySetting(name)
-        {
-            let hint = NearestName.hint(name, in: (Self.used.union(Self.idle)).sorted())
-            notices.append("\(Secrets.keyName(name)) has no effect in Synod\(hint)")
-        }
-    }
-
-    private func refuse() throws(UsageError) {
-        if let domain = configuration.text("domain"), !["consul", "consul."].contains(domain) {
-            throw UsageError(
-                message: "domain=\(domain): only the DNS domain consul is supported; remove the setting")
-        }
     }
 
     // MARK: Where it is
@@ -93,6 +56,8 @@ package struct AgentSettings {
         }
         flags["listen-client-urls"] = ""
         flags["listen-zookeeper"] = ""
+        flags["log-outputs"] = configuration.logFile.map { "stderr,\($0)" }
+        if configuration.isTrue("log_json") { flags["log-format"] = "json" }
         let levels = [
             "trace": "debug", "debug": "debug", "info": "info", "warn": "warn", "err": "error",
             "error": "error",
@@ -111,7 +76,7 @@ package struct AgentSettings {
             flags["consul-datacenter"] = datacenter.lowercased()
         }
         let recursors = configuration.texts("recursors")
-        if !recursors.isEmpty { flags["consul-recursors"] = recursors.joined(separator: ",") }
+        if try !configuration.recursors().isEmpty { flags["consul-recursors"] = recursors.joined(separator: ",") }
         if configuration.isTrue("enable_script_checks") {
             flags["consul-script-checks"] = "on"
         } else if configuration.isTrue("enable_local_script_checks") {
@@ -170,6 +135,7 @@ package struct AgentSettings {
         let expected = configuration.text("bootstrap_expect").flatMap { Int($0) } ?? 1
         let bound = configuration.text("bind_addr") ?? "0.0.0.0"
         let advertised = configuration.text("advertise_addr") ?? bound
+        if !["", "0.0.0.0", "::", "[::]"].contains(advertised) { ownNode.address = ServerURL.unbracketed(advertised) }
         func isOwn(_ server: String) -> Bool {
             [advertised, node, "127.0.0.1", "localhost"].contains(server)
                 || server.prefix { $0 != "." } == node
@@ -267,6 +233,8 @@ package struct AgentSettings {
         (flags["peer-cert-file"], flags["peer-key-file"]) = (tls.certFile, tls.keyFile)
         flags["peer-trusted-ca-file"] = tls.caFile
         flags["peer-cert-allowed-hostname"] = security.serverName
+        // That name proves the server's role, and `consul tls cert create` does not add the server's address.
+        if security.serverName != nil { flags["peer-skip-client-san-verification"] = "true" }
         return true
     }
 

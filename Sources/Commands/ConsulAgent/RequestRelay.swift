@@ -22,6 +22,7 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
         var reload: ReloadHandler
         /// Those that were registered here.
         let programs = ScriptPermission(trustsCatalog: false)
+        let claim: NodeClaim = NodeClaim()
         /// What stands in the queries of this process itself, which asks by what its files say.
         let own = "agent=" + String(UInt64.random(in: 0 ... .max), radix: 36)
     }
@@ -112,6 +113,11 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
         case .head(let head):
             (request, isAnswered, isRequestComplete) = (head, false, false)
             reloadResponse = nil
+            if head.method == .PUT, let conflict: String = marks.claim.conflict,
+                ["/v1/agent/service", "/v1/agent/check", "/v1/agent/maintenance"].contains(where: head.uri.hasPrefix)
+            {
+                return fail(conflict)
+            }
             if head.headers.contains(name: "expect") {
                 context.writeAndFlush(
                     wrapOutboundOut(.head(HTTPResponseHead(version: head.version, status: .continue))),
@@ -150,6 +156,8 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
         for name in Self.ownToEachConnection { headers.remove(name: name) }
         for (name, value) in marks.headers { headers.replaceOrAdd(name: name, value: value) }
         headers.replaceOrAdd(name: RemoteAgent.scriptsHeader, value: mayRunPrograms(of: head) ? "on" : "off")
+        // HTTP/1.0 does not require this header, but the forwarded request is HTTP/1.1.
+        if head.version == .http1_0, !headers.contains(name: "host") { headers.add(name: "Host", value: "localhost") }
         let showsToken =
             headers.contains(name: "x-consul-token") || headers.contains(name: "authorization")
             || head.uri.contains("token=")

@@ -122,7 +122,7 @@ package struct ConsulCaller: Sendable {
         }
     }
 
-    func json(
+    package func json(
         _ path: String, _ query: [(String, String)] = [], doing: String = "Error querying Consul agent"
     ) throws -> JSONValue {
         try Self.json(try ask(path, query, doing: doing).body)

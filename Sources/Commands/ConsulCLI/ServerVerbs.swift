@@ -77,6 +77,15 @@ enum ServerVerbs {
             writeAll("Graceful leave complete\n", to: 1)
         },
         ConsulVerb(
+            name: "force-leave", form: "NODE", abstract: "Remove a failed client agent's node and its services.",
+            flags: [.option("prune", .bool, "Also remove the node from the member list, which Synod always does.")]
+        ) { line, caller in
+            guard line.words.count == 1 else { throw UsageError(message: "Name exactly one node") }
+            _ = try caller.ask(
+                "agent/force-leave/\(ConsulCaller.escaped(line.words[0], keeping: ""))", .PUT,
+                line.has("prune") ? [("prune", "")] : [], doing: "Error force leaving")
+        },
+        ConsulVerb(
             name: "reload", abstract: "Reload the services and checks in the agent's configuration files.",
             details: """
                 If a file is invalid, the command fails and nothing changes. Other settings need a restart, \

@@ -49,29 +49,39 @@ enum WatchVerb {
             return writeAll(first.value.encoded(isPretty: true) + [UInt8(ascii: "\n")], to: 1)
         }
         for end in [SIGINT, SIGTERM] { signal(end) { _ in _exit(0) } }
-        var known = first
+        try follow(line, from: first, caller, warn: { writeAll("\($0)\n", to: 2) }) { result in
+            if let failure: String = try run(line, result) { writeAll("Error executing handler: \(failure)\n", to: 2) }
+        }
+    }
+
+    typealias Result = (value: JSONValue, index: String)
+
+    /// Calls `handle` with the first result and with each changed one. It returns only by throwing.
+    static func follow(
+        _ line: VerbLine, from first: Result?, _ caller: ConsulCaller, warn: (String) -> Void,
+        handle: (Result) throws -> Void
+    ) throws {
+        let (path, query) = try question(line)
+        var known: Result? = first
+        if let first { try handle(first) }
         while true {
-            try run(line, known)
-            repeat {
-                let next: (value: JSONValue, index: String)
-                do {
-                    next = try look(line, path, query + [("index", known.index), ("wait", "300s")], caller)
-                } catch let error as UsageError {
-                    // A server that is away comes back, or another is there under the same address.
-                    writeAll("\(error.message)\n", to: 2)
-                    ConsulCaller.pause(seconds: secondsBetweenTries)
-                    continue
-                }
-                let isNew = next.value != known.value
-                known = next
-                if isNew { break }
-            } while true
+            let next: Result
+            do {
+                next = try look(line, path, query + [("index", known?.index ?? "0"), ("wait", "300s")], caller)
+            } catch let error as UsageError {
+                // A server that is away comes back, or another is there under the same address.
+                warn(error.message)
+                ConsulCaller.pause(seconds: secondsBetweenTries)
+                continue
+            }
+            if next.value != known?.value { try handle(next) }
+            known = next
         }
     }
 
     private static let secondsBetweenTries: Int64 = 5
 
-    private static func question(_ line: VerbLine) throws(UsageError) -> (
+    static func question(_ line: VerbLine) throws(UsageError) -> (
         path: String, query: [(String, String)]
     ) {
         func part(_ flag: String, _ failure: String) throws(UsageError) -> String {
@@ -131,7 +141,8 @@ enum WatchVerb {
         ])
     }
 
-    private static func run(_ line: VerbLine, _ seen: (value: JSONValue, index: String)) throws(UsageError) {
+    /// Returns how the handler failed, or nil if it succeeded.
+    static func run(_ line: VerbLine, _ seen: Result, closesDescriptors: Bool = false) throws(UsageError) -> String? {
         var ends: [Int32] = [0, 0]
         guard pipe(&ends) == 0 else {
             throw UsageError(message: BackupFile.failure("create", "a pipe"))
@@ -140,7 +151,7 @@ enum WatchVerb {
         let child: ChildProcess
         do {
             child = try ChildProcess(
-                line.words, usesShell: line.usesShell, adding: [("CONSUL_INDEX", seen.index)], input: ends[0])
+                line.words, usesShell: line.usesShell, adding: [("CONSUL_INDEX", seen.index)], input: ends[0], closesDescriptors: closesDescriptors)
         } catch {
             for end in ends { close(end) }
             throw error
@@ -148,8 +159,6 @@ enum WatchVerb {
         close(ends[0])
         writeAll(seen.value.encoded() + [UInt8(ascii: "\n")], to: ends[1])
         close(ends[1])
-        if let end = child.end(isAwaited: true), !end.isEmpty {
-            writeAll("Error executing handler: \(end)\n", to: 2)
-        }
+        return child.end(isAwaited: true).flatMap { $0.isEmpty ? nil : $0 }
     }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import Listening
 
 /// A program that a verb runs, by itself or by a shell.
 package struct ChildProcess {
@@ -8,9 +9,10 @@ package struct ChildProcess {
     ///   - words: a command and its arguments, which a shell reads as one line if it is used.
     ///   - input: a descriptor that it reads from, and which stays with the caller.
     ///   - leadsGroup: whether it starts a new process group, whose ID is then `id`.
+    ///   - closesDescriptors: keeps all but the standard streams from the child. A server must set this.
     package init(
         _ words: [String], usesShell: Bool, adding variables: [(String, String)], input: Int32,
-        leadsGroup: Bool = false
+        leadsGroup: Bool = false, closesDescriptors: Bool = false
     ) throws(UsageError) {
         let shell = ProcessInput.environment["SHELL"].flatMap { $0.isEmpty ? nil : $0 } ?? "/bin/sh"
         let arguments = usesShell ? [shell, "-c", words.joined(separator: " ")] : words
@@ -19,6 +21,9 @@ package struct ChildProcess {
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }
         posix_spawn_file_actions_adddup2(&actions, input, 0)
+        if closesDescriptors, actions.closeInheritedDescriptors() != 0 {
+            throw UsageError(message: "Error starting handler: cannot close the inherited file descriptors")
+        }
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }

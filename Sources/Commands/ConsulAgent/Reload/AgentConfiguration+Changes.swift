@@ -1,4 +1,5 @@
 import CommandSupport
+import ConsulCLI
 import ConsulDialect
 
 extension AgentConfiguration {
@@ -9,16 +10,32 @@ extension AgentConfiguration {
 
     package var isServer: Bool { isTrue("dev") || isTrue("server") }
 
-    /// Throws if an agent would refuse to start with these settings.
-    func validate() throws(UsageError) {
+    /// Throws if an agent would refuse to start with these settings. Returns the warnings that it would log.
+    @discardableResult package func validate() throws(UsageError) -> [String] {
+        _ = try watches()
         let hostName: String = AgentSettings.Surroundings.system.hostName
         if isServer {
             let surroundings: AgentSettings.Surroundings = AgentSettings.Surroundings(
                 hostName: hostName, temporaryDirectory: { () throws(UsageError) in "" })
-            _ = try AgentSettings(self, surroundings)
+            return try AgentSettings(self, surroundings).notices
         } else {
-            _ = try AgentPlan(self, hostName: hostName)
+            return try AgentPlan(self, hostName: hostName).notices
         }
+    }
+
+    /// Throws if a service, a check or a watch is invalid.
+    package func validateDefinitions(allowsScripts: Bool) throws(UsageError) {
+        _ = try watches()
+        let errors: [String] = ConfiguredServices(self, allowsScripts: allowsScripts).errors
+        guard errors.isEmpty else { throw UsageError(message: errors.joined(separator: "; ")) }
+    }
+
+    func watches() throws(UsageError) -> [ConfiguredWatch] {
+        let blocks: [JSONValue] = documents.flatMap { RequestFields($0).all("watches") }
+        guard blocks.count <= ConfiguredWatch.maxCount else {
+            throw UsageError(message: "watches: an agent runs at most \(ConfiguredWatch.maxCount)")
+        }
+        return try blocks.map(ConfiguredWatch.init)
     }
 
     /// The sorted keys, such as `ports.http`, whose values differ from `running` and which a reload cannot apply.

@@ -63,6 +63,10 @@ package final class ConfigurationReloader: Sendable {
                     warn(
                         "\(error.message); services and checks that are no longer configured stay registered")
                 }
+                // The start has validated them.
+                for watch in (try? running.watches()) ?? [] {
+                    api?.start(watch, warn: warn) ?? warn("cannot run a watch, because the Consul HTTP port is disabled")
+                }
                 for error in state.services.errors {
                     warn("cannot register from the configuration: \(error)")
                 }

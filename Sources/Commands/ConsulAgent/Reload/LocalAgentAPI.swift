@@ -44,6 +44,11 @@ package struct LocalAgentAPI: Sendable {
         self.defaultToken = defaultToken
     }
 
+    func start(_ watch: ConfiguredWatch, warn: @escaping @Sendable (String) -> Void) {
+        let host: String = url.host.contains(":") ? "[\(url.host)]" : url.host
+        watch.start(against: url.socketPath.map { "unix://\($0)" } ?? "\(host):\(url.port)", header: header, warn: warn)
+    }
+
     func register(_ definition: AgentDefinition, keepsStatus: Bool, token: String) throws(Failure) {
         let parameters: [String] = keepsStatus ? [AgentDefinition.keepStatusParameter] : []
         try put(definition.path, parameters, body: definition.body, token: token)

@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import Listening
 import NIOCore
 
 /// A program, whose exit code says how well something is: 0 well, 1 a warning.
@@ -41,15 +42,6 @@ struct ScriptProbe: Sendable {
 
     private struct Failure: Error { let code: Int32 }
 
-    private typealias AddCloseFrom =
-        @convention(c) (UnsafeMutablePointer<posix_spawn_file_actions_t>, Int32) -> Int32
-
-    /// A GNU extension of glibc 2.34 and later, which Swift's Glibc module does not declare.
-    private static let addCloseFrom: AddCloseFrom? = dlsym(nil, "posix_spawn_file_actions_addclosefrom_np")
-        .map {
-            unsafeBitCast($0, to: AddCloseFrom.self)
-        }
-
     private func spawn(output: Int32) -> Result<pid_t, Failure> {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
@@ -57,9 +49,7 @@ struct ScriptProbe: Sendable {
         posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
         posix_spawn_file_actions_adddup2(&actions, output, 1)
         posix_spawn_file_actions_adddup2(&actions, output, 2)
-        // NIO's sockets and LMDB's data file are not opened with O_CLOEXEC. A script that inherited them
-        // could read the store, and would keep closed connections and listeners open.
-        let closing = Self.addCloseFrom?(&actions, 3) ?? ENOSYS
+        let closing = actions.closeInheritedDescriptors()
         guard closing == 0 else { return .failure(Failure(code: closing)) }
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)

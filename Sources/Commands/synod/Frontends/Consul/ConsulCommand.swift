@@ -20,6 +20,10 @@ enum ConsulCommand {
             print(AgentHelp.page)
             return 0
         case "agent": return start(rest)
+        case "validate" where wantsCommandHelp:
+            print(ValidateCommand.help)
+            return 0
+        case "validate": return ValidateCommand.run(rest, names: files(in:))
         case "version" where wantsCommandHelp:
             print(ConsulHelp.page(usage: "version", text: versionAbstract, sections: []))
             return 0
@@ -36,7 +40,7 @@ enum ConsulCommand {
 
     private static var help: String {
         let commands: String = ConsulHelp.list(
-            below: "", adding: ["agent": AgentHelp.abstract, "version": versionAbstract])
+            below: "", adding: ["agent": AgentHelp.abstract, "validate": ValidateCommand.abstract, "version": versionAbstract])
         return """
             Usage: consul [--version] [--help] <command> [<args>]
 
@@ -73,6 +77,8 @@ enum ConsulCommand {
             let configuration = try read()
             guard configuration.isServer else {
                 let plan = try AgentPlan(configuration, hostName: AgentSettings.Surroundings.system.hostName)
+                try configuration.validateDefinitions(allowsScripts: plan.scripts != .none)
+                try AgentFiles.writePID(configuration)
                 let reloader: ConfigurationReloader = ConfigurationReloader(
                     running: configuration, allowsScripts: plan.scripts != .none, read: read)
                 do { try AgentCommand.run(plan, reloader: reloader) } catch {
@@ -81,6 +87,9 @@ enum ConsulCommand {
                 return 0
             }
             let agent = try AgentSettings(configuration, .system)
+            // An environment variable can still enable scripts, so the reloader decides about those.
+            try configuration.validateDefinitions(allowsScripts: true)
+            try AgentFiles.writePID(configuration)
             try serve.start([], beneath: agent.flags) { settings in
                 settings.notices = agent.notices + settings.notices
                 settings.joinsWhatRuns = true
@@ -88,6 +97,7 @@ enum ConsulCommand {
                     agent.security.serverName.map { [$0] } ?? []
                 settings.adjust(ConsulFrontend.self) { frontend in
                     frontend.server.access.ownTokens = agent.ownTokens
+                    (frontend.server.dns, frontend.server.node) = (agent.dns, agent.ownNode)
                     frontend.reloader = ConfigurationReloader(
                         running: configuration, allowsScripts: frontend.server.scripts != .none, read: read)
                     frontend.restrictions = agent.security.restrictions
