@@ -19,6 +19,9 @@ package enum ConsulHelp {
         "operator raft": "List and remove the servers of the cluster.",
         "services": "Register and deregister services.",
         "snapshot": "Save, restore and inspect snapshots of the Consul state.",
+        "tls": "Create a CA and certificates for agents.",
+        "tls ca": "Create a CA.",
+        "tls cert": "Create certificates for agents and the CLI.",
     ]
 
     /// The help of one command. Sections without flags are left out.

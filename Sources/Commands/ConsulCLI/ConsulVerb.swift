@@ -11,6 +11,8 @@ package struct ConsulVerb: Sendable {
     /// Further paragraphs for the command's own help.
     var details: String = ""
     package var flags: [ServerFlag] = []
+    private var isLocal: Bool = false
+    private var apiFlags: [ServerFlag] { isLocal ? [] : ConsulCaller.flags }
     package let body: @Sendable (_ line: VerbLine, _ caller: ConsulCaller) throws -> Void
 
     package init(
@@ -25,10 +27,19 @@ package struct ConsulVerb: Sendable {
         self.body = body
     }
 
+    /// A command that takes no arguments and contacts no agent, so the settings for the HTTP API do not apply.
+    init(local name: String, abstract: String, flags: [ServerFlag], body: @escaping @Sendable (VerbLine) throws -> Void) {
+        self.init(name: name, abstract: abstract, flags: flags) { line, _ in
+            try line.refuse(beyond: 0, "0")
+            try body(line)
+        }
+        isLocal = true
+    }
+
     package static let all: [ConsulVerb] =
         KeyVerbs.all + CatalogVerbs.all + RegistrationVerbs.all + [WatchVerb.verb, LockVerb.verb]
         + AccessVerbs.all
-        + ServerVerbs.all + SnapshotVerbs.all + [CopyVerb.verb]
+        + ServerVerbs.all + SnapshotVerbs.all + SetupVerbs.all + [CopyVerb.verb]
 
     /// Returns the exit code, and nil where no verb has such a name.
     package static func run(_ arguments: [String]) -> Int32? {
@@ -58,10 +69,10 @@ package struct ConsulVerb: Sendable {
         do {
             let line: VerbLine
             do {
-                let parsed = try GoSyntax.parseAll(arguments, flags: flags + ConsulCaller.flags)
+                let parsed = try GoSyntax.parseAll(arguments, flags: flags + apiFlags)
                 line = VerbLine(given: parsed.given, words: parsed.rest)
             } catch { throw UsageError(message: "\(error.message)\n\n\(usage)") }
-            try body(line, try ConsulCaller(line, environment: ProcessInput.environment))
+            try body(line, try ConsulCaller(line, environment: isLocal ? [:] : ProcessInput.environment))
             return 0
         } catch let error as UsageError {
             if !error.message.isEmpty { writeAll("\(error.message)\n", to: 2) }
@@ -76,6 +87,6 @@ package struct ConsulVerb: Sendable {
         ConsulHelp.page(
             usage: form.isEmpty ? "\(name) [options]" : "\(name) [options] \(form)",
             text: details.isEmpty ? abstract : "\(abstract)\n\n\(details)",
-            sections: [("Command Options", flags), ("HTTP API Options", ConsulCaller.flags)])
+            sections: [("Command Options", flags), ("HTTP API Options", apiFlags)])
     }
 }
