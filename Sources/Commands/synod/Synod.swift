@@ -97,7 +97,7 @@ struct Subcommand: Sendable {
             Subcommand(name: "agent", abstract: AgentCommand.abstract, run: { AgentCommand.run($0) }),
             Subcommand(
                 name: "consul", abstract: ConsulCommand.abstract,
-                subcommands: ["agent", "version"] + ConsulVerb.all.map(\.name), run: { ConsulCommand.run($0) }
+                subcommands: ["agent", "validate", "version"] + ConsulVerb.all.map(\.name), run: { ConsulCommand.run($0) }
             ),
             Subcommand(
                 name: "chubby", abstract: ChubbyCommand.configuration.abstract,
