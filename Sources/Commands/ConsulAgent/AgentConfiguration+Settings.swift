@@ -11,10 +11,14 @@ extension AgentConfiguration {
     private static let maxMetaValueBytes: Int = 512
 
     /// The members of all blocks at a path, in their order.
-    func members(_ path: String) -> [JSONValue.Member] { values(path).flatMap { Self.blockMembers($0) ?? [] } }
+    func members(_ path: String) -> [JSONValue.Member] {
+        values(path).flatMap { Self.blockMembers($0) ?? [] }
+    }
 
     /// The DNS domain, without a final dot.
-    var domain: String { (nonEmptyText("domain") ?? "consul").lowercased().split(separator: ".").joined(separator: ".") }
+    var domain: String {
+        (nonEmptyText("domain") ?? "consul").lowercased().split(separator: ".").joined(separator: ".")
+    }
 
     /// A path that ends with a slash names a directory.
     var logFile: String? { nonEmptyText("log_file").map { $0.hasSuffix("/") ? $0 + "consul.log" : $0 } }
@@ -71,7 +75,9 @@ extension AgentConfiguration {
         try read("only_passing", into: &dns.onlyPassing, "true or false") { Bool($0) }
         try read("enable_truncate", into: &dns.marksTruncation, "true or false") { Bool($0) }
         try read("enable_additional_node_meta_txt", into: &dns.addsNodeMeta, "true or false") { Bool($0) }
-        try read("a_record_limit", into: &dns.addressLimit, "an integer from 0 to 65535") { UInt16($0).map { Int($0) } }
+        try read("a_record_limit", into: &dns.addressLimit, "an integer from 0 to 65535") {
+            UInt16($0).map { Int($0) }
+        }
         try read("udp_answer_limit", into: &dns.udpAnswerLimit, "an integer from 1 to 65535") {
             UInt16($0).flatMap { $0 > 0 ? Int($0) : nil }
         }
@@ -88,7 +94,9 @@ extension AgentConfiguration {
         GoDuration.nanoseconds(text).flatMap { $0 < 0 ? nil : UInt32(Int32(clamping: $0 / 1_000_000_000)) }
     }
 
-    private func read<Value>(_ name: String, into value: inout Value, _ expected: String, _ parse: (String) -> Value?)
+    private func read<Value>(
+        _ name: String, into value: inout Value, _ expected: String, _ parse: (String) -> Value?
+    )
         throws(UsageError)
     {
         let key: String = "dns_config.\(name)"
@@ -98,7 +106,9 @@ extension AgentConfiguration {
     }
 
     private func block(_ key: String) throws(UsageError) -> [JSONValue.Member] {
-        guard values(key).allSatisfy({ $0 == .null || Self.blockMembers($0) != nil }) else { throw invalid(key, "a block") }
+        guard values(key).allSatisfy({ $0 == .null || Self.blockMembers($0) != nil }) else {
+            throw invalid(key, "a block")
+        }
         return members(key)
     }
 

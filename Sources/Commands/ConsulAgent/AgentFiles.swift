@@ -26,7 +26,9 @@ package enum AgentFiles {
         if let path { close(try create(path, flags: O_APPEND, key: "log_file")) }
         return { (message: String) in
             writeAll("synod agent: \(message)\n", to: 2)
-            guard let path, let file: Int32 = try? create(path, flags: O_APPEND, key: "log_file") else { return }
+            guard let path, let file: Int32 = try? create(path, flags: O_APPEND, key: "log_file") else {
+                return
+            }
             writeAll("\(Date().formatted(.iso8601)) \(message)\n", to: file)
             close(file)
         }
@@ -34,7 +36,9 @@ package enum AgentFiles {
 
     private static func create(_ path: String, flags: Int32, key: String) throws(UsageError) -> Int32 {
         let file: Int32 = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0o644)
-        guard file >= 0 else { throw UsageError(message: "\(key): cannot write to \(path): \(String(cString: strerror(errno)))") }
+        guard file >= 0 else {
+            throw UsageError(message: "\(key): cannot write to \(path): \(String(cString: strerror(errno)))")
+        }
         return file
     }
 }

@@ -7,12 +7,15 @@ import TextForms
 enum AgentKeys {
     private static let onAllAgents: Set<String> = [
         "advertise_addr", "alt_domain", "check", "checks", "data_dir", "datacenter", "dev",
-        "dns_config.recursor_timeout", "domain", "log_file", "node_meta", "node_name", "pid_file", "recursors",
+        "dns_config.recursor_timeout", "domain", "log_file", "node_meta", "node_name", "pid_file",
+        "recursors",
         "retry_join", "server", "service", "services", "start_join", "watches",
     ]
     private static let onServers: Set<String> = [
-        "bootstrap", "bootstrap_expect", "dns_config.a_record_limit", "dns_config.enable_additional_node_meta_txt",
-        "dns_config.enable_truncate", "dns_config.node_ttl", "dns_config.only_passing", "dns_config.service_ttl",
+        "bootstrap", "bootstrap_expect", "dns_config.a_record_limit",
+        "dns_config.enable_additional_node_meta_txt",
+        "dns_config.enable_truncate", "dns_config.node_ttl", "dns_config.only_passing",
+        "dns_config.service_ttl",
         "dns_config.soa.expire", "dns_config.soa.min_ttl", "dns_config.soa.refresh", "dns_config.soa.retry",
         "dns_config.udp_answer_limit", "log_json", "log_level", "primary_datacenter",
     ]
@@ -31,7 +34,9 @@ enum AgentKeys {
         return Set(configuration.names).flatMap(leaves).sorted().compactMap { (key: String) -> String? in
             if onAllAgents.contains(key) || AgentConfiguration.isSecuritySetting(key) { return nil }
             if let value: String = satisfied[key], configuration.text(key) == value { return nil }
-            if onServers.contains(key) { return isServer ? nil : "\(key) has no effect on a client agent; only servers use it" }
+            if onServers.contains(key) {
+                return isServer ? nil : "\(key) has no effect on a client agent; only servers use it"
+            }
             let hint: String = NearestName.hint(key, in: onAllAgents.union(onServers).sorted())
             return "\(Secrets.keyName(key)) has no effect in Synod\(hint)"
         }

@@ -58,10 +58,13 @@ final class AgentNode: Sendable {
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let overdue: TimeAmount = .seconds(Self.secondsBetweenSigns) + .milliseconds(500)
         loop.scheduleRepeatedAsyncTask(initialDelay: overdue, delay: .milliseconds(500)) { [self] _ in
-            guard lastHeartbeat.withLock({ $0 }) + overdue < .now() else { return loop.makeSucceededVoidFuture() }
+            guard lastHeartbeat.withLock({ $0 }) + overdue < .now() else {
+                return loop.makeSucceededVoidFuture()
+            }
             return choice.failOver(on: loop).map { [notice] server in
                 guard let server else { return }
-                notice("switched to \(server.url.text), because the previous server is silent or has no leader")
+                notice(
+                    "switched to \(server.url.text), because the previous server is silent or has no leader")
             }
         }
     }
@@ -102,10 +105,12 @@ final class AgentNode: Sendable {
         let isTaken: Bool =
             try !owner.isEmpty && owner != plan.address
             && caller.json("health/node/\(name)").elements.contains {
-                $0.string("CheckID") == RemoteAgent.check && $0.string("Type") == "ttl" && $0.string("Status") == "passing"
+                $0.string("CheckID") == RemoteAgent.check && $0.string("Type") == "ttl"
+                    && $0.string("Status") == "passing"
             }
         claim.conflict =
-            isTaken ? "the node name \(plan.node) is in use by the agent at \(owner); choose another name" : nil
+            isTaken
+            ? "the node name \(plan.node) is in use by the agent at \(owner); choose another name" : nil
         if let conflict: String = claim.conflict { throw UsageError(message: conflict) }
     }
 
@@ -118,7 +123,8 @@ final class AgentNode: Sendable {
             "TaggedAddresses": .object(["lan": .text(plan.address), "wan": .text(plan.address)]),
         ])
         // The servers refuse an agent that is configured for another datacenter.
-        _ = try caller.ask("catalog/register", .PUT, plan.datacenter.map { [("dc", $0)] } ?? [], body: node.encoded())
+        _ = try caller.ask(
+            "catalog/register", .PUT, plan.datacenter.map { [("dc", $0)] } ?? [], body: node.encoded())
         let check = JSONValue.object([
             "CheckID": .text(RemoteAgent.check), "Name": .text("Serf Health Status"),
             "TTL": .text(Self.timeToLive),

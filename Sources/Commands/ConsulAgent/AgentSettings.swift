@@ -76,7 +76,9 @@ package struct AgentSettings {
             flags["consul-datacenter"] = datacenter.lowercased()
         }
         let recursors = configuration.texts("recursors")
-        if try !configuration.recursors().isEmpty { flags["consul-recursors"] = recursors.joined(separator: ",") }
+        if try !configuration.recursors().isEmpty {
+            flags["consul-recursors"] = recursors.joined(separator: ",")
+        }
         if configuration.isTrue("enable_script_checks") {
             flags["consul-script-checks"] = "on"
         } else if configuration.isTrue("enable_local_script_checks") {
@@ -135,7 +137,9 @@ package struct AgentSettings {
         let expected = configuration.text("bootstrap_expect").flatMap { Int($0) } ?? 1
         let bound = configuration.text("bind_addr") ?? "0.0.0.0"
         let advertised = configuration.text("advertise_addr") ?? bound
-        if !["", "0.0.0.0", "::", "[::]"].contains(advertised) { ownNode.address = ServerURL.unbracketed(advertised) }
+        if !["", "0.0.0.0", "::", "[::]"].contains(advertised) {
+            ownNode.address = ServerURL.unbracketed(advertised)
+        }
         func isOwn(_ server: String) -> Bool {
             [advertised, node, "127.0.0.1", "localhost"].contains(server)
                 || server.prefix { $0 != "." } == node

@@ -114,7 +114,8 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
             (request, isAnswered, isRequestComplete) = (head, false, false)
             reloadResponse = nil
             if head.method == .PUT, let conflict: String = marks.claim.conflict,
-                ["/v1/agent/service", "/v1/agent/check", "/v1/agent/maintenance"].contains(where: head.uri.hasPrefix)
+                ["/v1/agent/service", "/v1/agent/check", "/v1/agent/maintenance"].contains(
+                    where: head.uri.hasPrefix)
             {
                 return fail(conflict)
             }
@@ -157,7 +158,9 @@ final class RequestRelay: ChannelDuplexHandler, @unchecked Sendable {
         for (name, value) in marks.headers { headers.replaceOrAdd(name: name, value: value) }
         headers.replaceOrAdd(name: RemoteAgent.scriptsHeader, value: mayRunPrograms(of: head) ? "on" : "off")
         // HTTP/1.0 does not require this header, but the forwarded request is HTTP/1.1.
-        if head.version == .http1_0, !headers.contains(name: "host") { headers.add(name: "Host", value: "localhost") }
+        if head.version == .http1_0, !headers.contains(name: "host") {
+            headers.add(name: "Host", value: "localhost")
+        }
         let showsToken =
             headers.contains(name: "x-consul-token") || headers.contains(name: "authorization")
             || head.uri.contains("token=")

@@ -39,7 +39,8 @@ final class ServerChoice: Sendable {
     }
 
     /// A connection to the first that takes one.
-    func connect(on loop: any EventLoop, _ initialize: @escaping Initializer) -> EventLoopFuture<any Channel> {
+    func connect(on loop: any EventLoop, _ initialize: @escaping Initializer) -> EventLoopFuture<any Channel>
+    {
         connect(on: loop, trying: order[...], initialize)
     }
 

@@ -13,7 +13,8 @@ package enum ValidateCommand {
     package static var help: String {
         ConsulHelp.page(
             usage: "validate [options] FILE_OR_DIRECTORY...",
-            text: "\(abstract)\n\nThe files must form a complete configuration. Keys that have no effect are listed.",
+            text:
+                "\(abstract)\n\nThe files must form a complete configuration. Keys that have no effect are listed.",
             sections: [("Command Options", flags)])
     }
 
@@ -25,14 +26,20 @@ package enum ValidateCommand {
             let (given, paths) = try GoSyntax.parseAll(arguments, flags: flags)
             let line: VerbLine = VerbLine(given: given, words: paths)
             guard !paths.isEmpty else { throw UsageError(message: "name at least one file or directory") }
-            let sources: [String] = paths.map { (try? names($0)) == nil ? "-config-file=\($0)" : "-config-dir=\($0)" }
+            let sources: [String] = paths.map {
+                (try? names($0)) == nil ? "-config-file=\($0)" : "-config-dir=\($0)"
+            }
             let all: [String] = sources + line.texts("config-format").map { "-config-format=\($0)" }
-            var configuration: AgentConfiguration = try AgentConfiguration(all, read: ProcessInput.contents, names: names)
+            var configuration: AgentConfiguration = try AgentConfiguration(
+                all, read: ProcessInput.contents, names: names)
             var notices: [String] = []
             // Service units often give the servers as flags, which this command does not see.
-            if !configuration.isServer, (configuration.texts("retry_join") + configuration.texts("start_join")).isEmpty {
+            if !configuration.isServer,
+                (configuration.texts("retry_join") + configuration.texts("start_join")).isEmpty
+            {
                 notices.append("the files name no servers, so the agent needs -retry-join or -server")
-                configuration = try AgentConfiguration(all + ["-retry-join=localhost"], read: ProcessInput.contents, names: names)
+                configuration = try AgentConfiguration(
+                    all + ["-retry-join=localhost"], read: ProcessInput.contents, names: names)
             }
             notices += try configuration.validate()
             try configuration.validateDefinitions(

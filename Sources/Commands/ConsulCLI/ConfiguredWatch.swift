@@ -8,7 +8,8 @@ package struct ConfiguredWatch: Sendable {
     package static let maxCount: Int = 128
 
     private static let options: Set<String> = [
-        "type", "key", "prefix", "service", "tag", "passingonly", "state", "name", "token", "datacenter", "stale",
+        "type", "key", "prefix", "service", "tag", "passingonly", "state", "name", "token", "datacenter",
+        "stale",
     ]
 
     private var options: [(flag: String, value: String)] = []
@@ -16,27 +17,37 @@ package struct ConfiguredWatch: Sendable {
 
     package init(_ block: JSONValue) throws(UsageError) {
         guard ["", "script"].contains(block.string("handler_type")) else {
-            throw UsageError(message: "watches: only script handlers are supported; use args with curl for an HTTP handler")
+            throw UsageError(
+                message: "watches: only script handlers are supported; use args with curl for an HTTP handler"
+            )
         }
         for field: JSONValue.Member in block.fields where field.name != "handler_type" {
-            let values: [String] = if case .list(let elements) = field.value { elements.map(\.word) } else { [block.string(field.name)] }
+            let values: [String] =
+                if case .list(let elements) = field.value { elements.map(\.word) } else {
+                    [block.string(field.name)]
+                }
             if field.name == "args" || field.name == "handler" {
                 command = values
                 options.append(("shell", "\(field.name == "handler")"))
             } else if Self.options.contains(field.name) {
                 options += values.map { (field.name, $0) }
             } else {
-                throw UsageError(message: "watches: \(Secrets.keyName(field.name)) is not a supported parameter")
+                throw UsageError(
+                    message: "watches: \(Secrets.keyName(field.name)) is not a supported parameter")
             }
         }
-        guard command.first?.isEmpty == false else { throw UsageError(message: "watches: a watch needs args or handler") }
+        guard command.first?.isEmpty == false else {
+            throw UsageError(message: "watches: a watch needs args or handler")
+        }
         do { _ = try WatchVerb.question(VerbLine(given: options, words: command)) } catch {
             throw UsageError(message: "watches: \(error.message)")
         }
     }
 
     /// Runs the watch on a new thread until the process exits.
-    package func start(against address: String, header: (String, String), warn: @escaping @Sendable (String) -> Void) {
+    package func start(
+        against address: String, header: (String, String), warn: @escaping @Sendable (String) -> Void
+    ) {
         let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
         thread.start()
         thread.submit { _ in
@@ -47,7 +58,9 @@ package struct ConfiguredWatch: Sendable {
                 caller.headers.append(header)
                 try WatchVerb.follow(line, from: nil, caller, warn: report) { result in
                     do throws(UsageError) {
-                        if let failure: String = try WatchVerb.run(line, result, closesDescriptors: true) { report(failure) }
+                        if let failure: String = try WatchVerb.run(line, result, closesDescriptors: true) {
+                            report(failure)
+                        }
                     } catch { report(error.message) }
                 }
             } catch { report("\(error)") }

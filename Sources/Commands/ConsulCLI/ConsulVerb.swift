@@ -28,7 +28,10 @@ package struct ConsulVerb: Sendable {
     }
 
     /// A command that takes no arguments and contacts no agent, so the settings for the HTTP API do not apply.
-    init(local name: String, abstract: String, flags: [ServerFlag], body: @escaping @Sendable (VerbLine) throws -> Void) {
+    init(
+        local name: String, abstract: String, flags: [ServerFlag],
+        body: @escaping @Sendable (VerbLine) throws -> Void
+    ) {
         self.init(name: name, abstract: abstract, flags: flags) { line, _ in
             try line.refuse(beyond: 0, "0")
             try body(line)

@@ -77,8 +77,11 @@ enum ServerVerbs {
             writeAll("Graceful leave complete\n", to: 1)
         },
         ConsulVerb(
-            name: "force-leave", form: "NODE", abstract: "Remove a failed client agent's node and its services.",
-            flags: [.option("prune", .bool, "Also remove the node from the member list, which Synod always does.")]
+            name: "force-leave", form: "NODE",
+            abstract: "Remove a failed client agent's node and its services.",
+            flags: [
+                .option("prune", .bool, "Also remove the node from the member list, which Synod always does.")
+            ]
         ) { line, caller in
             guard line.words.count == 1 else { throw UsageError(message: "Name exactly one node") }
             _ = try caller.ask(

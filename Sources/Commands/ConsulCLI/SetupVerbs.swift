@@ -6,7 +6,8 @@ import TextForms
 /// `consul keygen` and `consul tls`, which need no agent.
 enum SetupVerbs {
     private static let maxDays: Int = 36_500
-    private static let domainFlag: ServerFlag = .option("domain", .text, "DNS domain of the cluster. Default: consul.")
+    private static let domainFlag: ServerFlag = .option(
+        "domain", .text, "DNS domain of the cluster. Default: consul.")
 
     static let all: [ConsulVerb] = [
         ConsulVerb(local: "keygen", abstract: "Print a random key for the encrypt setting.", flags: []) { _ in
@@ -18,9 +19,12 @@ enum SetupVerbs {
             local: "tls ca create", abstract: "Create a CA certificate and its key in the current directory.",
             flags: [
                 .option("days", .integer, "Days for which the CA is valid. Default: 1825."), domainFlag,
-                .option("common-name", .text, "Common name of the CA. Default: Consul Agent CA and a number."),
+                .option(
+                    "common-name", .text, "Common name of the CA. Default: Consul Agent CA and a number."),
                 .option("name-constraint", .bool, "Let the CA sign only names in the domain, and localhost."),
-                .option("additional-name-constraint", .text, "Another domain that the CA may sign. Can be repeated."),
+                .option(
+                    "additional-name-constraint", .text,
+                    "Another domain that the CA may sign. Can be repeated."),
             ], body: createAuthority),
         ConsulVerb(
             local: "tls cert create", abstract: "Create a certificate and its key in the current directory.",
@@ -33,8 +37,10 @@ enum SetupVerbs {
                 .option("days", .integer, "Days for which the certificate is valid. Default: 365."),
                 .option("ca", .text, "CA certificate. Default: DOMAIN-agent-ca.pem."),
                 .option("key", .text, "Private key of the CA. Default: DOMAIN-agent-ca-key.pem."),
-                .option("additional-dnsname", .text, "Another host name for the certificate. Can be repeated."),
-                .option("additional-ipaddress", .text, "Another IP address for the certificate. Can be repeated."),
+                .option(
+                    "additional-dnsname", .text, "Another host name for the certificate. Can be repeated."),
+                .option(
+                    "additional-ipaddress", .text, "Another IP address for the certificate. Can be repeated."),
             ], body: createCertificate),
     ]
 
@@ -55,9 +61,15 @@ enum SetupVerbs {
 
     private static func createCertificate(_ line: VerbLine) throws {
         let roles: [String] = ["server", "client", "cli"].filter(line.has)
-        guard roles.count == 1 else { throw UsageError(message: "Use exactly one of -server, -client and -cli") }
-        guard line.text("node") == nil || line.has("server") else { throw UsageError(message: "-node needs -server") }
-        let (datacenter, domain): (String, String) = (line.text("dc") ?? "dc1", line.text("domain") ?? "consul")
+        guard roles.count == 1 else {
+            throw UsageError(message: "Use exactly one of -server, -client and -cli")
+        }
+        guard line.text("node") == nil || line.has("server") else {
+            throw UsageError(message: "-node needs -server")
+        }
+        let (datacenter, domain): (String, String) = (
+            line.text("dc") ?? "dc1", line.text("domain") ?? "consul"
+        )
         let name: String = "\(roles[0]).\(datacenter).\(domain)"
         var names: [String] = [name, "localhost"] + (line.has("cli") ? [] : ["127.0.0.1"])
         names += line.texts("node").map { "\($0).\(name)" }
@@ -85,7 +97,9 @@ enum SetupVerbs {
     }
 
     private static func save(_ issued: IssuedCertificate, as stem: String) throws(UsageError) {
-        let files: [(String, [UInt8], mode_t)] = [("\(stem).pem", issued.certificate, 0o644), ("\(stem)-key.pem", issued.key, 0o600)]
+        let files: [(String, [UInt8], mode_t)] = [
+            ("\(stem).pem", issued.certificate, 0o644), ("\(stem)-key.pem", issued.key, 0o600),
+        ]
         for (path, bytes, mode) in files {
             let file: Int32 = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
             defer { if file >= 0 { close(file) } }

@@ -23,7 +23,8 @@ enum SnapshotVerbs {
         ) {
             line, caller in
             let bytes = try content(line)
-            let reply: ConsulCaller.Reply = try caller.ask("snapshot", .PUT, body: bytes, doing: "Error restoring snapshot")
+            let reply: ConsulCaller.Reply = try caller.ask(
+                "snapshot", .PUT, body: bytes, doing: "Error restoring snapshot")
             writeAll(reply.text + "Restored snapshot\n", to: 1)
         },
         ConsulVerb(

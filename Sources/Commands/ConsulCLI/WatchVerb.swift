@@ -50,7 +50,9 @@ enum WatchVerb {
         }
         for end in [SIGINT, SIGTERM] { signal(end) { _ in _exit(0) } }
         try follow(line, from: first, caller, warn: { writeAll("\($0)\n", to: 2) }) { result in
-            if let failure: String = try run(line, result) { writeAll("Error executing handler: \(failure)\n", to: 2) }
+            if let failure: String = try run(line, result) {
+                writeAll("Error executing handler: \(failure)\n", to: 2)
+            }
         }
     }
 
@@ -67,7 +69,8 @@ enum WatchVerb {
         while true {
             let next: Result
             do {
-                next = try look(line, path, query + [("index", known?.index ?? "0"), ("wait", "300s")], caller)
+                next = try look(
+                    line, path, query + [("index", known?.index ?? "0"), ("wait", "300s")], caller)
             } catch let error as UsageError {
                 // A server that is away comes back, or another is there under the same address.
                 warn(error.message)
@@ -142,7 +145,9 @@ enum WatchVerb {
     }
 
     /// Returns how the handler failed, or nil if it succeeded.
-    static func run(_ line: VerbLine, _ seen: Result, closesDescriptors: Bool = false) throws(UsageError) -> String? {
+    static func run(_ line: VerbLine, _ seen: Result, closesDescriptors: Bool = false) throws(UsageError)
+        -> String?
+    {
         var ends: [Int32] = [0, 0]
         guard pipe(&ends) == 0 else {
             throw UsageError(message: BackupFile.failure("create", "a pipe"))
@@ -151,7 +156,8 @@ enum WatchVerb {
         let child: ChildProcess
         do {
             child = try ChildProcess(
-                line.words, usesShell: line.usesShell, adding: [("CONSUL_INDEX", seen.index)], input: ends[0], closesDescriptors: closesDescriptors)
+                line.words, usesShell: line.usesShell, adding: [("CONSUL_INDEX", seen.index)], input: ends[0],
+                closesDescriptors: closesDescriptors)
         } catch {
             for end in ends { close(end) }
             throw error

@@ -97,7 +97,8 @@ struct Subcommand: Sendable {
             Subcommand(name: "agent", abstract: AgentCommand.abstract, run: { AgentCommand.run($0) }),
             Subcommand(
                 name: "consul", abstract: ConsulCommand.abstract,
-                subcommands: ["agent", "validate", "version"] + ConsulVerb.all.map(\.name), run: { ConsulCommand.run($0) }
+                subcommands: ["agent", "validate", "version"] + ConsulVerb.all.map(\.name),
+                run: { ConsulCommand.run($0) }
             ),
             Subcommand(
                 name: "chubby", abstract: ChubbyCommand.configuration.abstract,

@@ -15,7 +15,9 @@ package struct IssuedCertificate: Sendable {
     package init(certificate: [UInt8], key: [UInt8]) { (self.certificate, self.key) = (certificate, key) }
 
     /// - Parameter issuer: the CA, or nil for a self-signed certificate.
-    package init(subject: (field: String, value: String), _ purpose: Purpose, days: Int, issuer: IssuedCertificate?)
+    package init(
+        subject: (field: String, value: String), _ purpose: Purpose, days: Int, issuer: IssuedCertificate?
+    )
         throws(TLSFailure)
     {
         defer { ERR_clear_error() }
@@ -23,26 +25,35 @@ package struct IssuedCertificate: Sendable {
         defer { EVP_PKEY_free(pair) }
         let draft: OpaquePointer = try must(X509_new())
         defer { X509_free(draft) }
-        let authority: OpaquePointer? = Self.parse(issuer?.certificate) { PEM_read_bio_X509($0, nil, nil, nil) }
+        let authority: OpaquePointer? = Self.parse(issuer?.certificate) {
+            PEM_read_bio_X509($0, nil, nil, nil)
+        }
         defer { X509_free(authority) }
         let signer: OpaquePointer? = Self.parse(issuer?.key) { PEM_read_bio_PrivateKey($0, nil, nil, nil) }
         defer { EVP_PKEY_free(signer) }
-        guard issuer == nil || authority != nil && signer != nil && X509_check_private_key(authority, signer) == 1 else {
-            throw TLSFailure(description: "the CA certificate and its key must be PEM files that belong together")
+        guard
+            issuer == nil
+                || authority != nil && signer != nil && X509_check_private_key(authority, signer) == 1
+        else {
+            throw TLSFailure(
+                description: "the CA certificate and its key must be PEM files that belong together")
         }
         try must(X509_set_version(draft, 2))
         try must(ASN1_INTEGER_set_uint64(X509_get_serialNumber(draft), UInt64.random(in: 1 ... .max >> 1)))
         // Clocks differ a little.
         _ = try must(X509_gmtime_adj(X509_getm_notBefore(draft), -300))
         _ = try must(X509_time_adj_ex(X509_getm_notAfter(draft), Int32(clamping: days), 0, nil))
-        guard X509_NAME_add_entry_by_txt(X509_get_subject_name(draft), subject.field, MBSTRING_UTF8, subject.value, -1, -1, 0) > 0
+        guard
+            X509_NAME_add_entry_by_txt(
+                X509_get_subject_name(draft), subject.field, MBSTRING_UTF8, subject.value, -1, -1, 0) > 0
         else { throw TLSFailure(description: "a certificate's name must have 1 to 64 characters") }
         try must(X509_set_issuer_name(draft, X509_get_subject_name(authority ?? draft)))
         try must(X509_set_pubkey(draft, pair))
         var context: X509V3_CTX = X509V3_CTX()
         X509V3_set_ctx(&context, authority ?? draft, draft, nil, nil, 0)
         let identifiers: [(Int32, String)] = [
-            (NID_subject_key_identifier, "hash"), (NID_authority_key_identifier, issuer == nil ? "" : "keyid,issuer"),
+            (NID_subject_key_identifier, "hash"),
+            (NID_authority_key_identifier, issuer == nil ? "" : "keyid,issuer"),
         ]
         for (kind, value) in try Self.extensions(for: purpose) + identifiers where !value.isEmpty {
             let part: OpaquePointer = try must(X509V3_EXT_conf_nid(nil, &context, kind, value))
@@ -59,17 +70,23 @@ package struct IssuedCertificate: Sendable {
             if let invalid: String = names.first(where: { $0.isEmpty || $0.contains(",") }) {
                 throw TLSFailure(description: "\"\(invalid)\" is not one host name or IP address")
             }
-            return names.map { prefix + (SelfSigned.isAddress($0) ? "IP:" : "DNS:") + $0 }.joined(separator: ",")
+            return names.map { prefix + (SelfSigned.isAddress($0) ? "IP:" : "DNS:") + $0 }.joined(
+                separator: ",")
         }
         switch purpose {
         case .authority(let domains):
             return [
-                (NID_basic_constraints, "critical,CA:TRUE"), (NID_key_usage, "critical,digitalSignature,keyCertSign,cRLSign"),
-                (NID_name_constraints, domains.isEmpty ? "" : "critical," + (try list(domains, prefix: "permitted;"))),
+                (NID_basic_constraints, "critical,CA:TRUE"),
+                (NID_key_usage, "critical,digitalSignature,keyCertSign,cRLSign"),
+                (
+                    NID_name_constraints,
+                    domains.isEmpty ? "" : "critical," + (try list(domains, prefix: "permitted;"))
+                ),
             ]
         case .endpoint(let names):
             return [
-                (NID_subject_alt_name, try list(names, prefix: "")), (NID_ext_key_usage, "serverAuth,clientAuth"),
+                (NID_subject_alt_name, try list(names, prefix: "")),
+                (NID_ext_key_usage, "serverAuth,clientAuth"),
                 (NID_key_usage, "critical,digitalSignature"),
             ]
         }
@@ -87,7 +104,8 @@ package struct IssuedCertificate: Sendable {
 
     private static func parse(_ pem: [UInt8]?, _ read: (OpaquePointer) -> OpaquePointer?) -> OpaquePointer? {
         pem?.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> OpaquePointer? in
-            guard let source: OpaquePointer = BIO_new_mem_buf(bytes.baseAddress, Int32(clamping: bytes.count)) else { return nil }
+            guard let source: OpaquePointer = BIO_new_mem_buf(bytes.baseAddress, Int32(clamping: bytes.count))
+            else { return nil }
             defer { BIO_free(source) }
             return read(source)
         }

@@ -36,7 +36,8 @@ extension FuzzTarget {
             archive = SnapshotArchive.encoded(rows, index: 1)
         }
         let part = SnapshotPart(
-            of: UniqueID(high: 1, low: 1), from: 0, try SnapshotArchive.contents(of: archive).rows, isLast: true)
+            of: UniqueID(high: 1, low: 1), from: 0, try SnapshotArchive.contents(of: archive).rows,
+            isLast: true)
         let imported = try ImportedStore()
         do { try imported.apply(CatalogCommand.restore(part)) } catch {
             throw BrokenInvariant(description: "an accepted archive cannot be applied: \(error)")

@@ -15,7 +15,9 @@ struct AddressTemplate {
 
     /// Throws if a template finds no address, because an empty address would select a default listener.
     func expand(_ text: String) throws(UsageError) -> String {
-        guard text.utf8.count <= Self.maxBytes else { throw UsageError(message: "it has more than \(Self.maxBytes) bytes") }
+        guard text.utf8.count <= Self.maxBytes else {
+            throw UsageError(message: "it has more than \(Self.maxBytes) bytes")
+        }
         var (result, rest): (String, Substring) = ("", text[...])
         while let start: Range<String.Index> = rest.firstRange(of: "{{") {
             result += rest[..<start.lowerBound]
@@ -23,7 +25,9 @@ struct AddressTemplate {
             let commands: [[String]] = try Self.pipeline(&rest)
             var value: Value = try source(commands[0])
             for command: [String] in commands.dropFirst() { value = try apply(command, to: value) }
-            guard case .text(let found) = value else { throw UsageError(message: "it must end with attr \"address\"") }
+            guard case .text(let found) = value else {
+                throw UsageError(message: "it must end with attr \"address\"")
+            }
             guard !found.isEmpty else { throw UsageError(message: "no address of this machine matches it") }
             result += found
         }
@@ -48,14 +52,17 @@ struct AddressTemplate {
     }
 
     private func source(_ words: [String]) throws(UsageError) -> Value {
-        let usable: [InterfaceAddress] = try sorted(interfaces.filter { $0.isUp && $0.isForwardable }, by: "default,type,size")
+        let usable: [InterfaceAddress] = try sorted(
+            interfaces.filter { $0.isUp && $0.isForwardable }, by: "default,type,size")
         let (name, found): (String, [InterfaceAddress])
         name = words.first ?? ""
         switch (name, words.count) {
         case ("GetAllInterfaces", 1): found = interfaces
         case ("GetDefaultInterfaces", 1): found = interfaces.filter(\.hasDefaultRoute)
-        case ("GetPrivateInterfaces", 1), ("GetPrivateIP", 1), ("GetPrivateIPs", 1): found = usable.filter(\.isPrivate)
-        case ("GetPublicInterfaces", 1), ("GetPublicIP", 1), ("GetPublicIPs", 1): found = usable.filter { !$0.isPrivate }
+        case ("GetPrivateInterfaces", 1), ("GetPrivateIP", 1), ("GetPrivateIPs", 1):
+            found = usable.filter(\.isPrivate)
+        case ("GetPublicInterfaces", 1), ("GetPublicIP", 1), ("GetPublicIPs", 1):
+            found = usable.filter { !$0.isPrivate }
         case ("GetInterfaceIP", 2), ("GetInterfaceIPs", 2):
             let candidates: [InterfaceAddress] = interfaces.filter { $0.isForwardable || name.hasSuffix("s") }
             found = try sorted(select(candidates, "name", words[1], includes: true), by: "type,size")
@@ -75,7 +82,8 @@ struct AddressTemplate {
         case ("offset", 2, let count?):
             return .list(Array(list.dropFirst(count < 0 ? max(0, list.count + count) : count)))
         case ("attr", 2, _) where words[1] == "address": return .text(list.first?.address ?? "")
-        case ("join", 3, _) where words[1] == "address": return .text(list.map(\.address).joined(separator: words[2]))
+        case ("join", 3, _) where words[1] == "address":
+            return .text(list.map(\.address).joined(separator: words[2]))
         default: throw unsupported(words)
         }
     }
@@ -92,21 +100,24 @@ struct AddressTemplate {
             case "address": results = [(try? Regex(argument)).map { entry.address.contains($0) }]
             case "network": results = choices.map(entry.isIn(network:))
             case "rfc": results = choices.map { InterfaceAddress.networksByRFC[$0].map { entry.isIn($0) } }
-            case "type": results = choices.map { ["ip": true, "ipv4": entry.isIPv4, "ipv6": !entry.isIPv4][$0] }
+            case "type":
+                results = choices.map { ["ip": true, "ipv4": entry.isIPv4, "ipv6": !entry.isIPv4][$0] }
             case "size": results = choices.map { Int($0).map { $0 == entry.prefixLength } }
             case "flag", "flags": results = choices.map(entry.has(flag:))
             default: results = [nil]
             }
             guard !results.contains(nil) else { throw unsupported([selector, argument]) }
             // An address must have all flags, but only one of any other alternatives.
-            let matches: Bool = selector.lowercased().hasPrefix("flag") ? !results.contains(false) : results.contains(true)
+            let matches: Bool =
+                selector.lowercased().hasPrefix("flag") ? !results.contains(false) : results.contains(true)
             if matches == includes { selected.append(entry) }
         }
         return selected
     }
 
     /// The sort is stable, so it applies the least significant key first.
-    private func sorted(_ list: [InterfaceAddress], by keys: String) throws(UsageError) -> [InterfaceAddress] {
+    private func sorted(_ list: [InterfaceAddress], by keys: String) throws(UsageError) -> [InterfaceAddress]
+    {
         var list: [InterfaceAddress] = list
         for key: Substring in keys.lowercased().filter({ $0 != " " }).split(separator: ",").reversed() {
             let rank: (InterfaceAddress) -> [UInt8]
@@ -126,6 +137,9 @@ struct AddressTemplate {
     }
 
     private func unsupported(_ words: [String]) -> UsageError {
-        UsageError(message: "`\(words.joined(separator: " "))` is not supported; see docs/reference/consul.md#address-templates")
+        UsageError(
+            message:
+                "`\(words.joined(separator: " "))` is not supported; see docs/reference/consul.md#address-templates"
+        )
     }
 }

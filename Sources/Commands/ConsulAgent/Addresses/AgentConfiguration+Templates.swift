@@ -3,7 +3,9 @@ import ConsulDialect
 
 extension AgentConfiguration {
     private static let singleAddressKeys: Set<String> = ["advertise_addr", "bind_addr"]
-    private static let listenerKeys: Set<String> = ["client_addr", "addresses.dns", "addresses.http", "addresses.https"]
+    private static let listenerKeys: Set<String> = [
+        "client_addr", "addresses.dns", "addresses.http", "addresses.https",
+    ]
 
     /// Documents that override each effective address template with its result.
     func expandedTemplates() throws(UsageError) -> [JSONValue] {
@@ -23,7 +25,9 @@ extension AgentConfiguration {
         }
         for key: String in ["retry_join", "start_join"]
         where texts(key).contains(where: { $0.contains("{{") || $0.contains("provider=") }) {
-            throw UsageError(message: "\(key): templates and cloud auto-join are not supported; list addresses or a DNS name")
+            throw UsageError(
+                message:
+                    "\(key): templates and cloud auto-join are not supported; list addresses or a DNS name")
         }
         return overrides
     }

@@ -14,15 +14,20 @@ struct InterfaceAddress: Sendable {
     static let networksByRFC: [String: [String]] = {
         let inside: [String] = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"]
         let (shared, uniqueLocal): (String, String) = ("100.64.0.0/10", "fc00::/7")
-        let special: [String] = [shared, uniqueLocal, "192.88.99.0/24", "198.18.0.0/15", "2001::/23", "2002::/16"]
-        return ["1918": inside, "6598": [shared], "4193": [uniqueLocal], "6890": inside + special + unforwardable]
+        let special: [String] = [
+            shared, uniqueLocal, "192.88.99.0/24", "198.18.0.0/15", "2001::/23", "2002::/16",
+        ]
+        return [
+            "1918": inside, "6598": [shared], "4193": [uniqueLocal], "6890": inside + special + unforwardable,
+        ]
     }()
 
     private static let loopback: [String] = ["127.0.0.0/8", "::1/128"]
     private static let linkLocal: [String] = ["169.254.0.0/16", "fe80::/10"]
     private static let unforwardable: [String] =
         loopback + linkLocal + [
-            "0.0.0.0/8", "192.0.0.0/24", "192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "240.0.0.0/4", "2001:db8::/32",
+            "0.0.0.0/8", "192.0.0.0/24", "192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "240.0.0.0/4",
+            "2001:db8::/32",
         ]
 
     var isIPv4: Bool { !address.contains(":") }
@@ -66,19 +71,28 @@ struct InterfaceAddress: Sendable {
     }
 
     static func ofThisMachine() -> [InterfaceAddress] {
-        let routes: [[Substring]] = ((try? ProcessInput.contents("/proc/net/route")) ?? "").split(separator: "\n")
-            .map { $0.split(separator: "\t") }
-        let gateway: Substring? = routes.first { $0.count > 7 && $0[1] == "00000000" && $0[7] == "00000000" }?[0]
+        let routes: [[Substring]] = ((try? ProcessInput.contents("/proc/net/route")) ?? "").split(
+            separator: "\n"
+        )
+        .map { $0.split(separator: "\t") }
+        let gateway: Substring? = routes.first {
+            $0.count > 7 && $0[1] == "00000000" && $0[7] == "00000000"
+        }?[0]
         var list: UnsafeMutablePointer<ifaddrs>?
         guard getifaddrs(&list) == 0, let head: UnsafeMutablePointer<ifaddrs> = list else { return [] }
         defer { freeifaddrs(head) }
         let up: [String] = sequence(first: head) { $0.pointee.ifa_next }
-            .filter { $0.pointee.ifa_flags & UInt32(IFF_UP) != 0 }.map { String(cString: $0.pointee.ifa_name) }
-        return ((try? System.enumerateDevices()) ?? []).compactMap { (device: NIONetworkDevice) -> InterfaceAddress? in
+            .filter { $0.pointee.ifa_flags & UInt32(IFF_UP) != 0 }.map {
+                String(cString: $0.pointee.ifa_name)
+            }
+        return ((try? System.enumerateDevices()) ?? []).compactMap {
+            (device: NIONetworkDevice) -> InterfaceAddress? in
             guard let address: String = device.address?.ipAddress else { return nil }
             return InterfaceAddress(
                 name: device.name, address: address,
-                prefixLength: bytes(of: device.netmask?.ipAddress ?? "").reduce(0) { $0 + $1.nonzeroBitCount },
+                prefixLength: bytes(of: device.netmask?.ipAddress ?? "").reduce(0) {
+                    $0 + $1.nonzeroBitCount
+                },
                 isUp: up.contains(device.name), hasDefaultRoute: device.name[...] == gateway)
         }
     }

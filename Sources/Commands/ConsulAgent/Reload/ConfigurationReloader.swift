@@ -65,7 +65,8 @@ package final class ConfigurationReloader: Sendable {
                 }
                 // The start has validated them.
                 for watch in (try? running.watches()) ?? [] {
-                    api?.start(watch, warn: warn) ?? warn("cannot run a watch, because the Consul HTTP port is disabled")
+                    api?.start(watch, warn: warn)
+                        ?? warn("cannot run a watch, because the Consul HTTP port is disabled")
                 }
                 for error in state.services.errors {
                     warn("cannot register from the configuration: \(error)")

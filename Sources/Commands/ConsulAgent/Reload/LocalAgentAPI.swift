@@ -46,7 +46,9 @@ package struct LocalAgentAPI: Sendable {
 
     func start(_ watch: ConfiguredWatch, warn: @escaping @Sendable (String) -> Void) {
         let host: String = url.host.contains(":") ? "[\(url.host)]" : url.host
-        watch.start(against: url.socketPath.map { "unix://\($0)" } ?? "\(host):\(url.port)", header: header, warn: warn)
+        watch.start(
+            against: url.socketPath.map { "unix://\($0)" } ?? "\(host):\(url.port)", header: header,
+            warn: warn)
     }
 
     func register(_ definition: AgentDefinition, keepsStatus: Bool, token: String) throws(Failure) {

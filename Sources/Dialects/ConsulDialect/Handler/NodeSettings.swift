@@ -12,11 +12,15 @@ package struct NodeSettings: Sendable {
 
     func applied(to node: CatalogNode) -> CatalogNode {
         var node: CatalogNode = node
-        node.meta = (Self.builtInMeta + meta.map { CatalogPair($0.key, $0.value) }).sorted { $0.name < $1.name }
+        node.meta = (Self.builtInMeta + meta.map { CatalogPair($0.key, $0.value) }).sorted {
+            $0.name < $1.name
+        }
         guard let address else { return node }
         let family: String = address.contains(":") ? "ipv6" : "ipv4"
         node.address = address
-        node.taggedAddresses = ["lan", "lan_\(family)", "wan", "wan_\(family)"].map { CatalogPair($0, address) }
+        node.taggedAddresses = ["lan", "lan_\(family)", "wan", "wan_\(family)"].map {
+            CatalogPair($0, address)
+        }
         return node
     }
 }

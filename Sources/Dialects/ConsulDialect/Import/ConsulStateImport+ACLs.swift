@@ -16,7 +16,8 @@ extension ConsulStateImport {
 
     mutating func addRole(_ fields: RequestFields) throws(ConsulFault) {
         let id: String = try identifier("ID", in: fields)
-        let members: [JSONValue.Member] = try strings(["ID", "Name", "Description"], in: fields) + grants(in: fields)
+        let members: [JSONValue.Member] =
+            try strings(["ID", "Name", "Description"], in: fields) + grants(in: fields)
         var document: CatalogDocument = ConsulCall.newDocument(.role, id, .members(members))
         document.alias = try fields.text("Name")?.lowercased() ?? ""
         rows.append(SnapshotRow(document))
@@ -48,24 +49,32 @@ extension ConsulStateImport {
     }
 
     mutating func addAuthMethod(_ fields: RequestFields) {
-        guard let document: CatalogDocument = try? LoginMethod.document(RequestFields(Self.inAPIForm(fields.value)), name: nil)
+        guard
+            let document: CatalogDocument = try? LoginMethod.document(
+                RequestFields(Self.inAPIForm(fields.value)), name: nil)
         else { return skip("auth methods other than JWT with static keys") }
         rows.append(SnapshotRow(document))
     }
 
     mutating func addBindingRule(_ fields: RequestFields) throws(ConsulFault) {
-        guard (try? BindingRule(fields)) != nil else { return skip("binding rules with an unsupported type or selector") }
+        guard (try? BindingRule(fields)) != nil else {
+            return skip("binding rules with an unsupported type or selector")
+        }
         let names: [String] = ["ID", "Description", "AuthMethod", "Selector", "BindType", "BindName"]
         let rule: JSONValue = .members(try strings(names, in: fields))
         rows.append(SnapshotRow(ConsulCall.newDocument(.bindingRule, try identifier("ID", in: fields), rule)))
     }
 
     private func identifier(_ name: String, in fields: RequestFields) throws(ConsulFault) -> String {
-        guard let id: String = try fields.text(name), UniqueID(id) != nil else { throw ConsulFault("\(name) is not a UUID") }
+        guard let id: String = try fields.text(name), UniqueID(id) != nil else {
+            throw ConsulFault("\(name) is not a UUID")
+        }
         return id.lowercased()
     }
 
-    private func strings(_ names: [String], in fields: RequestFields) throws(ConsulFault) -> [JSONValue.Member] {
+    private func strings(_ names: [String], in fields: RequestFields) throws(ConsulFault) -> [JSONValue
+        .Member]
+    {
         try names.map { (name: String) throws(ConsulFault) -> JSONValue.Member in
             JSONValue.Member(name: name, value: .text(try fields.text(name) ?? ""))
         }
@@ -73,12 +82,15 @@ extension ConsulStateImport {
 
     /// Validates the attachments now, because an invalid one would fail every later listing.
     private func grants(in fields: RequestFields) throws(ConsulFault) -> [JSONValue.Member] {
-        do { _ = try AccessGrants(identitiesIn: fields) } catch { throw error as? ConsulFault ?? ConsulFault("\(error)") }
+        do { _ = try AccessGrants(identitiesIn: fields) } catch {
+            throw error as? ConsulFault ?? ConsulFault("\(error)")
+        }
         var members: [JSONValue.Member] = ["ServiceIdentities", "NodeIdentities", "TemplatedPolicies"].map {
             JSONValue.Member(name: $0, value: fields.value[$0] ?? .null)
         }
         for name: String in ["Policies", "Roles"] {
-            let links: [JSONValue] = try fields.all(name).map { (link: JSONValue) throws(ConsulFault) -> JSONValue in
+            let links: [JSONValue] = try fields.all(name).map {
+                (link: JSONValue) throws(ConsulFault) -> JSONValue in
                 .object(["ID": .text(try identifier("ID", in: RequestFields(link)))])
             }
             members.append(JSONValue.Member(name: name, value: .list(links)))

@@ -12,7 +12,8 @@ extension ConsulStateImport {
             reader = MessagePackReader(entry.rawBytes)
             entry = try reader.nextValue()
         }
-        guard ConsulCall.kinds.contains(kind), case .members(let members) = Self.inAPIForm(entry.withBytesAsText)
+        guard ConsulCall.kinds.contains(kind),
+            case .members(let members) = Self.inAPIForm(entry.withBytesAsText)
         else { return skip("configuration entries of unknown kinds") }
         // A kind that has only one entry stores no name.
         let name: String = try RequestFields(.members(members)).text("Name") ?? kind
@@ -22,7 +23,8 @@ extension ConsulStateImport {
     /// Converts one field of a record.
     static func inAPIForm(_ field: String, of record: JSONValue) -> JSONValue {
         guard case .members(let members) = record else { return record }
-        return .members(members.map { $0.name == field ? .init(name: field, value: inAPIForm($0.value)) : $0 })
+        return .members(
+            members.map { $0.name == field ? .init(name: field, value: inAPIForm($0.value)) : $0 })
     }
 
     /// A snapshot has every field of a structure, and durations in nanoseconds. The API omits empty fields, and writes
@@ -32,7 +34,8 @@ extension ConsulStateImport {
         guard case .members(let members) = value else { return value }
         let empty: [JSONValue] = [.null, .text(""), .number(0), .flag(false)]
         return .members(
-            members.filter { !empty.contains($0.value) }.map { (member: JSONValue.Member) -> JSONValue.Member in
+            members.filter { !empty.contains($0.value) }.map {
+                (member: JSONValue.Member) -> JSONValue.Member in
                 if ["Config", "Meta", "Header"].contains(member.name) { return member }
                 guard ["Timeout", "Interval", "After", "TTL"].contains(where: member.name.hasSuffix),
                     case .number(let digits) = member.value, let nanoseconds: Int64 = Int64(digits)

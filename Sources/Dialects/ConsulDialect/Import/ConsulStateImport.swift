@@ -6,10 +6,29 @@ import Coordination
 /// the names of the HTTP API.
 struct ConsulStateImport {
     private enum RecordType: UInt8 {
-        case registration = 0, key = 2, session = 3, legacyToken = 4, tombstone = 5, coordinates = 6, query = 7
-        case autopilot = 9, bootstrap = 11, intention = 12, caRoot = 13, caProvider = 14, caConfiguration = 15
-        case index = 16, token = 17, policy = 19, configEntry = 22, role = 23, bindingRule = 25, authMethod = 27
-        case chunks = 29, federationState = 30, systemMetadata = 31
+        case registration = 0
+        case key = 2
+        case session = 3
+        case legacyToken = 4
+        case tombstone = 5
+        case coordinates = 6
+        case query = 7
+        case autopilot = 9
+        case bootstrap = 11
+        case intention = 12
+        case caRoot = 13
+        case caProvider = 14
+        case caConfiguration = 15
+        case index = 16
+        case token = 17
+        case policy = 19
+        case configEntry = 22
+        case role = 23
+        case bindingRule = 25
+        case authMethod = 27
+        case chunks = 29
+        case federationState = 30
+        case systemMetadata = 31
     }
 
     private static let maxRecords: Int = 4_000_000
@@ -29,7 +48,9 @@ struct ConsulStateImport {
         var number: Int = 0
         while let type: UInt8 = reader.nextByte() {
             number += 1
-            guard number <= Self.maxRecords else { throw ConsulFault("the snapshot has more than \(Self.maxRecords) records") }
+            guard number <= Self.maxRecords else {
+                throw ConsulFault("the snapshot has more than \(Self.maxRecords) records")
+            }
             do { try add(type, reader.nextValue()) } catch {
                 throw ConsulFault("cannot restore record \(number) of the snapshot: \(error.text)")
             }
@@ -66,12 +87,15 @@ struct ConsulStateImport {
 
     private mutating func addKey(_ record: JSONValue) throws(ConsulFault) {
         func unsigned(_ name: String) throws(ConsulFault) -> UInt64 {
-            guard case .number(let text) = record[name] ?? .number(0), let number: UInt64 = UInt64(text) else {
+            guard case .number(let text) = record[name] ?? .number(0), let number: UInt64 = UInt64(text)
+            else {
                 throw ConsulFault("\(name) is not an unsigned integer")
             }
             return number
         }
-        guard let key: [UInt8] = record["Key"]?.rawBytes, !key.isEmpty else { throw ConsulFault("the key is empty") }
+        guard let key: [UInt8] = record["Key"]?.rawBytes, !key.isEmpty else {
+            throw ConsulFault("the key is empty")
+        }
         rows.append(
             SnapshotRow(
                 key: key, value: record["Value"]?.rawBytes ?? [], flags: try unsigned("Flags"),
@@ -80,7 +104,9 @@ struct ConsulStateImport {
 
     /// Consul writes one record for a node, and then repeats the node with each of its services and checks.
     private mutating func addRegistration(_ fields: RequestFields) throws(ConsulFault) {
-        guard try fields.text("PeerName") ?? "" == "" else { return skip("catalog entries of peered clusters") }
+        guard try fields.text("PeerName") ?? "" == "" else {
+            return skip("catalog entries of peered clusters")
+        }
         let node: CatalogNode = try fields.node(meta: "NodeMeta")
         guard !node.name.isEmpty else { throw ConsulFault("the node has no name") }
         if let record: JSONValue = fields.all("Check").first {
@@ -97,7 +123,9 @@ struct ConsulStateImport {
     }
 
     private mutating func addQuery(_ fields: RequestFields) throws(ConsulFault) {
-        guard try fields.text("Session") ?? "" == "" else { return skip("prepared queries that belong to a session") }
+        guard try fields.text("Session") ?? "" == "" else {
+            return skip("prepared queries that belong to a session")
+        }
         guard let id: UniqueID = UniqueID(try fields.text("ID") ?? "") else {
             throw ConsulFault("the prepared query has no valid ID")
         }

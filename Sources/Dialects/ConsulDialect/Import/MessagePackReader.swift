@@ -104,7 +104,8 @@ extension JSONValue {
         switch self {
         case .bytes(let bytes): .text(String(decoding: bytes, as: UTF8.self))
         case .list(let values): .list(values.map(\.withBytesAsText))
-        case .members(let members): .members(members.map { Member(name: $0.name, value: $0.value.withBytesAsText) })
+        case .members(let members):
+            .members(members.map { Member(name: $0.name, value: $0.value.withBytesAsText) })
         default: self
         }
     }

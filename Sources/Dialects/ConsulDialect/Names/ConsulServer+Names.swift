@@ -36,7 +36,8 @@ extension ConsulServer {
                 // A DNS query has no token.
                 reader: try SeenCatalog(view, for: "", access, within: budget), index: index, access: access,
                 datacenter: settings.datacenter, own: settings.nodeName,
-                serial: UInt32(truncatingIfNeeded: time(nil)), settings: settings.dns, domain: settings.dns.domain(for: question.name))
+                serial: UInt32(truncatingIfNeeded: time(nil)), settings: settings.dns,
+                domain: settings.dns.domain(for: question.name))
             let answer = try answers.answer(to: question)
             if !settings.nameServers.isEmpty, let target: DomainName = answer.unresolvedAlias(for: question),
                 settings.dns.isForeign(target)
@@ -57,9 +58,12 @@ extension ConsulServer {
             switch resolution {
             case .respond(let bytes): return loop.makeSucceededFuture(bytes)
             case .forward:
-                return recursors.ask(packet, isWhole: isWhole, on: loop).map { $0 ?? encoded(DomainAnswer(.failed)) }
+                return recursors.ask(packet, isWhole: isWhole, on: loop).map {
+                    $0 ?? encoded(DomainAnswer(.failed))
+                }
             case .follow(let answer, let target):
-                let lookup: AddressLookup = AddressLookup(target, type: question.type, id: .random(in: 0 ... .max))
+                let lookup: AddressLookup = AddressLookup(
+                    target, type: question.type, id: .random(in: 0 ... .max))
                 return recursors.ask(lookup.packet, isWhole: false, on: loop).map { response in
                     var answer: DomainAnswer = answer
                     answer.found += AddressLookup.records(in: response ?? []).map { DomainAnswer.Found($0) }

@@ -31,7 +31,8 @@ package struct DNSSettings: Sendable {
 
     /// The longer of the domains that contain the name, or else the main one.
     func domain(for name: DomainName) -> DomainName {
-        guard let other: DomainName = alternativeDomain, let rest: [String] = name.labels(before: other) else {
+        guard let other: DomainName = alternativeDomain, let rest: [String] = name.labels(before: other)
+        else {
             return domain
         }
         return rest.count < name.labels(before: domain)?.count ?? .max ? other : domain

@@ -35,7 +35,8 @@ struct NameAnswers {
     }
 
     private func lookUp(_ question: Query) throws -> DomainAnswer {
-        let meaning = NameMeaning(question.name, datacenter: datacenter, domain: settings.domain(for: question.name))
+        let meaning = NameMeaning(
+            question.name, datacenter: datacenter, domain: settings.domain(for: question.name))
         if meaning == .foreign {
             var answer = DomainAnswer(.refused)
             answer.isAuthoritative = false
@@ -67,7 +68,8 @@ struct NameAnswers {
         DomainRecord(
             domain,
             .authority(
-                server: DomainName(["ns"] + domain.labels), mailbox: DomainName(["hostmaster"] + domain.labels), serial: serial,
+                server: DomainName(["ns"] + domain.labels),
+                mailbox: DomainName(["hostmaster"] + domain.labels), serial: serial,
                 times: settings.soaTimes), seconds: settings.soaTimes.last ?? 0)
     }
 
@@ -148,7 +150,8 @@ struct NameAnswers {
     /// Those that are well, in an order by chance, so that clients share them.
     private func service(_ name: String, _ tag: String?, _ question: Query) throws -> DomainAnswer {
         let found = try reader.instances(of: name).filter { instance in
-            instance.isWell(onlyPassing: settings.onlyPassing) && tag.map { ConsulCall.has(instance.service, tags: [$0]) } ?? true
+            instance.isWell(onlyPassing: settings.onlyPassing)
+                && tag.map { ConsulCall.has(instance.service, tags: [$0]) } ?? true
         }
         return answer(found.shuffled(), question, seconds: settings.ttl(ofService: name))
     }
@@ -161,14 +164,16 @@ struct NameAnswers {
         // A response must not repeat a record (RFC 2181, 5).
         var seen: Set<DomainRecord.Data> = []
         if question.type == .service {
-            answer.found = instances.map { place(of: $0, question.name) }.filter { seen.insert($0.record.data).inserted }
+            answer.found = instances.map { place(of: $0, question.name) }.filter {
+                seen.insert($0.record.data).inserted
+            }
         } else {
             // Texts are asked for by whoever wants to see anything.
             let type = question.type == .text ? .any : question.type
             let records = instances.compactMap { record(question.name, $0.address, type) }
             // A name may not have addresses and another name.
             let addresses = records.filter { $0.type != .alias && seen.insert($0.data).inserted }
-.prefix(settings.addressLimit > 0 ? settings.addressLimit : .max)
+                .prefix(settings.addressLimit > 0 ? settings.addressLimit : .max)
             let aliases = records.filter { $0.type == .alias }.prefix(1)
             answer.found = (addresses.isEmpty ? aliases : addresses).map { .init($0) }
         }
@@ -191,7 +196,8 @@ struct NameAnswers {
                 priority: 1, weight: UInt16(clamping: instance.weight),
                 port: UInt16(clamping: instance.service.port), target: target))
         let address = bytes.map { [DomainRecord(target, .address($0))] } ?? []
-        let texts: [DomainRecord] = settings.addsNodeMeta ? Self.texts(of: instance.node, self.name(of: instance.node)) : []
+        let texts: [DomainRecord] =
+            settings.addsNodeMeta ? Self.texts(of: instance.node, self.name(of: instance.node)) : []
         return .init(record, additional: address + texts)
     }
 
@@ -215,14 +221,17 @@ struct NameAnswers {
 extension DomainAnswer {
     /// The target of a final CNAME in the response to an address query, unless it leads back into the response.
     func unresolvedAlias(for question: DomainQuestion) -> DomainName? {
-        guard [.address, .address6].contains(question.type), case .alias(let target)? = found.last?.record.data
+        guard [.address, .address6].contains(question.type),
+            case .alias(let target)? = found.last?.record.data
         else { return nil }
         return found.contains { $0.record.name == target } ? nil : target
     }
 
     fileprivate func withTTL(_ seconds: UInt32) -> DomainAnswer {
         guard seconds > 0 else { return self }
-        func lasting(_ record: DomainRecord) -> DomainRecord { DomainRecord(record.name, record.data, seconds: seconds) }
+        func lasting(_ record: DomainRecord) -> DomainRecord {
+            DomainRecord(record.name, record.data, seconds: seconds)
+        }
         var answer: DomainAnswer = self
         answer.found = found.map { Found(lasting($0.record), additional: $0.additional.map(lasting)) }
         answer.additional = additional.map(lasting)

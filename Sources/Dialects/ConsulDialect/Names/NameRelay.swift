@@ -74,7 +74,9 @@ public struct NameRelay: Sendable {
             }
         }
         return answer.futureResult.always { _ in timer.cancel() }.flatMap { found in
-            if let found, !skipsErrors || [.done, .noSuchName].contains(DomainAnswer.Code(rawValue: found[3] & 15)) {
+            if let found,
+                !skipsErrors || [.done, .noSuchName].contains(DomainAnswer.Code(rawValue: found[3] & 15))
+            {
                 return loop.makeSucceededFuture(found)
             }
             return ask(question, servers.dropFirst(), isWhole, on: loop).map { $0 ?? found }

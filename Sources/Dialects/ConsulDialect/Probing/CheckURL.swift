@@ -28,7 +28,8 @@ struct CheckURL: Sendable {
         let colon: String.Index? = address.hasSuffix("]") ? nil : address.lastIndex(of: ":")
         let name: Substring = address[..<(colon ?? address.endIndex)].drop { $0 == "[" }.prefix { $0 != "]" }
         let digits: Substring = colon.map { address[$0...].dropFirst() } ?? ""
-        guard let port: Int = digits.isEmpty ? (isEncrypted ? 443 : 80) : Int(digits), (1...65_535).contains(port),
+        guard let port: Int = digits.isEmpty ? (isEncrypted ? 443 : 80) : Int(digits),
+            (1...65_535).contains(port),
             !name.isEmpty || !digits.isEmpty
         else { return nil }
         host = name.isEmpty ? "127.0.0.1" : String(name)
@@ -48,7 +49,9 @@ struct CheckURL: Sendable {
         var rest: ArraySlice<UInt8> = ArraySlice((userInfo.contains(":") ? userInfo : userInfo + ":").utf8)
         var credentials: [UInt8] = []
         while var byte: UInt8 = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) {
+            if byte == UInt8(ascii: "%"),
+                let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
+            {
                 (byte, rest) = (code, rest.dropFirst(2))
             }
             credentials.append(byte)
@@ -58,27 +61,27 @@ struct CheckURL: Sendable {
         return String(decoding: header, as: UTF8.self)
     }
 
-        /// The value of the `Host` header.
-        var authority: String {
-            (host.contains(":") ? "[\(host)]" : host) + (port == (isEncrypted ? 443 : 80) ? "" : ":\(port)")
-        }
+    /// The value of the `Host` header.
+    var authority: String {
+        (host.contains(":") ? "[\(host)]" : host) + (port == (isEncrypted ? 443 : 80) ? "" : ":\(port)")
+    }
 
-        /// Resolves the `Location` of a redirect against this URL (RFC 3986, 5.2).
-        func moved(to location: String) -> CheckURL? {
-            let scheme = isEncrypted ? "https:" : "http:"
-            let reference = location.prefix { $0 != "#" }
-            if reference.hasPrefix("//") { return CheckURL(scheme + reference) }
-            let (target, base) = (reference.prefix { $0 != "?" }, path.prefix { $0 != "?" })
-            if target.prefix(while: { $0 != "/" }).contains(":") { return CheckURL(location) }
-            let directory = base.lastIndex(of: "/").map { base[...$0] } ?? "/"
-            let merged = target.isEmpty ? base : target.hasPrefix("/") ? target : directory + target
-            var segments: [Substring] = []
-            let parts = merged.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
-            for part in parts where part != "." {
-                if part == ".." { _ = segments.popLast() } else { segments.append(part) }
-            }
-            if parts.last == "." || parts.last == ".." { segments.append("") }
-            let query = reference[target.endIndex...]
-            return CheckURL("\(scheme)//\(authority)/\(segments.joined(separator: "/"))\(query)")
+    /// Resolves the `Location` of a redirect against this URL (RFC 3986, 5.2).
+    func moved(to location: String) -> CheckURL? {
+        let scheme = isEncrypted ? "https:" : "http:"
+        let reference = location.prefix { $0 != "#" }
+        if reference.hasPrefix("//") { return CheckURL(scheme + reference) }
+        let (target, base) = (reference.prefix { $0 != "?" }, path.prefix { $0 != "?" })
+        if target.prefix(while: { $0 != "/" }).contains(":") { return CheckURL(location) }
+        let directory = base.lastIndex(of: "/").map { base[...$0] } ?? "/"
+        let merged = target.isEmpty ? base : target.hasPrefix("/") ? target : directory + target
+        var segments: [Substring] = []
+        let parts = merged.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
+        for part in parts where part != "." {
+            if part == ".." { _ = segments.popLast() } else { segments.append(part) }
         }
+        if parts.last == "." || parts.last == ".." { segments.append("") }
+        let query = reference[target.endIndex...]
+        return CheckURL("\(scheme)//\(authority)/\(segments.joined(separator: "/"))\(query)")
+    }
 }

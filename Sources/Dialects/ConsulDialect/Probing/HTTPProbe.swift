@@ -45,7 +45,9 @@ struct HTTPProbe: Sendable {
                 }
             }
         }
-        if let value: String = place.authorization, !headers.contains(where: { $0.0.lowercased() == "authorization" }) {
+        if let value: String = place.authorization,
+            !headers.contains(where: { $0.0.lowercased() == "authorization" })
+        {
             headers.append(("Authorization", value))
         }
         self.headers = headers
@@ -161,7 +163,8 @@ struct HTTPProbe: Sendable {
 
         private func finish() {
             guard let status else {
-                return answer.succeed(.init(result: .init(status: "critical", output: "\(request): \(failure ?? "EOF")")))
+                return answer.succeed(
+                    .init(result: .init(status: "critical", output: "\(request): \(failure ?? "EOF")")))
             }
             let word = 200..<300 ~= status.code ? "passing" : status.code == 429 ? "warning" : "critical"
             let text = String(decoding: body, as: UTF8.self)

@@ -10,7 +10,9 @@ final class ScriptThreads: Sendable {
 
     private let threads: Mutex<[(pool: NIOThreadPool, jobs: Int)]> = Mutex([])
 
-    func run(on loop: any EventLoop, _ script: @escaping @Sendable () -> Probe.Result) -> EventLoopFuture<Probe.Result> {
+    func run(on loop: any EventLoop, _ script: @escaping @Sendable () -> Probe.Result) -> EventLoopFuture<
+        Probe.Result
+    > {
         let (index, pool): (Int, NIOThreadPool) = threads.withLock { threads in
             if threads.count < Self.maxThreads, threads.allSatisfy({ $0.jobs > 0 }) {
                 let pool: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)

@@ -84,7 +84,10 @@ extension ConsulCall {
                 throw ConsulFault(
                     "agent: '\(node)' is a server; remove it with `consul operator raft remove-peer`")
             }
-            guard let heartbeat: CatalogCheck = try now({ try $0.all.registeredCheck(RemoteAgent.check, on: node) })
+            guard
+                let heartbeat: CatalogCheck = try now({
+                    try $0.all.registeredCheck(RemoteAgent.check, on: node)
+                })
             else { throw ConsulFault("agent: No node found with name '\(node)'") }
             // In Consul, a running agent refutes the claim that it has left.
             guard heartbeat.status == CatalogCheck.critical else { return respond(ConsulAnswer()) }

@@ -105,14 +105,16 @@ extension ConsulCall {
         let common: KeyValuePairs<String, JSONValue> = [
             "NodeName": .text(nodeName), "Datacenter": .text(datacenter), "ServerMode": .flag(agent == nil),
             "ACLsEnabled": .flag(settings.access.isOn), "ACLDefaultPolicy": .text(settings.access.policy),
-            "DNSDomain": .text(settings.dns.domainText), "ConnectEnabled": .flag(false), "EnableDebug": .flag(false),
+            "DNSDomain": .text(settings.dns.domainText), "ConnectEnabled": .flag(false),
+            "EnableDebug": .flag(false),
             "GRPCPort": .number(-1),
         ]
         let ports: KeyValuePairs<String, JSONValue> = [
             "HTTPPort": .number(settings.ports.http), "HTTPSPort": .number(settings.ports.https),
             "DNSPort": .number(settings.ports.dns),
         ]
-        return .members((Array(common) + (agent == nil ? Array(ports) : [])).map { .init(name: $0.key, value: $0.value) })
+        return .members(
+            (Array(common) + (agent == nil ? Array(ports) : [])).map { .init(name: $0.key, value: $0.value) })
     }
 
     func aboutAgent(_ reader: SeenCatalog) throws -> ConsulAnswer {
@@ -134,7 +136,8 @@ extension ConsulCall {
                         "leader": .text("\(isLeader)"), "leader_addr": .text(endpoint.leaderAddress),
                         "server": .text("true"),
                     ])
-                ]), "Meta": .pairs(try reader.all.node(nodeName)?.meta ?? NodeSettings.builtInMeta), "xDS": .null,
+                ]), "Meta": .pairs(try reader.all.node(nodeName)?.meta ?? NodeSettings.builtInMeta),
+                "xDS": .null,
             ]))
     }
 }

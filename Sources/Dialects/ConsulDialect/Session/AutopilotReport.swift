@@ -33,13 +33,17 @@ struct AutopilotReport {
     /// The response to `operator/autopilot/health`.
     var health: ConsulAnswer {
         let list: [JSONValue] = servers.map { (server: Server) -> JSONValue in
-            json(server, [
-                "SerfStatus": .text(server.isAlive ? "alive" : "failed"),
-                "Leader": .flag(server.member.id == status.leaderID), "Voter": .flag(status.hasVote(server.member)),
-            ])
+            json(
+                server,
+                [
+                    "SerfStatus": .text(server.isAlive ? "alive" : "failed"),
+                    "Leader": .flag(server.member.id == status.leaderID),
+                    "Voter": .flag(status.hasVote(server.member)),
+                ])
         }
         let body: JSONValue = .object([
-            "Healthy": .flag(isHealthy), "FailureTolerance": .number(failureTolerance), "Servers": .list(list),
+            "Healthy": .flag(isHealthy), "FailureTolerance": .number(failureTolerance),
+            "Servers": .list(list),
         ])
         return ConsulAnswer(status: isHealthy ? .ok : .tooManyRequests, body: .json(body))
     }
@@ -48,11 +52,14 @@ struct AutopilotReport {
     var state: ConsulAnswer {
         let byID: [JSONValue.Member] = servers.map { (server: Server) -> JSONValue.Member in
             let role: String =
-                server.member.id == status.leaderID ? "leader" : status.hasVote(server.member) ? "voter" : "non-voter"
-            let value: JSONValue = json(server, [
-                "NodeStatus": .text(server.isAlive ? "alive" : "failed"), "Status": .text(role),
-                "NodeType": .text("voter"), "ReadReplica": .flag(false), "Meta": .object([:]),
-            ])
+                server.member.id == status.leaderID
+                ? "leader" : status.hasVote(server.member) ? "voter" : "non-voter"
+            let value: JSONValue = json(
+                server,
+                [
+                    "NodeStatus": .text(server.isAlive ? "alive" : "failed"), "Status": .text(role),
+                    "NodeType": .text("voter"), "ReadReplica": .flag(false), "Meta": .object([:]),
+                ])
             return JSONValue.Member(name: server.nodeID, value: value)
         }
         return .json(
@@ -67,7 +74,8 @@ struct AutopilotReport {
     private func json(_ server: Server, _ more: KeyValuePairs<String, JSONValue>) -> JSONValue {
         let shared: KeyValuePairs<String, JSONValue> = [
             "ID": .text(server.nodeID), "Name": .text(server.member.name),
-            "Address": .text(ConsulEndpoint.address(of: server.member)), "Version": .text(ConsulServer.version),
+            "Address": .text(ConsulEndpoint.address(of: server.member)),
+            "Version": .text(ConsulServer.version),
             "LastContact": .text("0s"), "LastTerm": .number(2), "LastIndex": .number(status.revision),
             "Healthy": .flag(server.isHealthy), "StableSince": .text(Timestamp.text(Timestamp.now)),
         ]

@@ -59,7 +59,7 @@ extension ConsulCall {
         let autopilot: AutopilotReport = try now { try AutopilotReport(endpoint.service.status, in: $0.all) }
         let readings =
             AgentMetrics.readings(of: endpoint.service, totals: totals, autopilot: autopilot)
- + endpoint.server.writeLatencies.readings
+            + endpoint.server.writeLatencies.readings
             + AgentMetrics.readings(of: endpoint.server.pool.counters)
         guard query.values("format").first == "prometheus" else {
             return respond(.json(AgentMetrics.json(readings)))
@@ -99,13 +99,16 @@ enum AgentMetrics {
         ]
     }
 
-    static func readings(of service: any CoordinationService, totals: IndexContents.Totals, autopilot: AutopilotReport) -> [Reading] {
+    static func readings(
+        of service: any CoordinationService, totals: IndexContents.Totals, autopilot: AutopilotReport
+    ) -> [Reading] {
         let status = service.status
         let leads = status.leaderID != 0 && status.leaderID == status.memberID
         var readings = [
             Reading(name: "consul.server.isLeader", value: .gauge(leads ? 1 : 0)),
             Reading(name: "consul.autopilot.healthy", value: .gauge(autopilot.isHealthy ? 1 : 0)),
-            Reading(name: "consul.autopilot.failure_tolerance", value: .gauge(Double(autopilot.failureTolerance))),
+            Reading(
+                name: "consul.autopilot.failure_tolerance", value: .gauge(Double(autopilot.failureTolerance))),
             Reading(name: "consul.members.servers", value: .gauge(Double(status.members.count))),
             Reading(name: "consul.raft.last_index", value: .gauge(Double(status.chosenSlot))),
             Reading(name: "consul.raft.applied_index", value: .gauge(Double(status.appliedSlot))),

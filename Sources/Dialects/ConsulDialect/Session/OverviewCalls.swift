@@ -49,26 +49,27 @@ extension ConsulCall {
             let found: JSONValue? = try reader.node(name).map { try Self.overview(of: $0, in: reader) }
             let index: Int64 = try reader.all.index(of: .node, name)
             return Finding(
-                answer: found.map(ConsulAnswer.json) ?? .nothingThere, index: index > 0 ? index : try reader.all.nodesIndex(),
+                answer: found.map(ConsulAnswer.json) ?? .nothingThere,
+                index: index > 0 ? index : try reader.all.nodesIndex(),
                 changed: index, watched: CatalogKind.node.place(name))
         }
     }
 
     private static func overview(of node: CatalogNode, in reader: SeenCatalog) throws -> JSONValue {
-                let services = try reader.services(of: node.name)
-                let checks = try reader.checks(of: node.name).map { check, service in
-                    JSONValue.check(
-                        check, on: node.name,
-                        of: service.map(Self.withoutTags),
-                        tellsNoTags: true)
-                }
-                return JSONValue.object([
-                    "ID": .text(node.id), "Node": .text(node.name), "Address": .text(node.address),
-                    "TaggedAddresses": .pairs(node.taggedAddresses), "Meta": .pairs(node.meta),
-                    "Services": .list(services.map { .service(Self.withoutTags($0), tellsNoTags: true) }),
-                    "Checks": .list(checks),
-                ])
-            }
+        let services = try reader.services(of: node.name)
+        let checks = try reader.checks(of: node.name).map { check, service in
+            JSONValue.check(
+                check, on: node.name,
+                of: service.map(Self.withoutTags),
+                tellsNoTags: true)
+        }
+        return JSONValue.object([
+            "ID": .text(node.id), "Node": .text(node.name), "Address": .text(node.address),
+            "TaggedAddresses": .pairs(node.taggedAddresses), "Meta": .pairs(node.meta),
+            "Services": .list(services.map { .service(Self.withoutTags($0), tellsNoTags: true) }),
+            "Checks": .list(checks),
+        ])
+    }
 
     /// Here one that has none has null.
     private static func withoutTags(_ service: CatalogService) -> CatalogService {

@@ -87,7 +87,8 @@ struct PreparedQuery: Sendable {
 
     /// The query's own TTL, or else that of its service.
     func ttl(default settings: DNSSettings) -> UInt32 {
-        guard definition["DNS"]?["TTL"] == .text(""), case .text(let name)? = definition["Service"]?["Service"]
+        guard definition["DNS"]?["TTL"] == .text(""),
+            case .text(let name)? = definition["Service"]?["Service"]
         else { return seconds }
         return settings.ttl(ofService: name)
     }

@@ -103,7 +103,9 @@ extension ConsulCall {
         let members =
             [.init(name: "Kind", value: .text(kind)), .init(name: "Name", value: .text(name))]
             + given.filter { !left.contains($0.name.lowercased()) }
-            + usual.filter { JSONValue.members(given)[$0] == nil }.map { .init(name: $0, value: .object([:])) }
+            + usual.filter { JSONValue.members(given)[$0] == nil }.map {
+                .init(name: $0, value: .object([:]))
+            }
         return newDocument(.proxySetting, "\(kind)/\(name)", .members(members))
     }
 

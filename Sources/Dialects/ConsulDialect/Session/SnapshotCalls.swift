@@ -26,7 +26,9 @@ extension ConsulCall {
         let (kept, body) = (NIOLoopBound(self, eventLoop: endpoint.eventLoop), body)
         let needsTokens: Bool = endpoint.server.access.settings.isOn
         endpoint.server.reads.submit(for: ObjectIdentifier(self)) {
-            let contents = Result { () throws(SnapshotArchive.Fault) in try SnapshotArchive.contents(of: body, needsTokens: needsTokens) }
+            let contents = Result { () throws(SnapshotArchive.Fault) in
+                try SnapshotArchive.contents(of: body, needsTokens: needsTokens)
+            }
             kept.eventLoop.execute {
                 let call = kept.value
                 guard !call.isOver else { return }
@@ -42,7 +44,10 @@ extension ConsulCall {
         }
     }
 
-    private func send(_ rows: ArraySlice<SnapshotRow>, of picture: UniqueID, from number: UInt64, reporting omissions: [String]) {
+    private func send(
+        _ rows: ArraySlice<SnapshotRow>, of picture: UniqueID, from number: UInt64,
+        reporting omissions: [String]
+    ) {
         var (end, bytes) = (rows.startIndex, 0)
         while end < rows.endIndex, bytes < Self.mostBytesAtOnce {
             bytes += rows[end].key.count + rows[end].value.count + 16
@@ -58,8 +63,11 @@ extension ConsulCall {
                 throw ConsulFault("the snapshot contains a row that cannot be decoded; nothing was restored")
             }
             guard end < rows.endIndex else {
-                for line: String in omissions { endpoint.server.settings.log("restored a snapshot of Consul. \(line)") }
-                return ConsulAnswer(body: omissions.isEmpty ? .none : .text(omissions.map { $0 + "\n" }.joined()))
+                for line: String in omissions {
+                    endpoint.server.settings.log("restored a snapshot of Consul. \(line)")
+                }
+                return ConsulAnswer(
+                    body: omissions.isEmpty ? .none : .text(omissions.map { $0 + "\n" }.joined()))
             }
             send(rows[end...], of: picture, from: number + UInt64(part.rows.count), reporting: omissions)
             endpoint.flush()

@@ -106,14 +106,18 @@ struct FilterParser {
 
     private mutating func match() throws(Filter.Fault) -> Filter {
         let schema: JSONValue = schema
-        func matching(_ selector: [String], _ test: FilterMatch.Test, not: Bool = false) throws(Filter.Fault) -> Filter {
+        func matching(_ selector: [String], _ test: FilterMatch.Test, not: Bool = false) throws(Filter.Fault)
+            -> Filter
+        {
             .matches(try FilterMatch(selector, test, isNegated: not, schema: schema))
         }
         // A value may stand first: `"v1" in Tags`.
         let start = place
         let value = try value()
         if take(.word("in")) { return try matching(selector(), .contains(value)) }
-        if take(.word("not")), take(.word("in")) { return try matching(selector(), .contains(value), not: true) }
+        if take(.word("not")), take(.word("in")) {
+            return try matching(selector(), .contains(value), not: true)
+        }
         place = start
         let selector = try selector()
         if take(.sign("==")) { return try matching(selector, .equals(self.value())) }

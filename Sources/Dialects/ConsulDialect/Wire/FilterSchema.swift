@@ -25,12 +25,15 @@ enum FilterSchema {
         "LocalBindSocketMode": text, "MeshGateway": .object(["Mode": text]),
     ])
     private static let exposedPath: JSONValue = .object([
-        "ListenerPort": number, "Path": text, "LocalPathPort": number, "Protocol": text, "ParsedFromCheck": flag,
+        "ListenerPort": number, "Path": text, "LocalPathPort": number, "Protocol": text,
+        "ParsedFromCheck": flag,
     ])
     private static let proxy: JSONValue = .object([
         "DestinationServiceName": text, "DestinationServiceID": text, "LocalServiceAddress": text,
-        "LocalServicePort": number, "LocalServiceSocketPath": text, "Mode": text, "Upstreams": .list([upstream]),
-        "MeshGateway": .object(["Mode": text]), "Expose": .object(["Checks": flag, "Paths": .list([exposedPath])]),
+        "LocalServicePort": number, "LocalServiceSocketPath": text, "Mode": text,
+        "Upstreams": .list([upstream]),
+        "MeshGateway": .object(["Mode": text]),
+        "Expose": .object(["Checks": flag, "Paths": .list([exposedPath])]),
         "TransparentProxy": .object(["OutboundListenerPort": number, "DialedDirectly": flag]),
     ])
 

@@ -35,7 +35,8 @@ struct Pattern: Sendable {
             }
             guard !categories.isEmpty else { return isInverted }
             let isListed: Bool =
-                categories.has(forms.exact) || ignoresCase && (categories.has(forms.lower) || categories.has(forms.upper))
+                categories.has(forms.exact)
+                || ignoresCase && (categories.has(forms.lower) || categories.has(forms.upper))
             return isListed != isInverted
         }
     }

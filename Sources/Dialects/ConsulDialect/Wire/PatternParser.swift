@@ -249,14 +249,21 @@ struct PatternParser {
     }
 
     /// The rest of `\pL`, `\p{Lu}` or `\p{^Lu}`.
-    private mutating func category(isNegated: Bool, from start: Int) throws(Pattern.Fault) -> Pattern.Characters {
+    private mutating func category(isNegated: Bool, from start: Int) throws(Pattern.Fault)
+        -> Pattern.Characters
+    {
         let isLong: Bool = take("{")
         let isNegated: Bool = isNegated != (isLong && take("^"))
-        let name: ArraySlice<Unicode.Scalar> = isLong ? text[place...].prefix { $0 != "}" } : text[place...].prefix(1)
+        let name: ArraySlice<Unicode.Scalar> =
+            isLong ? text[place...].prefix { $0 != "}" } : text[place...].prefix(1)
         place = name.endIndex
-        guard !isLong || take("}"), let found: UnicodeCategories = .named(String(String.UnicodeScalarView(name)))
-        else { throw fault("unsupported Unicode class", String(String.UnicodeScalarView(text[start..<place]))) }
-        return .init(ignoresCase: options.ignoresCase && !isNegated, categories: isNegated ? found.inverted : found)
+        guard !isLong || take("}"),
+            let found: UnicodeCategories = .named(String(String.UnicodeScalarView(name)))
+        else {
+            throw fault("unsupported Unicode class", String(String.UnicodeScalarView(text[start..<place])))
+        }
+        return .init(
+            ignoresCase: options.ignoresCase && !isNegated, categories: isNegated ? found.inverted : found)
     }
 
     /// `7F` or `{10FFFF}`.

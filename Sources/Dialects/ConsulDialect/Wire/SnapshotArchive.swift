@@ -90,11 +90,18 @@ package enum SnapshotArchive {
         if content.starts(with: mark) { return Contents(rows: try rows(in: content)) }
         let imported: ConsulStateImport
         do { imported = try ConsulStateImport(content) } catch { throw Fault(text: error.text) }
-        do { try CatalogReader.check(imported.rows) } catch { throw Fault(text: "the snapshot cannot be read: \(error)") }
-        guard imported.hasTokens || !needsTokens else {
-            throw Fault(text: "the snapshot has no ACL tokens, so it would lock all clients out; restore it with ACLs disabled")
+        do { try CatalogReader.check(imported.rows) } catch {
+            throw Fault(text: "the snapshot cannot be read: \(error)")
         }
-        return Contents(rows: imported.rows, omissions: imported.skipped.map { "Skipped \($0.key): \($0.value)" }.sorted())
+        guard imported.hasTokens || !needsTokens else {
+            throw Fault(
+                text:
+                    "the snapshot has no ACL tokens, so it would lock all clients out; restore it with ACLs disabled"
+            )
+        }
+        return Contents(
+            rows: imported.rows, omissions: imported.skipped.map { "Skipped \($0.key): \($0.value)" }.sorted()
+        )
     }
 
     private static func rows(in content: [UInt8]) throws(Fault) -> [SnapshotRow] {

@@ -4,7 +4,8 @@ struct UnicodeCategories: OptionSet, Sendable {
 
     private static let names: KeyValuePairs<String, Unicode.GeneralCategory> = [
         "Ll": .lowercaseLetter, "Lu": .uppercaseLetter, "Lt": .titlecaseLetter, "Lm": .modifierLetter,
-        "Lo": .otherLetter, "Nd": .decimalNumber, "Nl": .letterNumber, "No": .otherNumber, "Zs": .spaceSeparator,
+        "Lo": .otherLetter, "Nd": .decimalNumber, "Nl": .letterNumber, "No": .otherNumber,
+        "Zs": .spaceSeparator,
         "Zl": .lineSeparator, "Zp": .paragraphSeparator, "Pc": .connectorPunctuation, "Pd": .dashPunctuation,
         "Ps": .openPunctuation, "Pe": .closePunctuation, "Pi": .initialPunctuation, "Pf": .finalPunctuation,
         "Po": .otherPunctuation, "Mn": .nonspacingMark, "Mc": .spacingMark, "Me": .enclosingMark,

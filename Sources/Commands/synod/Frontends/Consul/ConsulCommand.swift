@@ -40,7 +40,10 @@ enum ConsulCommand {
 
     private static var help: String {
         let commands: String = ConsulHelp.list(
-            below: "", adding: ["agent": AgentHelp.abstract, "validate": ValidateCommand.abstract, "version": versionAbstract])
+            below: "",
+            adding: [
+                "agent": AgentHelp.abstract, "validate": ValidateCommand.abstract, "version": versionAbstract,
+            ])
         return """
             Usage: consul [--version] [--help] <command> [<args>]
 

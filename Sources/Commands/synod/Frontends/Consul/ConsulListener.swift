@@ -100,7 +100,9 @@ struct ConsulListener: FrontDoor {
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws {
         func port(_ addresses: [SocketAddress]?) -> Int { addresses?.first?.port ?? -1 }
         var configured: ConsulSettings = settings.server
-        configured.ports = (port(clients?.localAddresses), port(secureClients?.localAddresses), port(names?.localAddresses))
+        configured.ports = (
+            port(clients?.localAddresses), port(secureClients?.localAddresses), port(names?.localAddresses)
+        )
         let server = ConsulServer(service: service, settings: configured)
         slot.open(server)
         // Sessions and TTL checks must expire under any leader, also one without a listener.
