@@ -275,7 +275,7 @@ def consul_requests(flags: Flags) -> list[Limit]:
         Limit("Query parameters", count(constant(call, "maxQueryParameters"))),
         Limit("Nesting depth of JSON", count(constant(CONSUL + "Wire/JSONReader.swift", "deepest"))),
         Limit("Nesting depth of HCL", count(constant(CONSUL + "Wire/HCLReader.swift", "deepest"))),
-        Limit("Nesting depth of a filter", count(constant(CONSUL + "Wire/Filter.swift", "deepest"))),
+        Limit("Nesting depth of a filter", count(constant(CONSUL + "Wire/FilterParser.swift", "deepest"))),
         Limit("Nesting depth of a regular expression", count(constant(CONSUL + "Wire/PatternParser.swift", "deepest"))),
         Limit("Repeat count in a regular expression", count(constant(CONSUL + "Wire/PatternParser.swift", "mostRepeats"))),
         Limit(
@@ -283,7 +283,7 @@ def consul_requests(flags: Flags) -> list[Limit]:
         ),
         Limit(
             "Compiled size of all regular expressions in a filter",
-            f"{count(constant(CONSUL + 'Wire/Filter.swift', 'maxPatternSteps'))} steps",
+            f"{count(constant(CONSUL + 'Wire/FilterParser.swift', 'maxPatternSteps'))} steps",
         ),
     ]
 
@@ -297,6 +297,9 @@ def consul_state() -> list[Limit]:
             "Wait of a blocking query, without jitter",
             f"{duration(constant(options, 'usualWait'))} by default, at most {duration(constant(options, 'longestWait'))}",
         ),
+        Limit("Script checks that an agent runs at once", count(constant(CONSUL + "Probing/ScriptThreads.swift", "maxThreads"))),
+        Limit("Records in a snapshot of Consul", count(constant(CONSUL + "Import/ConsulStateImport.swift", "maxRecords"))),
+        Limit("Values in one of those records", count(constant(CONSUL + "Import/MessagePackReader.swift", "maxElements"))),
         Limit("Deleted keys that are remembered for blocking queries", f"{count(deletions / 2)} to {count(deletions)}"),
         Limit("Session TTL", f"{duration(shortest / 1e9)} to {duration(longest / 1e9)}"),
         Limit("Lock-delay", duration(constant(COORDINATION + "Consul/CatalogRecords.swift", "longestDelay") / 1000)),

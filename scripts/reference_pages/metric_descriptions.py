@@ -47,7 +47,10 @@ ZOOKEEPER = {
 }
 
 CONSUL = {
-    "consul.autopilot.healthy": "1 if this member knows a leader, and otherwise 0.",
+    "consul.autopilot.healthy": "1 if this member knows a leader and all members are healthy, and otherwise 0.",
+    "consul.autopilot.failure_tolerance": "Voters that can fail before the quorum is lost.",
+    "consul.kvs.apply": "Milliseconds from proposal to result, for this member's requests to `/v1/kv/`.",
+    "consul.raft.commitTime": "Milliseconds from proposal to result, for all writes of this member's Consul clients.",
     "consul.client.rpc.failed": "Proposals of this member that failed, for all APIs.",
     "consul.members.peers": "Members to which this member is connected.",
     "consul.members.servers": "Members of the cluster.",

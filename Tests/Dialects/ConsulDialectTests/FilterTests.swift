@@ -9,7 +9,7 @@ import Testing
         "Checks": .list([.object(["Status": .text("passing")]), .object(["Status": .text("critical")])]),
     ])
     private let sample = JSONValue.object([
-        "Node": .text(""), "Port": .number(0), "Tags": .list([]), "Meta": .null,
+        "Node": .text(""), "Port": .number(0), "Tags": .list([]), "Meta": .null, "Omitted": .flag(false),
         "Checks": .list([.object(["Status": .text("")])]),
     ])
 
@@ -21,7 +21,10 @@ import Testing
             ("Tags not contains b", false), ("Tags is empty", false), ("Meta is not empty", true),
             (#"Meta.rack == "1""#, true), (#"Meta["a.b"] == c"#, true), ("rack in Meta", true),
             ("Checks.Status == critical", true), ("Node matches `^n[0-9]$`", true),
-            ("Node not matches x", true),
+            ("Node not matches x", true), ("Checks.Status != passing", true),
+            ("not Checks.Status == passing", false),
+            ("Meta.absent != x", true), (#"Meta.absent == """#, false), ("Omitted == F", true),
+            (#"Node == "n\061""#, true),
             ("not Node == n1 or Port == 80", true), ("not (Node == n1 or Port == 80)", false),
             (#"Node matches "n\\d""#, true), (#"Node == "n\u0031""#, true), (#"Node == "\"n1""#, false),
             ("Node == n1 and Port == 81", false), ("Node == n2 and Port == 80 or Port == 80", true),
@@ -35,7 +38,7 @@ import Testing
         arguments: [
             "((", "Node", "Node ==", "Nonsense == 1", "Node.more == 1", "Node = 1", #"Node == "x"#,
             #"Node == "x\"#, #"Node == "\x""#,
-            "Node == a b",
+            "Node == a b", "Port == x", "Omitted == maybe",
             "Node matches `[`", String(repeating: "(", count: 500), "and", "Node is full",
         ])
     func refused(text: String) { #expect(throws: Filter.Fault.self) { try Filter(text, of: sample) } }

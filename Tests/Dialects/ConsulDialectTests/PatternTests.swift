@@ -21,6 +21,9 @@ import Testing
             ("^(?P<x>a)[[:digit:]]$", ["a1"], ["aa"]), (#"^\x41\x{e9}$"#, ["Aé"], ["A"]),
             ("^(|a)+$", ["", "aa"], ["b"]),
             ("^(a|ab)(c|bcd)$", ["abcd", "ac"], ["abc d"]), ("jud.*", ["judge"], ["nobody"]),
+            ("^[[:print:]]+$", ["a b"], ["\t", "é"]), ("^[[:^alpha:]]$", ["1"], ["a"]),
+            (#"^\Qa.\E+$"#, ["a.."], ["ab"]), (#"^\p{Lu}[\PL_]$"#, ["É1"], ["é1", "Éa"]),
+            ("(?i)a(?-i:b)", ["Ab"], ["AB"]), (#"^\101\_$"#, ["A_"], ["1_"]),
         ] as [(String, [String], [String])])
     func finds(pattern: String, found: [String], others: [String]) throws {
         let compiled = try Pattern(pattern)

@@ -35,9 +35,44 @@ extension FuzzTarget {
             }
             archive = SnapshotArchive.encoded(rows, index: 1)
         }
-        let part = SnapshotPart(
-            of: UniqueID(high: 1, low: 1), from: 0, try SnapshotArchive.contents(of: archive).rows,
-            isLast: true)
+        try restore(SnapshotArchive.contents(of: archive).rows)
+    }
+
+    /// The `state.bin` of a snapshot from HashiCorp's Consul.
+    static let consulState: FuzzTarget = FuzzTarget(name: "consul-state") {
+        let id = "00000000-0000-0000-0000-000000000007"
+        let records: [(UInt8, String)] = [
+            (2, #"{"Key": "a", "Value": "b", "LockIndex": 1}"#), (0, #"{"Node": "n", "Address": "a"}"#),
+            (0, #"{"Node": "n", "Service": {"Service": "s"}}"#),
+            (0, #"{"Node": "n", "Check": {"CheckID": "serfHealth", "Definition": {"Interval": 1}}}"#),
+            (19, #"{"ID": "\#(id)", "Name": "p", "Rules": "acl = \"read\""}"#),
+            (17, #"{"AccessorID": "\#(id)", "SecretID": "s", "Policies": [{"ID": "\#(id)"}]}"#),
+            (7, #"{"ID": "\#(id)", "Service": {"Service": "s"}}"#),
+        ]
+        let body: [UInt8] = try records.flatMap {
+            [$0] + messagePack(try JSONReader.value(in: Array($1.utf8)))
+        }
+        return [messagePack(.object(["LastIndex": .number(1)])) + body]
+    } parse: { input in
+        let rows = try ConsulStateImport(input).rows
+        try CatalogReader.check(rows)
+        try restore(rows)
+    }
+
+    /// Encodes short values, and every number as 1.
+    private static func messagePack(_ value: JSONValue) -> [UInt8] {
+        switch value {
+        case .text(let text): return [0xD9, UInt8(text.utf8.count)] + text.utf8
+        case .list(let values): return [0x90 + UInt8(values.count)] + values.flatMap(messagePack)
+        case .members(let members):
+            let parts: [JSONValue] = members.flatMap { [.text($0.name), $0.value] }
+            return [0x80 + UInt8(members.count)] + parts.flatMap(messagePack)
+        default: return [1]
+        }
+    }
+
+    private static func restore(_ rows: [SnapshotRow]) throws {
+        let part = SnapshotPart(of: UniqueID(high: 1, low: 1), from: 0, rows, isLast: true)
         let imported = try ImportedStore()
         do { try imported.apply(CatalogCommand.restore(part)) } catch {
             throw BrokenInvariant(description: "an accepted archive cannot be applied: \(error)")

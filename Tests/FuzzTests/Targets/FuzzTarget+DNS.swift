@@ -1,6 +1,23 @@
 import DNS
 
 extension FuzzTarget {
+    /// A recursor's response with a CNAME and an A record.
+    static let dnsResponse: FuzzTarget = FuzzTarget(name: "dns-response") {
+        let question: [UInt8] = [0, 7, 0x81, 0x80, 0, 1, 0, 2, 0, 0, 0, 0, 1, 97, 0, 0, 1, 0, 1]
+        let alias: [UInt8] = [0xC0, 12, 0, 5, 0, 1, 0, 0, 0, 9, 0, 4, 1, 98, 0xC0, 12]
+        let address: [UInt8] = [0xC0, 31, 0, 1, 0, 1, 0, 0, 0, 9, 0, 4, 127, 0, 0, 1]
+        return [question + alias + address]
+    } parse: { input in
+        var answer = DomainAnswer()
+        answer.found = AddressLookup.records(in: input).map { .init($0) }
+        guard !answer.found.isEmpty else { throw DomainQuestion.Fault.silence }
+        let question = try DomainQuestion(AddressLookup(DomainName("a"), type: .address, id: 7).packet)
+        guard
+            AddressLookup.records(in: answer.encoded(to: question, limit: 65_535))
+                == answer.found.map(\.record)
+        else { throw BrokenInvariant(description: "the records change when they are passed on") }
+    }
+
     static let dns: FuzzTarget = FuzzTarget(name: "dns") {
         let name = ["web", "service", "consul", ""].flatMap { [UInt8($0.utf8.count)] + Array($0.utf8) }
         let header: [UInt8] = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0]

@@ -164,6 +164,8 @@ WAITING = Group(
         Entry("consul-command", "System/consul_command.py", "consul"),
         Entry("consul-cli", "System/test_consul_cli.py", "consul"),
         Entry("consul-reload", "System/test_consul_reload.py", "consul"),
+        Entry("consul-configuration", "System/test_consul_configuration.py", "consul"),
+        Entry("consul-import", "System/test_consul_import.py", "consul"),
         Entry("consul-rights", "Conformance/consul_rights.py", "consul security"),
         Entry("consul-locks", "System/consul_locks.py --clients 60 --locks 8 --seconds 30", "consul"),
         Entry("consul-waits", "System/consul_waits.py --waits 3000", "consul"),

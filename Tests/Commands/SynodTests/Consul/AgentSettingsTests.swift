@@ -91,13 +91,13 @@ import Testing
     @Test("services of the file are told, and what has no effect is said")
     func registrations() throws {
         let text =
-            #"service { name = "web" port = 80 } services = [{name = "db"}] check { name = "c" ttl = "9s" } watches = []"#
+            #"service { name = "web" port = 80 } services = [{name = "db"}] check { name = "c" ttl = "9s" } telemetry {}"#
         let settings = try settings("-dev", "-hcl", text)
         let registrations = AgentSettings.registrations(
             in: try AgentConfiguration(["-hcl", text], read: { _ in "" }, names: { _ in [] }))
         #expect(registrations.map(\.path) == ["service/register", "service/register", "check/register"])
         #expect(registrations[0].body == #"{"name":"web","port":80}"#)
-        #expect(settings.notices == ["watches has no effect in Synod"])
+        #expect(settings.notices == ["telemetry has no effect in Synod"])
     }
 
     @Test("what cannot be as it says is refused")
@@ -105,7 +105,7 @@ import Testing
         #expect(reason { try settings("-server") } == "data_dir cannot be empty")
         #expect(reason { try settings("-dev", "-htpp-port=1") }.contains("-http-port"))
         #expect(reason { try settings("-dev", "-hcl", "a = ") }.hasPrefix("Error parsing -hcl: At 1:"))
-        #expect(reason { try settings("-dev", "-domain=example") }.hasPrefix("domain=example"))
+        #expect(reason { try settings("-dev", "-domain=a..b") }.hasPrefix("domain has an invalid value"))
         let open = #"ports { https = 8501 } verify_incoming = true ca_path = "/ca""#
         #expect(reason { try settings("-dev", "-hcl", open) }.hasPrefix("verify_incoming: ca_file"))
     }
