@@ -43,7 +43,7 @@ import Testing
             (#"auto_encrypt { allow_tls = true }"#, "auto_encrypt.allow_tls"),
             (#"auto_config { enabled = true }"#, "auto_config.enabled"),
             (#"addresses { htpp = "127.0.0.1" }"#, "addresses.htpp"),
-            (#"addresses { http = "{{ GetPrivateIP }}" }"#, "addresses.http"),
+            (#"addresses { http = "{{ GetUnknown }}" }"#, "addresses.http"),
             (#"addresses { dns = "unix:///s" }"#, "addresses.dns"),
             (#"ports { http = "off" }"#, "ports.http"),
             (#"unix_sockets { mode = "0700" }"#, "unix_sockets.mode"),
