@@ -15,6 +15,10 @@ struct SegmentSalvage {
         case gap(Gap)
     }
 
+    /// Enough for the marker that follows a promise. It bounds the work on values that resemble a header.
+    private static let maxCorrectedBytes: Int = 128
+    private static let sectorBytes: Int = 512
+
     private let bytes: UnsafeRawBufferPointer
     private let layout: FrameLayout
     /// The position, index and predecessor's checksum of the next frame.
@@ -88,6 +92,46 @@ struct SegmentSalvage {
     var hasLaterHeader: Bool {
         guard case .drawn = layout else { return false }
         return stride(from: offset + 8, to: bytes.count, by: 8).contains(where: isLaterHeader)
+    }
+
+    /// The unreadable frames after the last readable one that were fsynced, because a later write began behind them.
+    /// That write is unreadable too, but the header of its first frame is recognized despite one damaged byte.
+    var fsyncedEnd: Gap? {
+        guard case .drawn(let nonce) = layout else { return nil }
+        var found: Gap?
+        for start: Int in stride(
+            from: offset + layout.headerBytes, through: bytes.count - layout.headerBytes, by: 8)
+        {
+            let stored: UInt32 = bytes.littleEndian(UInt32.self, at: start + 8)
+            let hasNonce: Bool = bytes.littleEndian(UInt64.self, at: start + 24) == nonce
+            let (count, room): (Int, Int) = (Int(stored) - Int(index), (start - offset) / layout.headerBytes)
+            if hasNonce, bytes.littleEndian(UInt32.self, at: start + 12) == 0, (1...room).contains(count),
+                isWritten(indexAt: start)
+            {
+                found = Gap(index: index, count: count, range: offset..<start)
+            } else if hasNonce || count == 1, verifiesAsNextWrite(at: start, nonce: nonce) {
+                found = Gap(index: index, count: 1, range: offset..<start)
+            }
+        }
+        return found
+    }
+
+    /// A power failure can leave a header with its nonce in a new sector and its index in one from an earlier use of the file.
+    private func isWritten(indexAt start: Int) -> Bool {
+        let sector: Int = (start + 8) / Self.sectorBytes
+        return sector == (start + 24) / Self.sectorBytes
+            || sector == offset / Self.sectorBytes && hasUnreadableEnd
+    }
+
+    /// Whether a small frame has the right checksum once its header says that it begins a write after one lost frame.
+    private func verifiesAsNextWrite(at start: Int, nonce: UInt64) -> Bool {
+        var copy: [UInt8] = Array(bytes[start...].prefix(Self.maxCorrectedBytes))
+        return copy.withUnsafeMutableBytes { (frame: UnsafeMutableRawBufferPointer) -> Bool in
+            frame.storeBytes(of: (index + 1).littleEndian, toByteOffset: 8, as: UInt32.self)
+            frame.storeBytes(of: 0, toByteOffset: 12, as: UInt32.self)
+            frame.storeBytes(of: nonce.littleEndian, toByteOffset: 24, as: UInt64.self)
+            return Frame(at: 0, in: UnsafeRawBufferPointer(frame), layout: layout) != nil
+        }
     }
 }
 

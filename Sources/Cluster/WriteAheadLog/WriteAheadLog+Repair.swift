@@ -132,7 +132,9 @@ extension WriteAheadLog {
                 throw WriteAheadLogError.damaged(file, at: walk.end, "a record cannot be read")
             }
         } else if isLast, found.hasUnreadableEnd || found.hasLaterHeader {
-            report(rest, records: 1, wasFsynced: false)
+            let earlier: SegmentSalvage.Gap? = found.fsyncedEnd
+            if let earlier { report(earlier.range, records: earlier.count, wasFsynced: true) }
+            report((earlier?.range.upperBound ?? found.offset)..<bytes.count, records: 1, wasFsynced: false)
         }
     }
 

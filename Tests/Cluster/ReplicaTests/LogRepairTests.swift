@@ -184,6 +184,17 @@ extension Entry {
         #expect(replica.acceptedEntries(after: .zero) == [])
     }
 
+    @Test(
+        "a lost record before a lost last write stops the start if it may be a promise", arguments: [48, 200])
+    func promiseAndMarker(bytes: Int) throws {
+        var repair = LogRepair(storedUpTo: .zero, Configuration(voters: (1...3).map { ProcessID($0) }))
+        try repair.absorb(LogMarkers().marker)
+        repair.noteGap(records: 1, bytes: bytes, wasFsynced: true)
+        repair.noteGap(records: 1, bytes: 4_000, wasFsynced: false)
+        let verdict = repair.finish(process: ProcessID(1), incarnationFloor: 0)
+        #expect((verdict == .refuse("its latest promise may be among the lost records")) == (bytes == 48))
+    }
+
     @Test("a member does not start if its latest promise may be lost, or if it has no peer")
     func refusals() throws {
         func verdict(voters: UInt64, records: Int, wasFsynced: Bool) throws -> LogRepair.Verdict {

@@ -36,6 +36,8 @@ package struct LogRepair: Sendable {
     private var hasLostFsyncedData: Bool = false
     private var isPromiseUnknown: Bool = false
     private var hasMarkers: Bool = false
+    /// The last thing taken was an unreadable record that may be a promise, whose marker would come next.
+    private var expectsMarker: Bool = false
     private var followsEntries: Bool = false
 
     /// Starts from a store that has applied every slot up to `applied`.
@@ -52,8 +54,10 @@ package struct LogRepair: Sendable {
         if records > 1 || state.acceptor.promised > .none { state.removedSegments.noteLostVotes() }
         guard wasFsynced else {
             lost.includesLastWrite = true
+            if expectsMarker { isPromiseUnknown = true }
             return
         }
+        expectsMarker = bytes <= Self.promiseFrameBytes
         // A single record is a promise or an acceptance at the ballot promised before it, but not both.
         let isSingle: Bool = records == 1 && openGap == nil && !isPromiseUnknown
         let promised: Ballot = state.acceptor.promised
@@ -66,6 +70,7 @@ package struct LogRepair: Sendable {
     /// Takes the next readable record. Throws if it contradicts the earlier ones or the store.
     package mutating func absorb(_ record: ReplicaRecord) throws(ReplicaRecoveryError) {
         followsEntries = false
+        expectsMarker = false
         switch record {
         case .started, .floor: try state.absorb(record)
         case .promised(let ballot): try notePromise(ballot)
