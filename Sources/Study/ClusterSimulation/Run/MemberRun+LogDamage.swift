@@ -72,6 +72,12 @@ extension MemberRun {
             stores.damaged.contains(process)
             ? try? SimulatedLog.recover(copy, settings(of: process), stored: bestStore)
             : try? SimulatedLog.recover(copy, settings(of: process))
+        // `effect` compares with the WAL as it is now. Together with earlier damage, a strike can also erase the last
+        // trace of a write. Only one flipped bit in each of the last two records is certain to leave one.
+        if let earlier: [LogDamage.Kind] = tailDamage[process] {
+            let isSecondFlip: Bool = earlier == [.flippedBit] && damage.kind == .flippedBit
+            guard effect == .deceived || isSecondFlip && effect != .none else { return }
+        }
         switch effect {
         case .deceived:
             throw Violation(
@@ -90,6 +96,7 @@ extension MemberRun {
         case .refused: break
         }
         if outcome == nil { roster.loseVote(process, start: .refused) }
+        if effect == .shortened { tailDamage[process, default: []].append(damage.kind) }
         statistics.note(damage.kind)
         damage.strike(files)
         if outcome?.wasReplaced == true, !stores.damaged.contains(process), random.coin() {

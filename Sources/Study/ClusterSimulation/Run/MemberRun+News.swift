@@ -39,7 +39,14 @@ extension MemberRun {
             case .found(let records, let stored):
                 stores.forget(process)
                 shown[process] = nil
+                tailDamage[process] = nil
                 witness.identify(process, disk: disks.disk(of: process))
+                // In a run without a bootstrap, no formation tells that this disk is not the configured one.
+                if !plan.host.founds, let configured: DiskID = plan.host.first.disk(of: process),
+                    configured != disks.disk(of: process)
+                {
+                    witness.ignore(process)
+                }
                 witness.onStarted(process, from: records)
                 try onStarted(process)
                 try votes.onStarted(process, from: records, storedUpTo: stored)

@@ -97,6 +97,8 @@ public struct MemberRun {
     var awayForLogDamage: [ProcessID]?
     /// The member whose last write is damaged as soon as its promise is durable.
     var promiser: ProcessID?
+    /// The damage to the end of each member's WAL since its last start.
+    var tailDamage: [ProcessID: [LogDamage.Kind]] = [:]
     var unmounted: UnmountedDisks = UnmountedDisks()
     var areFaultsOver: Bool = false
     let disks: DiskNames

@@ -89,7 +89,9 @@ extension MemberRun {
                 return Reign(leader: process, ballot: ballot, since: cluster.now)
             } ?? nil
         }
-        guard leading.count == 1 else {
+        // An expiry waits behind the entries that the leader has inherited, which tiny batches take long to commit.
+        guard leading.count == 1, cluster[leading[0].leader]?.member?.replica.hasAppliedInherited == true
+        else {
             reign = nil
             return
         }
