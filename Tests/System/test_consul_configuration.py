@@ -1,11 +1,14 @@
 """Servers and client agents obey, report or refuse the keys of Consul's configuration."""
 
 import contextlib
+import hashlib
+import io
 import json
 import signal
 import socket
 import struct
 import subprocess
+import tarfile
 import threading
 
 import pytest
@@ -186,3 +189,40 @@ def test_slow_scripts_do_not_delay_another_check(tmp_path):
         until(30, lambda: len(list(server.folder.glob("started*"))) == 8, "the scripts do not run side by side")
         server.api.put("agent/check/register", json.dumps({"Name": "quick", "Args": ["touch", "done"], "Interval": "1s"}))
         until(30, lambda: set(server.statuses().values()) == {"passing"}, "the quick script has not run")
+
+
+def test_an_event_watch_gets_each_event_once(tmp_path):
+    server = Agent(tmp_path / "one", server=True, watches=[{"type": "event", "args": ["sh", "-c", "cat >> seen"]}])
+    with server.running():
+        for name in ("first", "second"):
+            server.api.put(f"event/fire/{name}")
+            until(30, lambda name=name: name in (server.folder / "seen").read_text(), "the watch has not run")
+        assert (server.folder / "seen").read_text().count("first") == 1
+
+
+def test_a_client_agent_takes_its_node_back_after_it_was_replaced(tmp_path):
+    server = Agent(tmp_path / "server", server=True)
+    client = Agent(tmp_path / "app", retry_join=[f"http://127.0.0.1:{server.port}"])
+    with server.running(), client.running():
+        path = tmp_path / "consul.snap"
+        path.write_bytes(snapshot_with_agent("app", "127.0.0.9"))
+        assert consul(tmp_path, "snapshot", "restore", f"-http-addr=127.0.0.1:{server.port}", path).returncode == 0
+        until(30, lambda: server.api.get("internal/ui/node/app")["Address"] == "127.0.0.1", "the old address stays")
+
+
+def snapshot_with_agent(name, address):
+    """A snapshot in the format of HashiCorp's Consul with one node that ran an agent."""
+    def packed(value):
+        if isinstance(value, str):
+            return bytes([0xA0 + len(value)]) + value.encode()
+        return bytes([0x80 + len(value)]) + b"".join(packed(key) + packed(field) for key, field in value.items())
+
+    node = {"Node": name, "Address": address}
+    state = b"\0".join(map(packed, [{"LastIndex": ""}, node, {**node, "Check": {"CheckID": "serfHealth", "Status": "passing"}}]))
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode="w:gz") as tar:
+        for file, data in {"state.bin": state, "SHA256SUMS": f"{hashlib.sha256(state).hexdigest()}  state.bin".encode()}.items():
+            entry = tarfile.TarInfo(file)
+            entry.size = len(data)
+            tar.addfile(entry, io.BytesIO(data))
+    return archive.getvalue()

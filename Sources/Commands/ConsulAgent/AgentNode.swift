@@ -14,6 +14,8 @@ final class AgentNode: Sendable {
 
     let plan: AgentPlan
     private let claim: NodeClaim
+    /// Set when a snapshot of Consul has replaced this agent's node and its heartbeat check.
+    private let wasReplaced: Atomic<Bool> = Atomic(false)
     /// When a server last acknowledged a heartbeat.
     private let lastHeartbeat: Mutex<NIODeadline> = Mutex(.now())
     private let caller: ConsulCaller
@@ -73,7 +75,7 @@ final class AgentNode: Sendable {
         var (isThere, complaint) = (false, "")
         while true {
             do {
-                if isThere {
+                if !wasReplaced.exchange(false, ordering: .relaxed), isThere {
                     _ = try caller.ask(
                         "agent/check/pass/\(RemoteAgent.check)", .PUT, [("note", "Agent alive and reachable")]
                     )
@@ -142,7 +144,12 @@ final class AgentNode: Sendable {
         while true {
             do {
                 let wait = index == "0" ? [] : [("index", index), ("wait", "300s")]
-                index = try caller.ask("health/node/\(node)", .GET, wait).index
+                let health: ConsulCaller.Reply = try caller.ask("health/node/\(node)", .GET, wait)
+                index = health.index
+                for check: JSONValue in try JSONReader.value(in: health.body).elements
+                where check.string("CheckID") == RemoteAgent.check && check.string("Type") != "ttl" {
+                    wasReplaced.store(true, ordering: .relaxed)
+                }
                 try runner.update(try caller.ask("agent/checks", .GET, [("probes", "")]).body)
             } catch {
                 index = "0"

@@ -117,6 +117,10 @@ package struct AgentPlan: Sendable {
         nodeMeta = try configuration.nodeMeta()
         logFile = configuration.logFile
         notices = AgentKeys.notices(for: configuration, isServer: false)
+        if names.contains(where: { $0.port != 8600 }) {
+            notices.append(
+                "ports.dns sets only this agent's listener; the servers must serve DNS on port 8600")
+        }
         restrictions = security.restrictions
         limits["max-connections-per-address"] = try security.connectionsPerAddress()
         token =

@@ -77,7 +77,14 @@ enum WatchVerb {
                 ConsulCaller.pause(seconds: secondsBetweenTries)
                 continue
             }
-            if next.value != known?.value { try handle(next) }
+            if line.text("type") == "event", let known {
+                // The server lists all recent events, and the handler must not act on one twice.
+                let seen: Set<String> = Set(known.value.elements.map { $0.string("ID") })
+                let fresh: [JSONValue] = next.value.elements.filter { !seen.contains($0.string("ID")) }
+                if !fresh.isEmpty { try handle((.list(fresh), next.index)) }
+            } else if next.value != known?.value {
+                try handle(next)
+            }
             known = next
         }
     }
