@@ -60,7 +60,8 @@ def etcd_names() -> dict[str, str]:
 
 def consul_names() -> dict[str, str]:
     """Consul's name for each metric, by its name in Prometheus's format."""
-    names = re.findall(r'"(consul\.[\w.]+)"', source("Dialects/ConsulDialect/Session/HostCalls.swift"))
+    text = "".join(text for text in sources("Dialects/ConsulDialect") if "AgentMetrics" in text)
+    names = re.findall(r'"(consul\.[\w.]+)"', text)
     return {name.replace(".", "_"): name for name in names}
 
 
