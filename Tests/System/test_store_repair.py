@@ -233,3 +233,23 @@ def test_single_server_rebuilds_from_its_wal_or_names_the_damage(tmp_path):
         assert refused.returncode == 1 and "the store is damaged" in refused.stderr
         assert synod("backup", f"--data-dir={member.directory}", "--ignore-checksums", tmp_path / "salvaged").returncode == 0
         assert CHANGED in (tmp_path / "salvaged").read_bytes()
+
+
+def test_a_damaged_flush_record_does_not_bring_back_a_partial_copy():
+    keys = [f"key{number:02}" for number in range(24)]
+    with Cluster("synod", 1) as cluster:
+        member = cluster.members[0]
+        # A copy of this size is flushed before it is complete.
+        for key in keys:
+            member.gateway.put(key, "x" * 600_000, timeout=60)
+        member.gateway.call("/v3/maintenance/defragment", {}, timeout=60)
+        member.process.kill()
+        member.process.wait()
+        point = data_file(member).with_name("point")
+        records = bytearray(point.read_bytes())
+        latest = max((0, 4096), key=lambda start: int.from_bytes(records[start + 16:start + 24], "little"))
+        records[latest + 100] ^= 1
+        point.write_bytes(records)
+        member.start()
+        until(60, lambda: member.gateway.range(keys[0]), "the member does not serve")
+        assert [key for key in keys if not member.gateway.range(key, timeout=60).get("kvs")] == []

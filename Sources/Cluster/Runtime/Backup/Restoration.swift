@@ -86,7 +86,7 @@ public struct Restoration: Sendable {
         let store = try folders.open(folders.current)
         let contents = try fill(store)
         try store.write { try NewBeginning.begin(in: $0) }
-        try store.synchronize()
+        try store.synchronizeCompleteCopy()
 
         let identity = try Identity(options, owner: nil, origin: contents.digest)
         let first = FirstMembers(isJoining: false, members: identity.members, origin: contents.digest)

@@ -115,7 +115,7 @@ final class CheckpointImporter: Sendable {
         try store.read { try reader.judge($0) }
         let (slot, configuration) = (Slot(reader.head!.slot), reader.head!.configuration)
         try store.write { try StoreLineage.recordCopy(from: incoming.sender.rawValue, in: $0) }
-        try store.synchronize()
+        try store.synchronizeCompleteCopy()
         isComplete = true
         let stores = stores
         return CheckpointArrival(

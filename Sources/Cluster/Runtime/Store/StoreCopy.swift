@@ -65,7 +65,7 @@ final class StoreCopy: @unchecked Sendable {
                 }
             }
         }
-        try store.synchronize()
+        try store.synchronizeCompleteCopy()
     }
 
     /// Applies what follows. The outcomes are known already, from the store in use.
