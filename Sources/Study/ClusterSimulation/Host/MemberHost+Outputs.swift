@@ -18,13 +18,17 @@ extension MemberHost {
         // As if the clock of whoever counts leases ran at twice its rate.
         if settings.flaw == .hurries { time = .zero + now.since(.zero) * 2 }
         let spotter = spotter(for: input)
+        let wasCopy: Bool = isUnconfirmedCopy
         member!.step(input, at: time, into: &self.outputs)
+        if wasCopy, !isUnconfirmedCopy { hasConfirmedCopy = true }
         spot(with: spotter)
     }
 
     mutating func carryOutAll(_ outputs: inout [Output]) {
         for point in spotted { outputs.append(.report(.spotted(point))) }
         spotted.removeAll(keepingCapacity: true)
+        if hasConfirmedCopy { outputs.append(.report(.confirmedCopy(member!.replica.configuration))) }
+        hasConfirmedCopy = false
         let wanted = self.outputs
         self.outputs.removeAll(keepingCapacity: true)
         for want in wanted where !hasFailed { carryOut(want, &outputs) }
@@ -43,6 +47,10 @@ extension MemberHost {
             {
                 outputs.append(.report(.violated(Violation(.acceptance, "its promise hides lost votes"))))
             }
+            if case .replica(.promise(let promise)) = message {
+                outputs.append(
+                    .report(.promised(epoch: promise.epoch, reportsLostVotes: promise.lostVotes != nil)))
+            }
             let sent = MemberMessage(message)
             let after = settings.flaw == .answersBeforeDurable ? .none : after
             if case .replica(let message) = message,
@@ -59,11 +67,7 @@ extension MemberHost {
         case .cancelTimer(let timer): outputs.append(.cancelTimer(.replica(timer)))
         case .answer(let client, let result):
             if !retries(client, after: result, &outputs) { answer(client, result, &outputs) }
-        case .takeDigest(let slot):
-            guard !keeper.isSuspended else { break }
-            pass(.storesCompared, &outputs)
-            outputs.append(.report(.compared(.hashed(slot, source: unhashedCopySource.take()))))
-            tell(.digestTaken(digest.shared, at: slot), &outputs)
+        case .takeDigest(let slot): takeDigest(at: slot, &outputs)
         case .makeDurable, .copyStore, .catchUpCopy, .switchStore, .placeCopy, .discardCopy, .suspendStore:
             renew(want, &outputs)
         case .installCheckpoint(let id): installCheckpoint(id, &outputs)
@@ -91,7 +95,7 @@ extension MemberHost {
             carryOutAll(&outputs)
             isRetired = true
             outputs.append(.report(.retired))
-        case .fail(.divergent): outputs.append(.report(.differs))
+        case .fail(.divergent): endAsOutvoted(&outputs)
         case .fail:
             pass(.storeFailed, &outputs)
             hasFailed = true

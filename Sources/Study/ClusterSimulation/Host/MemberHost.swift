@@ -40,6 +40,8 @@ struct MemberHost: SimulatedProcess {
         /// Nil when a checkpoint travels in one message.
         var transfers: TransferSettings?
         var spotsProtocolPoints = false
+        /// Nil in a run without a `DivergencePlan`.
+        var origins: StoreOrigins?
     }
 
     private static let beat = TimeSpan.milliseconds(100)
@@ -81,6 +83,8 @@ struct MemberHost: SimulatedProcess {
     var away: Applier?
     /// The sender of the checkpoint that was installed since the last digest.
     var unhashedCopySource: ProcessID?
+    /// The last step of the member has confirmed its copied store.
+    var hasConfirmedCopy: Bool = false
 
     // Points and checkpoints.
     var keeper: SimulatedKeeper
@@ -297,7 +301,7 @@ struct MemberHost: SimulatedProcess {
             guard let message = try? bytes.withUnsafeBytes({ try ReplicaMessage(decoding: $0) }) else {
                 preconditionFailure("\(settings.replica.process) cannot read \(bytes) from \(from)")
             }
-            receive(message, from: from, &outputs)
+            receive(losingSources(of: message), from: from, &outputs)
         case .ofFormation(let nonce, let message):
             if nonce == identity.formation?.nonce { onMessage(message, from, &outputs) }
         case .formation(let bytes): onFormationMessage(bytes, from: from, &outputs)

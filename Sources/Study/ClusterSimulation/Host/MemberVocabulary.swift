@@ -213,6 +213,11 @@ enum MemberNews: TraceValue {
     /// It ends because others hold something else.
     case differs
     case compared(WitnessJudge.Event)
+    case sampled(LineageChecker.Sample, isWrong: Bool)
+    /// A comparison among these members has confirmed the member's copied store.
+    case confirmedCopy(Configuration)
+    /// The member answers phase 1 of the configuration with this epoch.
+    case promised(epoch: UInt64, reportsLostVotes: Bool)
 
     var traceText: String {
         switch self {

@@ -113,6 +113,15 @@ struct AcceptanceWitness {
             .acceptance, "\(process) takes \(slot) for chosen; a quorum has accepted only \(lastChosen)")
     }
 
+    /// The process answers phase 1 of the configuration with this epoch.
+    func checkPromise(of process: ProcessID, epoch: UInt64) throws(Violation) {
+        guard epoch == configuration.epoch,
+            let writer: Writer = writers.first(where: { $0.process == process }),
+            !counts(Voter(process: process, disk: writer.disk, isIgnored: writer.isIgnored))
+        else { return }
+        throw Violation(.acceptance, "\(process) promises with a disk that has no vote in epoch \(epoch)")
+    }
+
     /// The process has executed these entries.
     func check(_ entries: [Entry], from first: Slot, appliedBy process: ProcessID) throws(Violation) {
         for (offset, entry) in entries.enumerated() {

@@ -18,7 +18,7 @@ struct MembershipJudge {
         configurations.append((slot, configuration))
     }
 
-    private func inForce(behind slot: Slot) -> (slot: Slot, configuration: Configuration) {
+    func inForce(behind slot: Slot) -> (slot: Slot, configuration: Configuration) {
         configurations.last { $0.slot <= slot } ?? configurations[0]
     }
 

@@ -85,7 +85,7 @@ struct VoteJudge {
         for index: Int in voter.votes.indices {
             let (slot, vote): (Slot, Ballot) = (Slot(UInt64(index + 1)), voter.votes[index])
             guard found[slot] < vote else { continue }
-            guard slot > chosen else {
+            guard slot > chosen || slot > stored && found[slot] == .none else {
                 // Any ballot will do for a committed value. Without one, the member depends on its store.
                 if found[slot] > .none { voter[slot] = found[slot] }
                 continue
@@ -105,6 +105,11 @@ struct VoteJudge {
         guard number > voters[process]?.incarnation ?? 0 else {
             throw Violation(.acceptance, "\(process) uses the start number \(number) again")
         }
+    }
+
+    func check(_ process: ProcessID, reportsLostVotes: Bool) throws(Violation) {
+        guard !reportsLostVotes, let slot: Slot = voters[process]?.lost.first else { return }
+        throw Violation(.acceptance, "\(process) does not report that it has lost its vote in \(slot)")
     }
 
     /// The member no longer reports lost votes, so none of them may count for a slot that it does not know as committed.

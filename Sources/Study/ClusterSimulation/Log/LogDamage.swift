@@ -55,21 +55,31 @@ struct LogDamage {
         if target != .any, let logged = try? LoggedRecords(in: files.copied(), segmentBytes: segmentBytes) {
             record = logged.records.last(where: target.matches)
         }
-        let paths: [String] = files.paths.filter { $0.hasPrefix(SimulatedLogDirectory.path + "/") }
-        if let encoded: [UInt8] = record?.encoded {
-            for path: String in paths.reversed() where !path.contains("spare") {
-                guard let held: [UInt8] = files.bytes(of: path),
-                    let start: Int = held.indices.last(where: { held[$0...].starts(with: encoded) }),
-                    start >= Self.frameHeaderBytes
-                else { continue }
-                let place: Int =
-                    random.coin()
-                    ? start + random.index(encoded.count) : start - 1 - random.index(Self.frameHeaderBytes)
-                self.init(flipping: 1 << UInt8(random.index(8)), at: place, of: held, path: path)
-                return
-            }
+        if let record, let flip: LogDamage = LogDamage(flippingBitIn: record, files, &random) {
+            self = flip
+        } else {
+            self.init(files, &random)
         }
-        self.init(files, &random)
+    }
+
+    /// Flips a bit in the last frame that holds `record`. Nil if there is none.
+    init?(flippingBitIn record: ReplicaRecord, _ files: SimulatedFiles, _ random: inout SeededRandom) {
+        let paths: [String] = files.paths.filter { $0.hasPrefix(SimulatedLogDirectory.path + "/") }
+        let encoded: [UInt8] = record.encoded
+        for path: String in paths.reversed() where !path.contains("spare") {
+            guard let held: [UInt8] = files.bytes(of: path),
+                let start: Int = held.indices.last(where: {
+                    held[$0] == encoded[0] && held[$0...].starts(with: encoded)
+                }),
+                start >= Self.frameHeaderBytes
+            else { continue }
+            let place: Int =
+                random.coin()
+                ? start + random.index(encoded.count) : start - 1 - random.index(Self.frameHeaderBytes)
+            self.init(flipping: 1 << UInt8(random.index(8)), at: place, of: held, path: path)
+            return
+        }
+        return nil
     }
 
     private init(flipping bit: UInt8, at place: Int, of held: [UInt8], path: String) {

@@ -7,6 +7,11 @@ import WriteAheadLog
 /// Where a simulated process has its log.
 enum SimulatedLogDirectory {
     static let path = "log"
+
+    /// The paths of the segments, oldest first.
+    static func segments(in files: SimulatedFiles) -> [String] {
+        files.paths.filter { $0.hasPrefix(path + "/0") && $0.hasSuffix(".wal") }
+    }
 }
 
 /// The production log of one process on its simulated files, with what the server's log thread does around it:

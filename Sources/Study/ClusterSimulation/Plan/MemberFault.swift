@@ -84,6 +84,15 @@ public struct MemberFault: Hashable, @unchecked Sendable {
         MemberFault(name: "hung-transfers", remove: { $0.host.transfers?.hangsPerMille = 0 }),
         MemberFault(name: "tree-clients", remove: { $0.tree.clients = 0 }),
         MemberFault(name: "cell-clients", remove: { $0.cell.clients = 0 }),
+        MemberFault(
+            name: "divergent-stores", remove: { $0.divergence?.gap = nil },
+            strike: Strike(
+                gap: { $0.divergence?.gap },
+                hit: { run in
+                    run.strikeStores()
+                    return nil
+                })),
+        MemberFault(name: "trial-starts", remove: { $0.makesTrialStarts = false }),
     ]
 }
 

@@ -22,6 +22,9 @@ struct MemberPlan {
     var stopsMembers: Bool
     var hasQuota: Bool
     var troubles: MemberTroubles
+    var divergence: DivergencePlan?
+    /// Whether the run makes a `TrialStart` now and then.
+    var makesTrialStarts: Bool
     var tree: TreePlan
     var catalog: CatalogPlan
     var cell: CellPlan
@@ -33,6 +36,9 @@ struct MemberPlan {
         let count = options.processes ?? random.element([1, 2, 3, 3, 3, 5])
         mix = FaultMix.drawn(processes: count, from: &random)
         troubles = MemberTroubles(seed: options.seed, voters: count, &mix)
+        divergence = options.processes == nil ? DivergencePlan(seed: options.seed, voters: count) : nil
+        divergence?.adjust(&troubles)
+        makesTrialStarts = options.processes == nil
         tree = TreePlan(seed: options.seed)
         catalog = CatalogPlan(seed: options.seed)
         cell = CellPlan(seed: options.seed)
@@ -76,6 +82,7 @@ struct MemberPlan {
         faultySpan = .milliseconds(UInt64(random.number(in: 4_000...15_000)))
         fillsStores = random.chance(300_000)
         stopsMembers = random.chance(400_000)
+        divergence?.adjust(&host)
         if options.processes != nil {
             let stress = ProtocolPlan(changing: &self, options)
             protocolStress = stress

@@ -13,7 +13,7 @@ struct MemberTroubles {
     }
 
     /// Beside the voters.
-    let learners: Int
+    var learners: Int
     var changes: Changes
     let changeGap: TimeSpan
     /// The mean time between two members that lose a disk, a log or a store; nil when none does.

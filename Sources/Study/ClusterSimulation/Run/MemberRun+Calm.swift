@@ -10,7 +10,7 @@ extension MemberRun {
         let begin = cluster.now + plan.host.replica.electionTimeout * 4
         try advance { $0.cluster.now >= begin }
         let before = leaders
-        unserved = []
+        unserved = isRepairOfOutvotedStorePending ? nil : []
         for process in servants {
             if plan.protocolStress == nil { try obstruct(process) }
             try submit(clients.put(to: process, knowing: judge.known, at: cluster.now), to: process)
@@ -49,8 +49,11 @@ extension MemberRun {
 
     /// Two things still make requests fail. The disks of stores fail to the very end: a member serves nobody until it has made
     /// its store anew, and applies nothing while a flush finds no free space. And where a log keeps but a few entries, a checkpoint may bring a member its own write without the outcome.
+    /// An outvoted member also serves nobody until its store is replaced.
     mutating func noteUnrest(_ point: MemberPoint) {
-        let excuses: [MemberPoint] = [.syncFailed, .pointWithoutRoom, .storeMadeAnew, .checkpointInstalled]
+        let excuses: [MemberPoint] = [
+            .syncFailed, .pointWithoutRoom, .storeMadeAnew, .checkpointInstalled, .storeOutvoted,
+        ]
         if excuses.contains(point) { unserved = nil }
     }
 

@@ -76,7 +76,7 @@ extension MemberRun {
     }
 
     /// The member is given an empty disk, on which it begins under its old name.
-    private mutating func replaceDisk(of process: ProcessID, after span: TimeSpan) {
+    mutating func replaceDisk(of process: ProcessID, after span: TimeSpan) {
         cluster.wipe(process, .everything, restartingAfter: span)
         disks.replace(process)
         witness.forget(process)

@@ -22,6 +22,7 @@ extension MemberRun {
         // The last reports of a member that leaves are read before it is stopped.
         var leaving: [ProcessID] = []
         for (process, news) in cluster.takeReports() {
+            trials?.note(news, of: process, at: cluster.now)
             switch news {
             case .passed(let point):
                 statistics.note(point)
@@ -29,7 +30,9 @@ extension MemberRun {
                 if point == .storeRepairInterrupted { takeDownSoon(process) }
             case .spotted(let point): statistics.note(point)
             case .counted(let count): statistics[count] += 1
-            case .began(let formation): onBegan(process, formation)
+            case .began(let formation):
+                try formations.onBegan(process, formation, disks)
+                onBegan(process, formation)
             case .contradicted(let other, let slot):
                 throw Violation(
                     .agreement, "\(process) leads, and \(other) knows \(slot) to be chosen, which cannot be")
@@ -52,9 +55,13 @@ extension MemberRun {
                 try votes.onStarted(process, from: records, storedUpTo: stored)
             case .wrote(let record):
                 try witness.onWrote(process, record)
+                try promotions.onWrote(process, record, in: witness.configuration)
                 try judgeVotes(of: process, writing: record)
                 disturbVoteRestoration(process, record)
                 considerDamage(after: record, of: process)
+            case .promised(let epoch, let reportsLostVotes):
+                try witness.checkPromise(of: process, epoch: epoch)
+                try votes.check(process, reportsLostVotes: reportsLostVotes)
             case .madeDurable(let record):
                 witness.onDurable(process, upTo: record)
                 votes.onDurable(process, upTo: record)
@@ -62,9 +69,11 @@ extension MemberRun {
             case .refusedToStart(let reason):
                 try onRefusedStart(process, reason)
             case .recovered(let slot, let digest):
+                promotions.note(process, holds: slot)
                 try judge.onRecovered(
                     process, upTo: slot, digest, by: "as it was found at a start", at: cluster.now)
             case .installed(let slot, let digest):
+                promotions.note(process, holds: slot)
                 try witness.check(claim: slot, of: process)
                 try judge.onRecovered(
                     process, upTo: slot, digest, by: "as a checkpoint brought it", at: cluster.now)
@@ -103,12 +112,19 @@ extension MemberRun {
                 }
                 statistics.note(.toldRemoved)
             case .retired: leaving.append(process)
-            case .compared(let event): try witnessJudge.note(event, of: process)
-            case .differs:
-                throw Violation(
-                    .state, "\(process) was put out of service, and its store is as the log gives it")
+            case .compared(let event):
+                try witnessJudge.note(event, of: process)
+                if case .counted(let witnesses, let slot) = event {
+                    try lineage?.onCounted(process, witnesses, at: slot)
+                }
+            case .sampled(let sample, let isWrong): onSampled(process, sample, isWrong: isWrong)
+            case .confirmedCopy(let configuration):
+                try lineage?.onConfirmed(process, in: configuration)
+                statistics.note(.copyConfirmed)
+            case .differs: try onOutvoted(process)
             }
         }
         for process in leaving { try onRetired(process) }
+        try runDueTrials()
     }
 }

@@ -30,6 +30,7 @@ extension MemberRun {
         mountReplacement()
         let running = up
         areFaultsOver = true
+        origins?.wrong = []
         if plan.protocolStress?.leavesSomeOut == true, let quorum = drawnQuorum() {
             roster.leftOut = roster.present.filter { !quorum.contains($0) }
             let cut = random.element(SimulatedCluster<MemberHost>.RemainingLinks.allCases)

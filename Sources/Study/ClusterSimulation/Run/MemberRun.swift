@@ -29,6 +29,8 @@ import Simulation
 /// - the promises to the clients that it has (`WatchJudge`, `TreeJudge`, `CatalogJudge`, `CellJudge`);
 /// - starts: a member refuses a log that has lost something durable (`LogDamage`), or knows which votes it has lost
 ///   (`VoteJudge`), and finds damage in its store only if there is some (`DamagedStores`);
+/// - starts on damaged copies of a disk (`TrialStart`), hash comparisons (`WitnessJudge`, `LineageChecker`),
+///   bootstraps (`FormationChecker`) and promotions (`PromotionChecker`);
 /// - the end: every request is answered once and in time, all members hold the same and serve a write and a
 ///   read, and no store keeps what compaction has given up.
 ///
@@ -76,6 +78,7 @@ public struct MemberRun {
         static let cell: UInt64 = 10
         static let mountLostDisk: UInt64 = 50
         static let mountReplacement: UInt64 = 51
+        static let corruptLearner: UInt64 = 52
         /// The fault in row i of `MemberFault.all` strikes at this token plus i.
         static let firstFault: UInt64 = 100
     }
@@ -91,6 +94,12 @@ public struct MemberRun {
     var witness: AcceptanceWitness
     var witnessJudge: WitnessJudge = WitnessJudge()
     var votes: VoteJudge = VoteJudge()
+    var formations: FormationChecker = FormationChecker()
+    var promotions: PromotionChecker
+    /// Both are nil in a run without a `DivergencePlan`.
+    let origins: StoreOrigins?
+    var lineage: LineageChecker?
+    var trials: TrialSchedule?
     var roster: MemberRoster
     var stores: DamagedStores = DamagedStores()
     /// The members that are down until a WAL is damaged, so that they lack its last entries.
@@ -141,6 +150,7 @@ public struct MemberRun {
             // An unanswered write at a member that was left out may have taken effect.
             for process in run.roster.leftOut { run.lose(process) }
             try run.judge.searchLinearizations()
+            try run.loseMajority()
         } catch {
             violation = error
         }
@@ -176,6 +186,10 @@ public struct MemberRun {
         if plan.protocolStress == nil { clients.users = UserWorkload(seed: options.seed) }
         judge = try MemberJudge(plan.host.first, clockSkewPPM: 3 * plan.mix.clockSkewPPM)
         witness = AcceptanceWitness(bootstrap: plan.host.first)
+        promotions = PromotionChecker(lagLimit: plan.host.replica.promotionLagLimit)
+        let origins: StoreOrigins? = plan.divergence == nil ? nil : StoreOrigins()
+        (self.origins, lineage) = (origins, origins.map(LineageChecker.init))
+        trials = plan.makesTrialStarts ? TrialSchedule(seed: options.seed, plan) : nil
         roster = MemberRoster(plan)
         let names = DiskNames(seed: options.seed)
         for process in plan.processes { _ = names.disk(of: process) }
@@ -194,6 +208,7 @@ public struct MemberRun {
             settings.startTime = clock.next(after: names.incarnationFloor(of: process))
             settings.watches = watches.plan
             settings.keeper = plan.keeper
+            settings.origins = origins
             settings.member.name = "\(process)"
             settings.member.firstNumber = draws.next() >> 1 + 1
             settings.member.clientURLs = ["http://\(process)"]
@@ -244,6 +259,7 @@ public struct MemberRun {
             case .woke(Wake.heal): cluster.heal()
             case .woke(Wake.mountLostDisk): mountLostDisk()
             case .woke(Wake.mountReplacement): mountReplacement()
+            case .woke(Wake.corruptLearner): corruptLearnerAndRestart()
             case .woke(Wake.damagePromise): try damagePromise()
             case .woke(Wake.watch): try watch(isSettling: false)
             case .woke(Wake.tree): try useTree()

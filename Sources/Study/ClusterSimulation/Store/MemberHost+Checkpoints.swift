@@ -45,7 +45,7 @@ extension MemberHost {
         }
         do {
             try StoreImage.write(image, to: received.layers)
-            try received.layers.write { try StoreLineage.recordCopy(from: from.rawValue, in: $0) }
+            try recordCopy(from: from, in: received)
             let slot = try received.layers.read { Slot(try AppliedState.slot(in: $0)) }
             let arrival = SimulatedKeeper.Arrival(
                 id: keeper.arrivalID(), store: received, slot: slot, number: number, from: from)

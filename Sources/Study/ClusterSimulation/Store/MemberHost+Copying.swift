@@ -58,6 +58,7 @@ extension MemberHost {
                 return tellAndBegin(.copyNotPlaced(error), &outputs)
             }
             keeper.copy = nil
+            pass(.copyPlaced, &outputs)
             tellAndBegin(.copyPlaced, &outputs)
         }
     }

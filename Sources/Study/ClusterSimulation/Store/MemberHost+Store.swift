@@ -128,7 +128,9 @@ extension MemberHost {
 
     private mutating func apply(_ batch: AppliedBatch, _ outputs: inout [Output]) {
         let first = member!.applier.applied.next
+        let hadAlarm: Bool = hasOwnDivergenceAlarm
         stepMember(.applied(batch))
+        if !hadAlarm, hasOwnDivergenceAlarm { expectStopAsOutvoted(&outputs) }
         // A checkpoint that waited for the batch comes only after what it has applied is told.
         defer { carryOutAll(&outputs) }
         let entries = member!.replica.chosenEntries(

@@ -21,15 +21,19 @@ extension MemberHost {
 
     mutating func recoverOrRepairStore() throws {
         do {
-            return try recover(on: try SimulatedStore.found(on: files, settings.keeper) ?? store)
+            let found: SimulatedStore? = try SimulatedStore.found(on: files, settings.keeper)
+            guard isOutvoted else { return try recover(on: found ?? store) }
+            storeRepair.cause = "it was outvoted"
         } catch let error as StoreError where error.code == .damaged && identity.isFormed {
             storeRepair.cause = error.message
         } catch let error as ReplicaRecoveryError where identity.isFormed {
             storeRepair.cause = error.message
         }
+        // A replay would raise the alarm against the rebuilt store.
+        let mayRebuild: Bool = !isOutvoted
         let initialMembers: Int = settings.first.voters.count
         storeRepair.isRebuiltFromLog = try replaceStore(by: try keeper.newStore(on: files)) {
-            $0.canRebuildStore(initialMembers: initialMembers)
+            mayRebuild && $0.canRebuildStore(initialMembers: initialMembers)
         }
         if !storeRepair.isRebuiltFromLog { storeRepair.nextPeer = random.index(settings.processes.count) }
     }
@@ -92,9 +96,13 @@ extension MemberHost {
         starting { host in
             let candidate: SimulatedStore = try host.keeper.newStore(on: host.files)
             try StoreImage.write(image, to: candidate.layers)
-            try candidate.layers.write { try StoreLineage.recordCopy(from: from.rawValue, in: $0) }
+            try host.recordCopy(from: from, in: candidate)
             try candidate.layers.synchronizeCompleteCopy()
-            if try host.replaceStore(by: candidate, if: { _ in true }) { host.storeRepair.nextPeer = nil }
+            let process: ProcessID = host.settings.replica.process
+            let needed: Slot = host.settings.origins?.outvoted[process] ?? .zero
+            guard try host.replaceStore(by: candidate, if: { $0.appliedUpTo >= needed }) else { return }
+            host.storeRepair.nextPeer = nil
+            host.settings.origins?.outvoted[process] = nil
         }
         guard !files.isStopped else {
             (member, storeRepair.nextPeer) = (nil, nil)

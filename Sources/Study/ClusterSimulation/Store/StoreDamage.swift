@@ -1,3 +1,4 @@
+import Automata
 import Simulation
 
 /// Bytes of a store's file that differ from what was written, although the disk had acknowledged the write.
@@ -28,14 +29,32 @@ struct StoreDamage {
     private let offset: Int
     private let bytes: [UInt8]
 
-    /// Nil if the member has not flushed a store yet.
-    init?(_ files: SimulatedFiles, _ random: inout SeededRandom) {
+    /// The file of the store in use, or nil if the member has not flushed a store yet.
+    private static func activeFile(in files: SimulatedFiles) -> (path: String, bytes: [UInt8])? {
         let prefix: String = SimulatedStore.directory + "/"
         let numbers: [UInt64] = files.paths.filter { $0.hasPrefix(prefix) }
             .compactMap { UInt64($0.dropFirst(prefix.count)) }
         guard let active: UInt64 = numbers.max() else { return nil }
-        path = "\(prefix)\(active)"
-        guard let old: [UInt8] = files.bytes(of: path), old.count > 2 * Self.sector else { return nil }
+        let path: String = "\(prefix)\(active)"
+        guard let bytes: [UInt8] = files.bytes(of: path), bytes.count > 2 * sector else { return nil }
+        return (path, bytes)
+    }
+
+    /// Flips a bit so that a start falls back to the flush before the latest one.
+    init?(inLatestFlushRecordOf files: SimulatedFiles) {
+        guard let (path, old): (String, [UInt8]) = Self.activeFile(in: files) else { return nil }
+        let isSecondLater: Bool = old.withUnsafeBytes {
+            $0.littleEndian(UInt64.self, at: 0) < $0.littleEndian(UInt64.self, at: Self.sector)
+        }
+        (kind, isInPoint, self.path) = (.flippedBit, true, path)
+        offset = isSecondLater ? Self.sector : 0
+        bytes = [old[offset] ^ 1]
+    }
+
+    /// Nil if the member has not flushed a store yet.
+    init?(_ files: SimulatedFiles, _ random: inout SeededRandom) {
+        guard let (path, old): (String, [UInt8]) = Self.activeFile(in: files) else { return nil }
+        self.path = path
         kind = random.element(Kind.allCases)
         isInPoint = random.chance(250_000)
         let place: Int =

@@ -22,6 +22,7 @@ public enum RunCount: String, Hashable, Sendable, CaseIterable {
     case checkpoints = "checkpoints installed"
     case trims = "log trims"
     case refusedStarts = "starts refused for what is lost"
+    case trialStarts = "trial starts on damaged copies of a disk"
     case shelters = "quorums spared amid faults"
     case pressed = "leaders kept while links were full"
     case unsent = "messages without room or connection"
