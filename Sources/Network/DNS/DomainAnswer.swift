@@ -110,6 +110,11 @@ struct RecordWriter {
     mutating func write(_ name: DomainName, isCompressed: Bool = true) {
         let start: Int = bytes.count
         for label: String in name.labels {
+            if label.utf8.count <= 63, label.utf8.allSatisfy({ $0 < 0x80 }) {
+                bytes.append(UInt8(label.utf8.count))
+                bytes.append(contentsOf: label.utf8)
+                continue
+            }
             let length: Int = bytes.count
             bytes.append(0)
             for scalar: Unicode.Scalar in label.unicodeScalars.prefix(63) {

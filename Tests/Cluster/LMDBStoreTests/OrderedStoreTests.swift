@@ -73,6 +73,36 @@ import Testing
         view.close()
     }
 
+    @Test(
+        "a view finds its own last row while later transactions append or roll back", arguments: Kind.allCases
+    )
+    func lastRow(_ kind: Kind) throws {
+        struct Rollback: Error {}
+        let store = try open(kind)
+        var views = [(view: try store.openView(), last: [UInt8]?.none)]
+        func check() throws {
+            for (view, last) in views {
+                let cursor = try view.cursor(in: .history)
+                let found = try cursor.seekToLast() ? [UInt8](cursor.key) : nil
+                #expect(found == last)
+            }
+        }
+        for round in UInt8(1)...6 {
+            do {
+                try store.write { transaction throws in
+                    for number in UInt8(0)..<50 {
+                        try transaction.append([], for: [round, number], in: .history)
+                    }
+                    try check()
+                    if round % 3 == 0 { throw Rollback() }
+                }
+                views.append((try store.openView(), [round, 49]))
+            } catch is Rollback {}
+            try check()
+        }
+        for (view, _) in views { view.close() }
+    }
+
     @Test("appending in order, and even out of order, keeps the order", arguments: Kind.allCases)
     func append(_ kind: Kind) throws {
         let store = try open(kind)

@@ -29,7 +29,7 @@ struct LayerCursor {
 
     mutating func seek(before key: UnsafeRawBufferPointer) { node = lastSeen(from: rows.last(before: key)) }
 
-    mutating func seekToLast() { node = lastSeen(from: rows.last) }
+    mutating func seekToLast() { node = lastSeen(from: rows.last(seenBy: transaction)) }
 
     mutating func next() {
         guard let present = node else { return }

@@ -12,6 +12,8 @@ final class RowList: @unchecked Sendable {
     private let arena = Arena()
     private let head: RowNode
     private let tree: RowTree
+    /// The last version before the latest transaction wrote to this list.
+    private let earlierTail: SharedWord
 
     // The writer's.
     /// Behind the last version an ascending key goes without a search.
@@ -19,6 +21,7 @@ final class RowList: @unchecked Sendable {
     /// The version in front of the place where the writer has looked or written last: what it wants next is
     /// often there.
     private(set) var finger: RowNode
+    private var latestTransaction: UInt64 = 0
     private var random: UInt64 = 0x9E37_79B9_7F4A_7C15
 
     init() {
@@ -27,6 +30,8 @@ final class RowList: @unchecked Sendable {
             at: arena.allocate(RowNode.byteCount(key: 0, value: 0)), key: empty, value: empty, transaction: 0,
             next: nil)
         tree = RowTree(head: head)
+        earlierTail = SharedWord(at: arena.allocate(8))
+        earlierTail.initialize(to: head.address)
         tail = head
         finger = head
     }
@@ -54,6 +59,14 @@ final class RowList: @unchecked Sendable {
         return node == head ? nil : node
     }
 
+    /// A version behind which the transaction sees nothing. It spares a reader the steps over all that a large
+    /// transaction has appended so far.
+    func last(seenBy transaction: UInt64) -> RowNode? {
+        let node: RowNode? = last
+        guard let node, node.transaction > transaction else { return node }
+        return earlierTail.pointer.flatMap { $0 == head.address ? nil : RowNode(address: $0) }
+    }
+
     /// `behind` is the version that was compared, as the writer may have put others before it since.
     private func neighbours(of place: RowPlace) -> (before: RowNode, behind: RowNode?) {
         var node = tree.last(before: place)
@@ -72,6 +85,10 @@ final class RowList: @unchecked Sendable {
         _ value: UnsafeRawBufferPointer?, for key: UnsafeRawBufferPointer, by transaction: UInt64,
         isLikelyLast: Bool, _ undo: inout UndoLog
     ) -> RowNode? {
+        if transaction != latestTransaction {
+            latestTransaction = transaction
+            earlierTail.publish(UInt64(UInt(bitPattern: tail.address)))
+        }
         if isLikelyLast, compareBytes(tail.key, key) < 0 {
             finger = tail
         } else if let present = version(of: key, for: transaction), present.transaction == transaction,

@@ -44,6 +44,11 @@ final class RequestBudget {
     /// Charges for work of about a microsecond per unit.
     func charge(units: Int) throws { try charge(steps: units * Self.stepsPerUnit) }
 
+    /// Gives up on the event loop at once if the work ahead cannot fit there, so that none of it is done twice.
+    func expect(units: Int) throws {
+        if isOnEventLoop, units > allowance.units { try charge(units: units) }
+    }
+
     /// Charges for small operations, such as one comparison of short strings.
     func charge(steps count: Int) throws {
         record(steps: count)

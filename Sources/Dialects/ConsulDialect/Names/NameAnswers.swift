@@ -160,7 +160,7 @@ struct NameAnswers {
         var early: DomainAnswer?
         // One record too many shows that the response is truncated.
         var wanted: Int = mostRecords
-        try instances.visitShuffled { node, service in
+        try instances.visitShuffled(expecting: mostRecords) { node, service in
             guard service.has(tags: tags) else { return true }
             let checks: [CheckRow] = try instances.checks(of: service)
             guard checks.areWell(onlyPassing: settings.onlyPassing) else { return true }

@@ -5,6 +5,9 @@ final class InstanceReader {
     /// An instance, whose rows are valid until the reader reads the next one.
     typealias Rows = (node: NodeRow, service: ServiceRow)
 
+    /// The least that the rows of an instance, its node and its checks cost.
+    private static let unitsPerInstance: Int = 6
+
     private let seen: SeenCatalog
     private let index: CatalogIndex
     private let name: [UInt8]
@@ -50,10 +53,13 @@ final class InstanceReader {
 
     /// Visits the instances in random order until `body` returns false. The cost does not depend on the number of
     /// instances that remain.
-    func visitShuffled(_ body: (Rows) throws -> Bool) throws {
+    ///
+    /// - Parameter expected: how many instances `body` takes at least, if there are so many.
+    func visitShuffled(expecting expected: Int, _ body: (Rows) throws -> Bool) throws {
         guard isReadable else { return }
         var all: [[UInt8]] = try places(limit: IndexContents.smallNodeRows + 1)
         if all.count > IndexContents.smallNodeRows { all = try index.places(of: name, in: seen) ?? places() }
+        try seen.budget.expect(units: Self.unitsPerInstance * min(all.count, expected))
         // This is the shuffle of Fisher and Yates. It notes its swaps, because the index shares the array.
         var moved: [Int: Int] = [:]
         var random: SeededRandom = SeededRandom()

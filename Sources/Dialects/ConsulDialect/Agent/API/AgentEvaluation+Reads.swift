@@ -16,10 +16,25 @@ extension AgentEvaluation {
     func checks() throws -> ConsulAnswer {
         let filter: Filter? = try filter(of: FilterSchema.check)
         let showsPlans: Bool = request.isFromCheckRunner && request.query.contains(Self.definitionsParameter)
+        if filter == nil, !showsPlans, !request.query.contains("pretty") { return try encodedChecks() }
         return try select(
             try shown(try records.checks()).map {
                 .init(name: $0.check.id, value: showsPlans ? $0.check.plan : $0.json)
             }, by: filter)
+    }
+
+    private func encodedChecks() throws -> ConsulAnswer {
+        let writer: JSONWriter = JSONWriter()
+        writer.raw("{")
+        try visitReadable(try records.checks()) { (check: CatalogCheck, service: CatalogService?) in
+            writer.separate()
+            writer.text(check.id)
+            writer.raw(":")
+            writer.agentCheck(check, on: request.node, of: service)
+            try budget.check(responseBytes: writer.count)
+        }
+        writer.raw("}")
+        return ConsulAnswer(body: .raw(writer.bytes), type: "application/json")
     }
 
     func service(_ id: String) throws -> ConsulAnswer {
@@ -107,18 +122,31 @@ extension AgentEvaluation {
     }
 
     private func shown(_ checks: [CatalogCheck]) throws -> [ShownCheck] {
-        try checks.compactMap { (check: CatalogCheck) -> ShownCheck? in
-            var service: CatalogService?
-            if check.serviceID.isEmpty {
-                guard rights.allows(.read, .node, request.node) else { return nil }
-            } else {
-                service = try records.service(check.serviceID)
-                guard let service, rights.allows(.read, .service, service.name) else { return nil }
-                try budget.charge(bytes: Self.bytesPerCheck(of: service))
-            }
+        var found: [ShownCheck] = []
+        try visitReadable(checks) { (check: CatalogCheck, service: CatalogService?) in
             var shown: CatalogCheck = check
             shown.forgetIndexes()
-            return (check, .check(shown, on: request.node, of: service))
+            found.append((check, .check(shown, on: request.node, of: service)))
+        }
+        return found
+    }
+
+    private func visitReadable(
+        _ checks: [CatalogCheck], _ body: (CatalogCheck, CatalogService?) throws -> Void
+    ) throws {
+        var last: (id: String, service: CatalogService?) = ("", nil)
+        for check in checks {
+            guard !check.serviceID.isEmpty else {
+                if rights.allows(.read, .node, request.node) { try body(check, nil) }
+                continue
+            }
+            if !check.serviceID.utf8.elementsEqual(last.id.utf8) {
+                last = (check.serviceID, try records.service(check.serviceID))
+            }
+            guard let service: CatalogService = last.service, rights.allows(.read, .service, service.name)
+            else { continue }
+            try budget.charge(bytes: Self.bytesPerCheck(of: service))
+            try body(check, service)
         }
     }
 
