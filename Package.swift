@@ -455,8 +455,10 @@ let tests: [Floor] = [
             "ChubbyDialect", "ChubbyProtocol",
         ],
         external: [nio, nioPosix]),
-    Floor(level: 10, name: "AdminAPITests", uses: ["AdminAPI", "Coordination"]),
-    Floor(level: 10, name: "ScheduledBackupsTests", uses: ["ScheduledBackups", "CommandSupport"]),
+    Floor(level: 10, name: "AdminAPITests", uses: ["AdminAPI", "Coordination", "Endpoints"]),
+    Floor(
+        level: 10, name: "ScheduledBackupsTests",
+        uses: ["ScheduledBackups", "CommandSupport", "Automata", "Coordination"]),
     Floor(level: 10, name: "DNSTests", uses: ["DNS"]),
     Floor(
         level: 10, name: "ConsulDialectTests",

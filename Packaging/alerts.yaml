@@ -61,6 +61,33 @@ groups:
           description: >-
             The member's newest scheduled backup is more than two intervals old, or it has none. Run synod admin doctor,
             which shows why the latest attempt failed.
+      - alert: SynodArchiveIsBehind
+        expr: time() - synod_archive_last_success_timestamp_seconds > 3 * (synod_archive_interval_seconds > 0) + 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not archive its changes"
+          description: >-
+            A restore would lose the writes since the member last reached its backup destination. Run synod admin
+            doctor, which shows why.
+      - alert: SynodAPIRefusesWrites
+        expr: rate(synod_storage_quota_refusals_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes to the {{ $labels.api }} API"
+          description: >-
+            The API or one of its prefixes has reached its storage quota. Find the data with synod admin du and delete
+            it, or raise --api-quota-bytes or --prefix-quota-bytes.
+      - alert: SynodClientsAreRateLimited
+        expr: rate(synod_rate_limited_requests_total[5m]) / rate(synod_client_requests_total[5m]) > 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients of the {{ $labels.api }} API exceed their rate limits on {{ $labels.instance }}"
+          description: >-
+            {{ $value | humanizePercentage }} of the API's requests are refused. Find the client with synod admin top,
+            and slow it down or raise --client-rate-limits.
       - alert: SynodRepairedDamage
         expr: >-
           (synod_store_repairs_total > 0 and time() - process_start_time_seconds < 3600)

@@ -193,6 +193,13 @@ def test_comparison_of_two_builds(h2load, tmp_path):
     assert min(numbers(r"^etcd 1 put 32 rate # .* cpu # ", script("comparison.py", file))) > 0
 
 
+@runs("history_and_limits.py")
+def test_history_and_limits(load):
+    output = script("history_and_limits.py", "--turns", 2, "--scale", 0.001)
+    for pattern in "history, 1 in flight: # µs with, # µs without, ratio #", "history, 256 in flight: #", "limits: p99 # ms alone, #":
+        assert min(numbers(pattern, output)) > 0
+
+
 @runs("generators.py")
 def test_generators(load, h2load):
     output = script("generators.py", "--rounds", 1, "--scale", 0.001)

@@ -46,6 +46,8 @@ backup:
   interval: 1h
   # The number of backups that each member keeps.
   keep: 24
+  # How often each member saves its latest changes, for a restore to any point in time. 0s turns this off.
+  archiveInterval: 0s
   # An existing PersistentVolumeClaim, which all pods mount at /backups. It usually needs the access mode ReadWriteMany.
   claimName: ""
   s3:

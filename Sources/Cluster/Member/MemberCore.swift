@@ -64,6 +64,9 @@ public struct MemberCore: Automaton, Sendable {
 
     var proposals: ProposalTable
     var newProposals: [Proposal] = []
+    /// Commands of etcd users that wait for their origin list; see `OriginEnvelope`.
+    var unlisted: [(wrapped: Payload, command: Payload, client: ClientToken)] = []
+    var unlistedBytes: Int = 0
     var reads = ReadTable()
     var revisionWaiters = RevisionWaiters()
     var newReaders: [ReadTable.Waiter] = []

@@ -105,7 +105,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         _ ownLoops: MultiThreadedEventLoopGroup?
     ) throws {
         self.options = options
-        instruments = Instruments(options.families)
+        instruments = Instruments(options.families, prefixQuotas: options.prefixQuotas)
         self.ownLoops = ownLoops
         let report = Reporter(from: options.logThreshold, log: options.log)
         let listenURLs = try options.listenPeerURLs.map { try PeerURL($0) }
@@ -188,7 +188,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
             hints: AddressHints(members: options.initialCluster),
             report: report)
         keeper = StoreMaintenance(
-            store: store, folders: folders, host: inbox, instruments: instruments, families: options.families)
+            store: store, folders: folders, host: inbox, instruments: instruments, families: options.families,
+            history: options.historyRetention)
         applyThread = ApplyThread(store: store, meter: instruments.storage, host: inbox)
         logThread = LogThread(
             log: recovery.log, markers: recovery.markers, host: inbox, network: network,

@@ -98,6 +98,11 @@ public struct ServerOptions: Sendable {
     public var partlySecuredSpaces: [SpaceID] = []
     /// The storage quota of an API in bytes, by its state machine. Zero turns the default quota off.
     public var apiQuotaBytes: [SpaceID: Int] = [:]
+    package var prefixQuotas: [PrefixQuota] = []
+    /// Nil leaves the change journal in the store untouched.
+    package var historyRetention: ChangeJournal.Retention? = nil
+    /// Receives every batch of applied commands, on the replica thread. It must not block.
+    package var archive: (@Sendable (AppliedCommands) -> Void)? = nil
     /// What there is on the log. All members must have the same.
     public var families = Ledger.families
     public var autoCompaction = AutoCompaction.off

@@ -31,6 +31,11 @@ struct AdminSubcommand: Sendable {
     private static let yes: ServerFlag = .option("yes", .bool, "Do not ask for confirmation.")
     private static let limit: ServerFlag = .option("limit", .unsigned, "Maximum number of rows, up to 10000.")
 
+    private static let api: ServerFlag = .option(
+        "api", .text, "Only this API: etcd, zookeeper, consul or chubby.")
+    private static let prefix: ServerFlag = .option(
+        "prefix", .text, "The keys, znodes or files whose names start with this text.")
+
     static let all: [AdminSubcommand] = [
         AdminSubcommand(
             name: "status",
@@ -57,6 +62,33 @@ struct AdminSubcommand: Sendable {
             abstract: "List the holders and waiters of the locks of all APIs.",
             flags: [limit]
         ) { try $0.locks() },
+        AdminSubcommand(
+            name: "top",
+            abstract: "Count the requests of all members, and show the busiest clients and keys.",
+            flags: [
+                .option("seconds", .unsigned, "How long to count, from 1 to 300 (default 5)."),
+                .option("limit", .unsigned, "Maximum number of clients and of keys, up to 2048."),
+            ]
+        ) { try $0.top() },
+        AdminSubcommand(
+            name: "history", operands: ["[KEY]"],
+            abstract: "Show who changed KEY, or the keys below --prefix, and when.",
+            flags: [prefix, api, .option("before", .unsigned, "Only changes before this revision."), limit]
+        ) { try $0.history() },
+        AdminSubcommand(
+            name: "undo",
+            abstract: "Take the keys below --prefix back to an earlier revision or time, after a preview.",
+            flags: [
+                prefix, .option("to", .text, "The state to return to: \(PointInTime.help)."), api,
+                .option(
+                    "deleted-only", .bool, "Bring deleted keys back, and leave all existing ones as they are."
+                ),
+                .option("dry-run", .bool, "Print the preview and change nothing."),
+                .option(
+                    "limit", .unsigned,
+                    "Maximum number of keys to list, up to 10000. It does not limit the undo."), yes,
+            ]
+        ) { try $0.undo() },
         AdminSubcommand(name: "member list", abstract: "List the members with their IDs and addresses.") {
             try $0.listMembers()
         },

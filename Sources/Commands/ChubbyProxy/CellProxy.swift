@@ -88,7 +88,7 @@ actor CellProxy {
             }
             if method == .acquire { waits[call] = task }
         case .cancelled(let call): waits[call]?.cancel()
-        case .ticked, .confirmed, .decided: break
+        case .ticked, .confirmed, .decided, .restoring: break
         }
     }
 

@@ -1,5 +1,6 @@
 import Automata
 import CommandSupport
+import Glibc
 import WriteAheadLog
 
 /// Where scheduled backups are kept. All calls block.
@@ -7,6 +8,9 @@ package protocol BackupDestination: Sendable, CustomStringConvertible {
     func names(startingWith prefix: String) throws -> [String]
     /// Stores the pieces that `next` returns. If anything fails, nothing appears under that name.
     func store(_ name: String, from next: () throws -> [UInt8]?) throws
+    /// Stores a file that is not a backup, in the same way.
+    func store(_ name: String, _ bytes: [UInt8]) throws
+    func read(_ name: String, into receive: @escaping ([UInt8]) throws -> Void) throws
     func remove(_ name: String) throws
 }
 
@@ -31,6 +35,36 @@ package struct DirectoryDestination: BackupDestination {
             file.discard()
             throw error
         }
+    }
+
+    package func store(_ name: String, _ bytes: [UInt8]) throws {
+        let draft: String = "\(path)/\(name).\(getpid()).tmp"
+        let descriptor: Int32 = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw UsageError(message: BackupFile.failure("create", draft)) }
+        defer { close(descriptor) }
+        do {
+            var rest: ArraySlice<UInt8> = bytes[...]
+            while !rest.isEmpty {
+                let count: Int = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+                guard count > 0 || errno == EINTR else {
+                    throw UsageError(message: BackupFile.failure("write", draft))
+                }
+                rest = rest.dropFirst(max(count, 0))
+            }
+            guard fsync(descriptor) == 0 else {
+                throw UsageError(message: BackupFile.failure("fsync", draft))
+            }
+            try SystemFiles.shared.rename(draft, to: "\(path)/\(name)")
+        } catch {
+            unlink(draft)
+            throw error
+        }
+        try SystemFiles.shared.synchronizeDirectory(path)
+    }
+
+    package func read(_ name: String, into receive: @escaping ([UInt8]) throws -> Void) throws {
+        let source: BackupSource = try BackupSource("\(path)/\(name)")
+        while case let chunk = try source.read(), !chunk.isEmpty { try receive(chunk) }
     }
 
     package func remove(_ name: String) throws { try SystemFiles.shared.remove("\(path)/\(name)") }

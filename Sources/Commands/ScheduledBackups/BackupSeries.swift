@@ -11,15 +11,16 @@ package struct BackupSeries: Sendable {
 
     private static let suffix: String = ".backup"
 
-    private let destination: any BackupDestination
-    private let prefix: String
+    let destination: any BackupDestination
+    let prefix: String
+    let clusterID: UInt64
     private let keep: Int
 
     package init(_ destination: any BackupDestination, member: String, clusterID: UInt64, keep: Int) {
         let safe: [Character] = member.prefix(100).map {
             $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) ? $0 : "_"
         }
-        (self.destination, self.keep) = (destination, keep)
+        (self.destination, self.clusterID, self.keep) = (destination, clusterID, keep)
         prefix = "\(String(safe))-\(String(clusterID, radix: 16))-"
     }
 

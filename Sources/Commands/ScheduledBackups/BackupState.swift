@@ -7,13 +7,31 @@ package final class BackupState: Sendable {
         var lastSuccess: Int = 0
         var failures: Int = 0
         var lastFailure: String?
+        var lastArchiveSuccess: Int = 0
+        var archiveFailures: Int = 0
+        var lastArchiveFailure: String?
     }
 
     private let intervalSeconds: Int
+    private let archiveIntervalSeconds: Int
     private let outcomes: Mutex<Outcomes> = Mutex(Outcomes())
 
     /// - Parameter intervalSeconds: 0 if the member takes no backups.
-    package init(intervalSeconds: Int = 0) { self.intervalSeconds = intervalSeconds }
+    package init(intervalSeconds: Int = 0, archiveIntervalSeconds: Int = 0) {
+        (self.intervalSeconds, self.archiveIntervalSeconds) = (intervalSeconds, archiveIntervalSeconds)
+    }
+
+    /// The archive has every command that the member applied before that time.
+    package func onArchiveSuccess(at unixSeconds: Int) {
+        outcomes.withLock { ($0.lastArchiveSuccess, $0.lastArchiveFailure) = (unixSeconds, nil) }
+    }
+
+    package func onArchiveFailure(_ reason: String) {
+        outcomes.withLock { ($0.archiveFailures, $0.lastArchiveFailure) = ($0.archiveFailures + 1, reason) }
+    }
+
+    /// Nil unless the latest attempt to archive failed.
+    package var archiveFailure: String? { outcomes.withLock { $0.lastArchiveFailure } }
 
     package func onSuccess(at unixSeconds: Int) {
         outcomes.withLock { ($0.lastSuccess, $0.lastFailure) = (unixSeconds, nil) }
@@ -33,6 +51,11 @@ package final class BackupState: Sendable {
             ServiceMetric(
                 name: "backup_last_success_timestamp_seconds", value: .gauge(Double(current.lastSuccess))),
             ServiceMetric(name: "backup_failures_total", value: .counter(Double(current.failures))),
+            ServiceMetric(name: "archive_interval_seconds", value: .gauge(Double(archiveIntervalSeconds))),
+            ServiceMetric(
+                name: "archive_last_success_timestamp_seconds",
+                value: .gauge(Double(current.lastArchiveSuccess))),
+            ServiceMetric(name: "archive_failures_total", value: .counter(Double(current.archiveFailures))),
         ]
     }
 }

@@ -8,7 +8,7 @@ package struct S3Destination: BackupDestination {
     /// S3 takes 10,000 parts, so a backup may have 156 GiB.
     private static let partBytes: Int = 16 << 20
     private static let responseBytesLimit: Int = 8 << 20
-    private static let maxListingPages: Int = 100
+    private static let maxListingPages: Int = 1000
 
     private let endpoint: ServerURL
     private let caFile: String?
@@ -91,6 +91,12 @@ package struct S3Destination: BackupDestination {
         }
     }
 
+    package func store(_ name: String, _ bytes: [UInt8]) throws { try send(.PUT, name, body: bytes) }
+
+    package func read(_ name: String, into receive: @escaping ([UInt8]) throws -> Void) throws {
+        try send(.GET, name, into: receive)
+    }
+
     package func remove(_ name: String) throws { try send(.DELETE, name) }
 
     private static func part(from next: () throws -> [UInt8]?) throws -> [UInt8] {
@@ -101,7 +107,8 @@ package struct S3Destination: BackupDestination {
 
     @discardableResult
     private func send(
-        _ method: HTTPMethod, _ name: String?, _ query: [String: String] = [:], body: [UInt8] = []
+        _ method: HTTPMethod, _ name: String?, _ query: [String: String] = [:], body: [UInt8] = [],
+        into receive: (([UInt8]) throws -> Void)? = nil
     )
         throws -> (body: String, tag: String?)
     {
@@ -119,6 +126,7 @@ package struct S3Destination: BackupDestination {
             let received: HTTPHeaders = try call.send(
                 method, target, headers: [("Host", host)] + headers, body: body
             ) {
+                if let receive { return try receive($0) }
                 response += $0
                 guard response.count <= Self.responseBytesLimit else {
                     throw MemberCall.Failure(reason: "the response is too large")

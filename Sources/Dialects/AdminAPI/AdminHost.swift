@@ -1,3 +1,4 @@
+import ChubbyProtocol
 import Coordination
 
 /// What the admin API needs from the server process beside its `CoordinationService`. Called on any thread.
@@ -9,6 +10,8 @@ package protocol AdminHost: Sendable {
     func release(of member: UInt64) -> String?
     /// Empty unless this member is the Chubby master.
     func cellWaits() async -> CellWaits
+    /// Has the Chubby master make the writes. It returns nil for each one that has succeeded.
+    func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?]
     /// Removes this member from the cluster and makes it exit.
     func leave() async throws
     /// Returns false for an unknown level.
@@ -27,6 +30,11 @@ package struct MemberConfiguration: Sendable {
     package var openListeners: [(name: String, address: String)] = []
     /// Why the latest scheduled backup failed; nil if it succeeded.
     package var backupFailure: String?
+    /// Why the latest attempt to archive changes failed; nil if it succeeded.
+    package var archiveFailure: String?
+    /// Whether the scheduled backups are saved inside the data directory.
+    package var backsUpIntoDataDirectory: Bool = false
+    package var recordsHistory: Bool = true
     package var unixSeconds: Int = 0
 
     package init() {}

@@ -40,6 +40,8 @@ package final class AdminServer: Sendable {
         (self.service, self.host, self.authorizer) = (service, host, authorizer)
     }
 
+    var traffic: ClientTraffic { authorizer.traffic }
+
     /// Adds the handlers to an accepted connection. Call it on the connection's event loop.
     package func configure(_ channel: any Channel, of listener: Listener) throws {
         let origin: ClientOrigin = ClientOrigin(of: channel, isEncrypted: false)
@@ -66,11 +68,13 @@ package final class AdminServer: Sendable {
             throw AdminFailure(status: 403, "the admin API does not accept requests from web pages")
         }
         let route: AdminRoute = try AdminRoute.find(head)
-        let arguments: AdminArguments = try AdminArguments(uri: head.uri, allowing: route.parameters)
+        var arguments: AdminArguments = try AdminArguments(uri: head.uri, allowing: route.parameters)
         var event: AuditEvent = AuditEvent(
             api: "admin", action: route.path + arguments.summary, address: client.origin.address)
         do {
             event.caller = try await authorize(route.operation, head, client)
+            arguments.client = client.origin.label.naming(
+                (event.caller == AuditEvent.anonymous ? "admin" : "admin:\(event.caller)").utf8)
             let response: AdminJSON? = try await route.handler?(self, arguments)
             if route.operation != .inspection { authorizer.audit.succeeded(event) }
             return response

@@ -10,6 +10,12 @@ package protocol CellBackend: AnyObject {
     func take(_ input: MasterInput)
     /// All that had arrived on a connection was taken.
     func onReadComplete()
+    /// Nil unless the backend knows the caller's session.
+    func principal(of caller: Caller) -> String?
+}
+
+extension CellBackend {
+    package func principal(of caller: Caller) -> String? { nil }
 }
 
 /// Hears what the backend says of a session.
@@ -23,6 +29,8 @@ enum BackendReply {
     case ready(Result<CellAnswer, CellRefusal>)
     /// Reads the result from the store, which takes too long for the event loop.
     case deferred(@Sendable () -> Result<CellAnswer, CellRefusal>)
+
+    var refusal: CellRefusal? { if case .ready(.failure(let refusal)) = self { refusal } else { nil } }
 }
 
 /// Numbers the calls and links of all connections, and finds them again for their answers.
@@ -35,48 +43,83 @@ package final class CellDesk: @unchecked Sendable {
     package weak var backend: (any CellBackend)?
     /// Reads and encodes large responses.
     let reads: ReadPool = ReadPool(.singleton, limit: 2)
+    let traffic: ClientTraffic
     private let audit: AuditLog
+    /// Who has made each call that may change a node, until it is answered.
+    private var writers: [UInt64: ClientLabel] = [:]
     private var lastNumber: UInt64 = 0
     private var calls: [UInt64: (BackendReply) -> Void] = [:]
     private var links: [UInt64: any SessionLink] = [:]
     private var isStopped = false
 
-    package init(on loop: any EventLoop, needsCertificates: Bool, audit: AuditLog = AuditLog()) {
+    package init(
+        on loop: any EventLoop, needsCertificates: Bool, audit: AuditLog = AuditLog(),
+        traffic: ClientTraffic = ClientTraffic()
+    ) {
+        self.traffic = traffic
         self.audit = audit
         self.loop = loop
         self.needsCertificates = needsCertificates
     }
 
     func call(
-        _ method: CellMethod, _ request: CellRequest,
+        _ method: CellMethod, _ request: CellRequest, from connection: ClientLabel,
         answer: @escaping (BackendReply) -> Void
     ) -> UInt64 {
+        func client() -> ClientLabel {
+            backend?.principal(of: request.caller).map { connection.naming($0.utf8) } ?? connection
+        }
         lastNumber += 1
-        calls[lastNumber] = method == .setAccess ? audited(request, answer) : answer
-        let number = lastNumber
+        let (number, isWrite) = (lastNumber, request.mayChangeNode(by: method))
+        calls[number] = { [audit, weak self] reply in
+            guard method == .setAccess || reply.refusal?.kind == .denied else { return answer(reply) }
+            let principal: String = self?.backend?.principal(of: request.caller) ?? ""
+            Self.record(reply, to: method, request, by: connection.naming(principal.utf8), in: audit)
+            answer(reply)
+        }
         if isStopped {
             deliver(.answer(call: number, .failure(Self.stopping)))
+        } else if !method.isExemptFromRateLimits,
+            !traffic.admits(on: .chubby, isWrite: isWrite, key: request.targetName, from: client())
+        {
+            deliver(
+                .answer(
+                    call: number, .failure(CellRefusal(.overLimit, "rate limit exceeded, try again later"))))
         } else {
+            if isWrite { writers[number] = connection }
             backend?.take(.called(number, method, request))
         }
         return number
     }
 
-    /// Adds an audit log entry to the answer of a call that sets the ACL names of a node.
-    private func audited(
-        _ request: CellRequest, _ answer: @escaping (BackendReply) -> Void
-    ) -> (BackendReply) -> Void {
+    /// Makes a write for `synod admin undo`. `answer` receives nil if it has succeeded.
+    package func restore(
+        _ restoration: CellRestoration, for client: ClientLabel, answer: @escaping (CellRefusal?) -> Void
+    ) {
+        guard !isStopped, let backend else { return answer(.notMaster) }
+        lastNumber += 1
+        (calls[lastNumber], writers[lastNumber]) = ({ answer($0.refusal) }, client)
+        backend.take(.restoring(lastNumber, restoration))
+        backend.onReadComplete()
+    }
+
+    func writer(of call: UInt64) -> ClientLabel? { writers[call] }
+
+    /// Adds a denied call, or one that sets the ACL names of a node, to the audit log.
+    private static func record(
+        _ reply: BackendReply, to method: CellMethod, _ request: CellRequest, by client: ClientLabel,
+        in audit: AuditLog
+    ) {
+        guard method == .setAccess else {
+            let action: String = "\(method.rawValue) \(AuditEvent.quoted(bytes: request.targetName))"
+            return audit.denied(
+                AuditEvent(api: "chubby", action: action, by: client), because: "permission denied")
+        }
         let event = AuditEvent(
             api: "chubby", action: "set the ACL names of a node", caller: "session \(request.caller.session)",
-            address: ClientOrigin.unknown.address)
-        return { [audit] result in
-            if case .ready(.failure(let refusal)) = result {
-                audit.failed(event, because: "\(refusal.kind)")
-            } else {
-                audit.clientChanged(event)
-            }
-            answer(result)
-        }
+            address: client.address)
+        guard let refusal: CellRefusal = reply.refusal else { return audit.clientChanged(event) }
+        audit.failed(event, because: "\(refusal.kind)")
     }
 
     /// Only a wait for a lock is worth ending.
@@ -112,7 +155,9 @@ package final class CellDesk: @unchecked Sendable {
     /// What is for a client that has left is dropped.
     package func deliver(_ output: MasterOutput) {
         switch output {
-        case .answer(let call, let result): calls.removeValue(forKey: call)?(.ready(result))
+        case .answer(let call, let result):
+            writers[call] = nil
+            calls.removeValue(forKey: call)?(.ready(result))
         case .update(let link, let update): links[link]?.send(update)
         case .hangUp(let link, let refusal): links.removeValue(forKey: link)?.hangUp(refusal)
         case .confirm, .propose, .list: preconditionFailure("\(output) is for the master's host")

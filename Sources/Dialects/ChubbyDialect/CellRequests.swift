@@ -1,4 +1,6 @@
 import ChubbyProtocol
+import Coordination
+import Endpoints
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -10,6 +12,7 @@ final class CellRequests: HTTPRequests {
     private let certified: String?
     private let desk: CellDesk
     private let largeResponses: LargeResponseQueue
+    private lazy var client: ClientLabel = ClientOrigin(of: connection.channel, isEncrypted: false).label
     private var body: [UInt8] = []
     private var call: UnaryCall?
 
@@ -31,7 +34,7 @@ final class CellRequests: HTTPRequests {
         guard !head.headers.contains(name: "Origin") else {
             return refuse(CellRefusal(.denied, "requests from browsers (Origin header) are not allowed"))
         }
-        call = UnaryCall(route, certified: certified, at: desk, largeResponses: largeResponses)
+        call = UnaryCall(route, certified: certified, from: client, at: desk, largeResponses: largeResponses)
         connection.askForBody()
     }
 

@@ -1,4 +1,6 @@
 import ChubbyProtocol
+import Coordination
+import Endpoints
 import GRPC
 import ProtobufWire
 import TLS
@@ -7,10 +9,12 @@ import TLS
 final class CellService: GRPCService {
     private let desk: CellDesk
     private let certified: String?
+    private let client: ClientLabel
     private let largeResponses: LargeResponseQueue
 
     init(for connection: any GRPCConnection, at desk: CellDesk) {
         self.desk = desk
+        client = ClientOrigin(of: connection.channel, isEncrypted: false).label
         largeResponses = LargeResponseQueue(at: desk)
         certified = connection.clientCertificate.flatMap(CertificateSubject.commonName)
     }
@@ -18,7 +22,9 @@ final class CellService: GRPCService {
     func open(_ call: any GRPCCall, path: String, metadata: GRPCMetadata) -> (any GRPCReceiver)? {
         if path == CellMethod.sessionPath { return SessionStream(call, certified: certified, at: desk) }
         return UnaryRoute(path: path).map {
-            UnaryReceiver(call, UnaryCall($0, certified: certified, at: desk, largeResponses: largeResponses))
+            UnaryReceiver(
+                call,
+                UnaryCall($0, certified: certified, from: client, at: desk, largeResponses: largeResponses))
         }
     }
 

@@ -94,7 +94,7 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
             switch output {
             case .confirm: shell.submit(.linearizableRead, for: Question(token: nil, of: self))
             case .propose(let token, let command):
-                shell.submit(.command(command.command), for: Question(token: token, of: self))
+                shell.submit(request(for: command, proposedAs: token), for: Question(token: token, of: self))
             case .list(let call, let listing):
                 desk.deliver(to: call) { [service = shell.service] in Self.read(listing, from: service) }
             case .answer, .update, .hangUp: desk.deliver(output)
@@ -107,6 +107,16 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
                 "this member became the Chubby master in epoch \($0), with \(master.sessionCount) sessions"
             }
                 ?? "this member is no longer the Chubby master")
+    }
+
+    package func principal(of caller: Caller) -> String? { master.principal(of: caller) }
+
+    private func request(for command: CellCommand, proposedAs token: UInt64) -> ServiceRequest {
+        guard let (call, principal) = master.origin(ofProposal: token),
+            let client: ClientLabel = desk.writer(of: call)
+        else { return .command(command.command) }
+        return desk.traffic.request(
+            for: command.command, from: principal.isEmpty ? client : client.naming(principal.utf8))
     }
 
     /// Runs in the read pool. The view is opened here, so that a queued listing does not hold one.

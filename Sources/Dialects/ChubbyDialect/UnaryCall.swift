@@ -36,6 +36,7 @@ final class UnaryCall {
 
     private let route: UnaryRoute
     private let certified: String?
+    private let client: ClientLabel
     private let desk: CellDesk
     private let largeResponses: LargeResponseQueue
     private var number: UInt64?
@@ -43,7 +44,11 @@ final class UnaryCall {
     /// Whether the client has read the response or cancelled the call.
     private(set) var isClosed: Bool = false
 
-    init(_ route: UnaryRoute, certified: String?, at desk: CellDesk, largeResponses: LargeResponseQueue) {
+    init(
+        _ route: UnaryRoute, certified: String?, from client: ClientLabel, at desk: CellDesk,
+        largeResponses: LargeResponseQueue
+    ) {
+        self.client = client
         (self.route, self.certified, self.desk, self.largeResponses) = (
             route, certified, desk, largeResponses
         )
@@ -55,7 +60,9 @@ final class UnaryCall {
         do throws(MalformedMessage) {
             switch route {
             case .method(let method):
-                number = desk.call(method, try body.message()) { self.respond($0, asJSON: isJSON, answer) }
+                number = desk.call(method, try body.message(), from: client) {
+                    self.respond($0, asJSON: isJSON, answer)
+                }
             case .keepAlive:
                 held = HeldKeepAlive(try body.message(), certified: certified, at: desk) {
                     answer(Self.encode($0, asJSON: isJSON))

@@ -12,6 +12,8 @@ import Testing
             stored.withLock { $0.filter { $0.hasPrefix(prefix) } }
         }
         func store(_ name: String, from next: () throws -> [UInt8]?) { stored.withLock { $0.append(name) } }
+        func store(_ name: String, _ bytes: [UInt8]) { store(name) { nil } }
+        func read(_ name: String, into receive: @escaping ([UInt8]) throws -> Void) {}
         func remove(_ name: String) { stored.withLock { $0.removeAll { $0 == name } } }
     }
 

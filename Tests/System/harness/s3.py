@@ -42,19 +42,21 @@ class Handler(BaseHTTPRequestHandler):
         status, text = self.answer()
         self.send_response(status)
         self.send_header("ETag", '"tag"')
-        self.send_header("Content-Length", str(len(text)))
+        content = text if isinstance(text, bytes) else text.encode()
+        self.send_header("Content-Length", str(len(content)))
         self.end_headers()
-        self.wfile.write(text.encode())
+        self.wfile.write(content)
 
     do_GET = do_PUT = do_POST = do_DELETE = serve  # noqa: N815
 
 
 class Bucket(ThreadingHTTPServer):
-    """The bucket `bucket`. A listing has one key on each page."""
+    """The bucket `bucket`. By default a listing has one key on each page."""
 
-    def __init__(self):
+    def __init__(self, page_size=1):
         super().__init__(("127.0.0.1", free_port()), Handler)
         self.objects, self.uploads, self.lock = {}, {}, threading.Lock()
+        self.page_size = page_size
         self.secret, self.fails_completions, self.aborted = SECRET_KEY, False, 0
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -64,10 +66,12 @@ class Bucket(ThreadingHTTPServer):
         self.server_close()
 
     def perform(self, method, key, query, body):
+        if method == "GET" and "list-type" not in query:
+            return 200, self.objects[key]
         if method == "GET":
             keys = sorted(k for k in self.objects if k.startswith(query["prefix"]) and k > query.get("continuation-token", ""))
-            page = "".join(f"<Contents><Key>{each}</Key></Contents>" for each in keys[:1])
-            more = f"<NextContinuationToken>{keys[0]}</NextContinuationToken>" if keys[1:] else ""
+            page = "".join(f"<Contents><Key>{each}</Key></Contents>" for each in keys[:self.page_size])
+            more = f"<NextContinuationToken>{keys[self.page_size - 1]}</NextContinuationToken>" if keys[self.page_size:] else ""
             return 200, f"<ListBucketResult>{page}{more}</ListBucketResult>"
         if "uploads" in query:
             self.uploads[key] = {}

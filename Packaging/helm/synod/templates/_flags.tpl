@@ -88,6 +88,7 @@
 --backup-to={{ .s3.url | default "/backups" }}
 --backup-interval={{ .interval }}
 --backup-keep={{ int .keep }}
+--archive-interval={{ .archiveInterval | default "0s" }}
 {{- end }}
 {{- with .s3.endpoint }}
 --backup-s3-endpoint={{ . }}

@@ -10,6 +10,8 @@ public struct CheckpointWriter {
     private let isBare: Bool
     /// Only a checkpoint for a member has the `StoreLineage`, so the backups of equal stores are equal.
     private let includesLineage: Bool
+    /// The `ChangeJournal` goes only to a member whose release keeps it within its limits.
+    private let includesJournal: Bool
     private let pieceBytes: Int
     /// Stands at the next row of the first of `tables`; nil before that has been looked for.
     private var cursor: (any OrderedCursor)?
@@ -32,6 +34,7 @@ public struct CheckpointWriter {
         self.reader = reader
         self.isBare = isBare
         includesLineage = receiver != nil
+        includesJournal = receiver?.understands(version: FullStoreSession.currentVersion, of: .ledger) == true
         self.pieceBytes = pieceBytes
         tables = StoreTable.allCases.filter { !isBare || $0 != .family }[...]
     }
@@ -83,6 +86,7 @@ public struct CheckpointWriter {
     }
 
     private func isLeftOut(_ key: UnsafeRawBufferPointer, in table: StoreTable) -> Bool {
+        if table == .family { return !includesJournal && ChangeJournal.table.has(key) }
         guard table == .meta else { return false }
         return isBare && key.elementsEqual(MetaKey.countedSlot.bytes)
             || !includesLineage && key.elementsEqual(MetaKey.lineage.bytes)

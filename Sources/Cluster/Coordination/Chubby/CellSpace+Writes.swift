@@ -53,10 +53,12 @@ extension CellSpace {
             guard !node.stat.isDirectory else { throw CellRefusal(.invalid, "a directory has no contents") }
             try Self.compare(generation, node.stat.contentGeneration, "content generation")
             try charge(node.owner, nodes: 0, bytes: Int64(contents.count) - Int64(node.stat.length), in: turn)
+            try turn.journal(.put, write.path, replacing: node)
             try store(contents, of: write.path, &node.stat, in: turn)
         case .setAccess(let access, let generation):
             try Self.compare(generation, node.stat.accessGeneration, "generation of the access lists")
             try Self.check(access, in: reader)
+            try turn.journal(.put, write.path, replacing: node)
             (node.stat.access, node.stat.accessGeneration) = (access, turn.nextRevision)
         case .acquire(let number, let isShared, let delay):
             let handle = HandleID(session: write.session, number: number)
@@ -93,6 +95,7 @@ extension CellSpace {
         }
         if let access { try Self.check(access, in: reader) }
         try charge(principal, nodes: 1, bytes: Int64(contents.count), in: turn)
+        try turn.journal(.put, write.path, replacing: nil)
         var node = CellNode(owner: principal)
         (node.stat.instance, node.stat.accessGeneration) = (turn.nextRevision, turn.nextRevision)
         (node.stat.isDirectory, node.stat.isEphemeral, node.stat.access) = (
@@ -115,6 +118,7 @@ extension CellSpace {
         }
         for (handle, _) in try reader.holds(of: path) { _ = try release(handle, hasFailed: false, in: turn) }
         try charge(node.owner, nodes: -1, bytes: -Int64(node.stat.length), in: turn)
+        try turn.journal(.delete, path, replacing: node)
         try CellTable.nodes.remove(path.tableKey, in: turn.transaction)
         try CellTable.contents.remove(path.tableKey, in: turn.transaction)
         try CellTable.ephemerals.remove(path.bytes, in: turn.transaction)

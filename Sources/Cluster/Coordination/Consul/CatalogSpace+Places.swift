@@ -33,6 +33,7 @@ extension CatalogSpace {
         row.appendBigEndian(revision)
         for (kind, key) in touched.names {
             try CatalogTable.places.put(row, for: [kind.rawValue] + key, in: turn.transaction)
+            turn.journal(.put, [kind.rawValue] + key.dropLast(), of: .catalog)
             try record(kind, key, isThere: true, in: &turn)
         }
         if touched.nodes { state.nodesIndex = revision }

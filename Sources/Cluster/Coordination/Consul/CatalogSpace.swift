@@ -93,12 +93,18 @@ public struct CatalogSpace: Space {
         let revision = turn.nextRevision
         var hasChanged = false
         var oldestDeletion: [UInt8] = []
+        var unwritten: [(key: [UInt8], lockIndex: UInt64)] = []
         for entry in draft.entries {
             // What came and went is as if it had never been, but for the numbers under which somebody had it.
             guard entry.before != nil || entry.after != nil || entry.wasAcquired else { continue }
             if try draft.isUnchanged(entry) { continue }
             hasChanged = true
             try turn.allowance?.spend()
+            if turn.journalDraft != nil {
+                try turn.journal(
+                    entry.after == nil ? .delete : .put, [CatalogKind.key.rawValue] + entry.key, of: .catalog,
+                    replacing: entry.before == nil ? nil : entry.key, in: CatalogTable.keys)
+            }
             if entry.before?.session != entry.after?.session {
                 if let session = entry.before?.session {
                     try CatalogTable.held.remove(session.tableKey + entry.key, in: turn.transaction)
@@ -113,11 +119,18 @@ public struct CatalogSpace: Space {
             } else {
                 try CatalogTable.keys.remove(entry.key, in: turn.transaction)
                 if entry.before == nil { try remember(entry.key, in: turn.transaction) }
-                try forget(
-                    entry.key, lockIndex: entry.lockIndex, at: revision, &oldestDeletion, in: turn.transaction
-                )
+                if state.goneFloor >= revision, state.goneKeys == unwritten.count {
+                    forgetInMemory(entry.key, lockIndex: entry.lockIndex, &unwritten)
+                } else {
+                    try forget(
+                        entry.key, lockIndex: entry.lockIndex, at: revision, &oldestDeletion,
+                        in: turn.transaction)
+                }
             }
             try record(.key, entry.key, isThere: entry.after != nil, in: &turn)
+        }
+        for (key, lockIndex) in unwritten {
+            try writeTombstone(of: key, lockIndex: lockIndex, at: revision, in: turn.transaction)
         }
         guard hasChanged else { return }
         state.keysIndex = revision
@@ -170,10 +183,8 @@ public struct CatalogSpace: Space {
         _ key: [UInt8], lockIndex: UInt64, at revision: Int64, _ oldest: inout [UInt8],
         in transaction: any OrderedTransaction
     ) throws {
-        let gone = GoneKey(deleted: revision, lockIndex: lockIndex)
-        try CatalogTable.gone.put(gone.tableValue, for: key, in: transaction)
-        let deletion: [UInt8] = Self.deletion(of: key, at: revision)
-        try CatalogTable.deletions.put([], for: deletion, in: transaction)
+        let deletion: [UInt8] = try writeTombstone(
+            of: key, lockIndex: lockIndex, at: revision, in: transaction)
         if compareBytes(deletion, oldest) < 0 { oldest = deletion }
         state.goneKeys += 1
         guard state.goneKeys % Self.deletionsBetween == 0 else { return }
@@ -195,6 +206,31 @@ public struct CatalogSpace: Space {
             state.lockFloor = max(state.lockFloor, gone.lockIndex)
             try drop(key, gone, in: transaction)
         }
+    }
+
+    /// Returns the key of its row in `deletions`.
+    @discardableResult
+    private func writeTombstone(
+        of key: [UInt8], lockIndex: UInt64, at revision: Int64, in transaction: any OrderedTransaction
+    ) throws -> [UInt8] {
+        try CatalogTable.gone.put(
+            GoneKey(deleted: revision, lockIndex: lockIndex).tableValue, for: key, in: transaction)
+        let deletion: [UInt8] = Self.deletion(of: key, at: revision)
+        try CatalogTable.deletions.put([], for: deletion, in: transaction)
+        return deletion
+    }
+
+    /// Has the effect of `forget` while the store holds no tombstone and the floor has reached the current revision, as in
+    /// the deletion of a large tree. `forget` would write each group of tombstones and remove it again.
+    private mutating func forgetInMemory(
+        _ key: [UInt8], lockIndex: UInt64, _ unwritten: inout [(key: [UInt8], lockIndex: UInt64)]
+    ) {
+        unwritten.append((key, lockIndex))
+        state.goneKeys += 1
+        guard state.goneKeys == Self.deletionsBetween else { return }
+        state.lockFloor = unwritten.reduce(state.lockFloor) { max($0, $1.lockIndex) }
+        state.goneKeys = 0
+        unwritten.removeAll(keepingCapacity: true)
     }
 
     /// The older half is forgotten from now on, little by little.

@@ -33,6 +33,7 @@ struct VersionWriter: Sendable {
         try indexKey.withUnsafeBytes { key in
             try version.withIndexValue { try turn.transaction.put($0, for: key, in: .index) }
         }
+        turn.journal(.put, put.key, of: .keyValue)
         try turn.record(written, in: &record)
         if current == nil {
             try KeyCounts.Stretches.onCreated(put.key, in: turn.transaction, &turn.counted[.keyValue])
@@ -80,6 +81,7 @@ struct VersionWriter: Sendable {
                 try turn.transaction.put($0, for: key, in: .index)
             }
         }
+        turn.journal(.delete, key, of: .keyValue)
         try turn.record(Change(.delete, key, of: .keyValue), in: &record)
         try KeyCounts.Stretches.onDeleted(key, in: turn.transaction, &turn.counted[.keyValue])
         if current.lease != 0 {

@@ -19,8 +19,8 @@ public struct ActingCommand {
     // In the log it stands among the commands of the space that judged first, so that every program that understands these
     // understands it.
     static let space = SpaceID(rawValue: 3)
-    private static let version: UInt8 = 1
-    private static let tag: UInt8 = 12
+    static let version: UInt8 = 1
+    static let tag: UInt8 = 12
 
     private let user: ActingUser
     private let command: Command

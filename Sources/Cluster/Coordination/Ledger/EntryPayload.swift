@@ -1,6 +1,7 @@
 import Automata
 
-/// The form in which a command lies in the log: space (1 byte), command version (1 byte), payload.
+/// The form in which a command lies in the log: space (1 byte), command version (1 byte), payload. An
+/// `OriginEnvelope` may precede it.
 public enum EntryPayload {
     private static let headerBytes = 2
 
@@ -18,7 +19,8 @@ public enum EntryPayload {
         in payload: Payload,
         _ body: (_ payload: UnsafeRawBufferPointer, _ version: UInt8, _ space: SpaceID) throws -> R
     ) throws -> R {
-        try payload.withUnsafeBytes { bytes in
+        try payload.withUnsafeBytes { entry in
+            let bytes = UnsafeRawBufferPointer(rebasing: entry[OriginEnvelope.open(entry).start...])
             guard bytes.count >= headerBytes else {
                 throw UnknownCommand(space: SpaceID(rawValue: bytes.first ?? 0), version: 0)
             }

@@ -74,6 +74,8 @@ public struct Ledger: Sendable {
         let outcome: any SpaceOutcome
         if LedgerCommand.isEncoded(in: payload, version: version, of: space) {
             outcome = try apply(try LedgerCommand(decoding: payload, version: version), in: &turn)
+        } else if space == .ledger, version == FullStoreSession.currentVersion {
+            outcome = try open(try FullStoreSession(decoding: payload, version: version), in: &turn)
         } else if space == .ledger {
             outcome = try applyYounger(payload, version: version, in: &turn)
         } else {
@@ -174,6 +176,17 @@ public struct Ledger: Sendable {
             turn.consequences.hasChangedMembers = true
         }
         return .done(revision: turn.revision)
+    }
+
+    private mutating func open(_ session: FullStoreSession, in turn: inout Turn) throws -> any SpaceOutcome {
+        let (opening, alarms): (Command, [Alarm]) = (session.opening, turn.state.alarms)
+        let index: Int = try index(of: opening.space, opening.version)
+        turn.state.alarms.removeAll { $0.kind == .noSpace }
+        defer { turn.state.alarms = alarms }
+        applied[index] = max(applied[index], opening.version)
+        return try opening.payload.withUnsafeBytes {
+            try spaces[index].execute($0, version: opening.version, in: &turn)
+        }
     }
 
     private mutating func applyYounger(

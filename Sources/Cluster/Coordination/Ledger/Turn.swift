@@ -15,6 +15,8 @@ public struct Turn {
     public internal(set) var response: ResponseBudget = ResponseBudget()
     /// The size of all changes that this turn has appended to history. `consequences` holds a copy of them.
     public private(set) var recordedBytes: Int = 0
+    /// Nil unless the member keeps a change journal.
+    package var journalDraft: JournalDraft?
     var state = LedgerState()
     var counted = CountedLast()
     private var revisionBefore: Int64 = 0

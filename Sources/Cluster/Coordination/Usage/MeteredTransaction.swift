@@ -3,9 +3,12 @@
 /// The state machines do not report their sizes, so a new table or API is measured without further code.
 package final class MeteredTransaction: OrderedTransaction {
     private let base: any OrderedTransaction
-    package private(set) var change: StorageUsage = StorageUsage()
+    package private(set) var change: StorageUsage
 
-    package init(_ base: any OrderedTransaction) { self.base = base }
+    package init(_ base: any OrderedTransaction, prefixes: [PrefixQuota] = []) {
+        self.base = base
+        change = StorageUsage(prefixes: prefixes)
+    }
 
     package func value(of key: UnsafeRawBufferPointer, in table: StoreTable) throws -> UnsafeRawBufferPointer?
     {

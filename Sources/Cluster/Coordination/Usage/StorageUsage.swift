@@ -12,10 +12,21 @@ package struct StorageUsage: Sendable {
     /// Indexed by the raw value of the account.
     private var bytes: [Amounts] = []
 
-    package init() {}
+    private let prefixes: [PrefixQuota]
+    /// The bytes under each of the prefix quotas.
+    package private(set) var prefixBytes: [Int]
+
+    package init(prefixes: [PrefixQuota] = []) {
+        self.prefixes = prefixes
+        prefixBytes = [Int](repeating: 0, count: prefixes.count)
+    }
 
     /// Adds up every row that `reader` sees. `checkCancellation` is called for each row and may throw.
-    package init(scanning reader: any OrderedReader, checkCancellation: () throws -> Void = {}) throws {
+    package init(
+        scanning reader: any OrderedReader, prefixes: [PrefixQuota] = [],
+        checkCancellation: () throws -> Void = {}
+    ) throws {
+        self.init(prefixes: prefixes)
         for table in StoreTable.allCases where table != .meta {
             let cursor = try reader.cursor(in: table)
             var hasRow = try cursor.seekToFirst()
@@ -44,6 +55,7 @@ package struct StorageUsage: Sendable {
 
     package mutating func add(_ change: StorageUsage) {
         for (index, amounts) in change.bytes.enumerated() { add(amounts, at: index) }
+        for (index, count) in change.prefixBytes.enumerated() { prefixBytes[index] += count }
     }
 
     /// Verifies the next bytes of a checkpoint, and adds up their rows.
@@ -69,6 +81,9 @@ package struct StorageUsage: Sendable {
         }
         let size = count * (key.count + value.count + Self.rowOverheadBytes)
         add(isRetained ? (0, size) : (size, 0), at: Int(account.rawValue))
+        for index in prefixes.indices where prefixes[index].covers(key: key, value: value, in: table) {
+            prefixBytes[index] += size
+        }
     }
 
     /// Nil for a row that belongs to no account.
@@ -78,8 +93,9 @@ package struct StorageUsage: Sendable {
         case .index, .history, .attachment: return .unmarked
         case .lease: return (try? LeaseID(tableKey: key))?.space
         case .family:
-            // The unmarked space keeps only derived key counts here.
-            guard let space = key.first.map(SpaceID.init(rawValue:)), space != .unmarked else { return nil }
+            // The unmarked space keeps only derived key counts here, and the ledger its change journal.
+            guard let space = key.first.map(SpaceID.init(rawValue:)), space != .unmarked, space != .ledger
+            else { return nil }
             return account(of: space)
         }
     }

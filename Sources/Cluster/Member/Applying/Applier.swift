@@ -27,6 +27,7 @@ public struct Applier: Sendable {
     package private(set) var lineage: StoreLineage
     /// What the store says. The next batch writes `lineage` if that differs.
     private var storedLineage: StoreLineage
+    package var recording: ChangeRecording = ChangeRecording()
 
     public init(_ families: [any Space.Type] = Ledger.families, from reader: any OrderedReader) throws {
         ledger = try Ledger(families, from: reader)
@@ -61,6 +62,7 @@ public struct Applier: Sendable {
         applied = other.applied
         members = other.members
         (lineage, storedLineage) = (other.lineage, other.storedLineage)
+        recording.forgetStore()
     }
 
     // MARK: batches
@@ -72,6 +74,7 @@ public struct Applier: Sendable {
         var batch = AppliedBatch(self, position: offset)
         var turn = Turn(in: transaction, within: allowance)
         try batch.ledger.settle(in: &turn)
+        batch.recording.begin(&turn, after: ledger.revision)
         filling: while batch.queueIndex < queue.count {
             let (first, entries) = queue[batch.queueIndex]
             while batch.position < entries.count {
@@ -94,6 +97,7 @@ public struct Applier: Sendable {
             batch.queueIndex += 1
             batch.position = 0
         }
+        try batch.recording.finish(&turn, through: batch.ledger.revision)
         batch.consequences = turn.consequences
         if turn.consequences.hasChangedMembers { batch.members = try LedgerReader(transaction).members() }
         batch.lineage.dropLoweredAlarms(raised: batch.ledger.alarms)
@@ -115,10 +119,17 @@ public struct Applier: Sendable {
             batch.changes.append(.init(id: id, slot: slot))
         case .payload(let id, let payload):
             turn.responseBudget = awaited.contains(id) ? ResponseBudget() : .unwanted
+            let time: Int64 = batch.recording.begin(payload, of: id, in: &turn)
             let outcome = try EntryPayload.withCommand(in: payload) { command, version, space in
                 try batch.ledger.apply(command, version: version, of: space, in: &turn)
             }
             batch.results.append(.init(id: id, slot: slot, outcome: outcome))
+            if recording.keepsCommands {
+                batch.commands.append(
+                    .init(
+                        slot: slot.rawValue, revision: batch.ledger.revision, unixMilliseconds: time,
+                        payload: payload))
+            }
             batch.bytes += payload.count + turn.response.usedBytes
             if !batch.ledger.alarms.isEmpty { batch.noteAlarms() }
         }
@@ -128,6 +139,7 @@ public struct Applier: Sendable {
     public mutating func adopt(_ batch: AppliedBatch) {
         ledger = batch.ledger
         applied = batch.reached
+        recording = batch.recording
         // The store may have been confirmed while another thread made the batch.
         (lineage.inheritedAlarms, storedLineage) = (batch.lineage.inheritedAlarms, batch.lineage)
         if let members = batch.members { self.members = members }
@@ -177,10 +189,12 @@ public struct AppliedBatch: Sendable {
     private(set) var seenAlarms: [Alarm] = []
     fileprivate var members: [ServiceMember]?
     fileprivate var bytes = 0
+    fileprivate var commands: [AppliedCommands.Item] = []
 
     // Where it leaves the applier.
     fileprivate var ledger: Ledger
     fileprivate var lineage: StoreLineage
+    fileprivate var recording: ChangeRecording
     fileprivate var reached: Slot
     fileprivate var queueIndex = 0
     fileprivate var position: Int
@@ -190,11 +204,19 @@ public struct AppliedBatch: Sendable {
         ledger = applier.ledger
         reached = applier.applied
         lineage = applier.lineage
+        recording = applier.recording
         self.position = position
     }
 
     fileprivate mutating func noteAlarms() {
         for alarm in ledger.alarms where !seenAlarms.contains(alarm) { seenAlarms.append(alarm) }
+    }
+
+    /// Nil unless `ChangeRecording.keepsCommands` is set and the batch has applied an entry.
+    package var appliedCommands: AppliedCommands? {
+        guard recording.keepsCommands, entries > 0 else { return nil }
+        return AppliedCommands(
+            slots: reached.rawValue + 1 - UInt64(entries)...reached.rawValue, items: commands)
     }
 
     var hasChangedMembers: Bool { configuration != nil || members != nil }

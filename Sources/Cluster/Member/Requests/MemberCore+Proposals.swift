@@ -35,8 +35,9 @@ extension MemberCore {
     private mutating func onCommand(
         _ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]
     ) {
-        guard proposals.count < settings.pendingRequestLimit, !backlog.isFull,
-            proposals.count == 0 || proposals.bytes + payload.count <= settings.pendingBytesLimit
+        let waiting: Int = proposals.count + unlisted.count
+        guard waiting < settings.pendingRequestLimit, !backlog.isFull,
+            waiting == 0 || proposals.bytes + unlistedBytes + payload.count <= settings.pendingBytesLimit
         else { return outputs.append(.answer(client, .failure(.tooManyRequests))) }
         guard payload.count <= settings.limits.commandBytes else {
             return outputs.append(.answer(client, .failure(.commandTooLarge)))
@@ -49,7 +50,25 @@ extension MemberCore {
             if isShortageCertain || isLeadingWithoutBacklog { raiseNoSpaceAlarm(&outputs) }
             return outputs.append(.answer(client, refusing(payload, .noSpace)))
         }
-        propose(payload, .client(client))
+        guard let (command, namesUser) = OriginEnvelope.unwrap(payload) else {
+            return propose(payload, .client(client))
+        }
+        guard !vocabulary.isKnownToBeUnsupported(version: 1, of: .users, in: replica.configuration) else {
+            return propose(command, .client(client))
+        }
+        guard namesUser else { return propose(payload, .client(client)) }
+        unlisted.append((payload, command, client))
+        unlistedBytes += payload.count
+        if unlisted.count == OriginEnvelope.maxListLength { proposeUnlisted() }
+    }
+
+    /// Proposes an origin list, and its commands under the numbers that follow.
+    private mutating func proposeUnlisted() {
+        guard !unlisted.isEmpty else { return }
+        propose(OriginEnvelope.list(of: unlisted.lazy.map(\.wrapped)), .own(.originList))
+        for (_, command, client) in unlisted { propose(command, .client(client)) }
+        unlisted.removeAll(keepingCapacity: true)
+        unlistedBytes = 0
     }
 
     private func isUnderstoodByAll(_ payload: Payload) -> Bool {
@@ -111,6 +130,7 @@ extension MemberCore {
 
     /// Everything that gathered goes to the replica at once.
     mutating func proposeGathered(_ outputs: inout [MemberOutput]) {
+        proposeUnlisted()
         if !newProposals.isEmpty {
             let gathered = newProposals
             newProposals = []
@@ -177,6 +197,7 @@ extension MemberCore {
         _ pending: ProposalTable.Pending, _ result: Result<ServiceAnswer, ServiceError>,
         _ outputs: inout [MemberOutput]
     ) {
+        if case .own(.originList) = pending.origin { return }
         if case .failure = result { outputs.append(.report(.proposalFailed)) }
         if case .client(let client) = pending.origin { outputs.append(.answer(client, result)) }
     }
@@ -217,6 +238,7 @@ extension MemberCore {
     public mutating func finish(into outputs: inout [MemberOutput]) {
         isStopping = true
         defer { lookAround() }
+        proposeUnlisted()
         for pending in proposals.removeAll() { end(pending, .failure(.stopped), &outputs) }
         for read in reads.removeAll() { end(read, .stopped, &outputs) }
         for case .client(let client) in newReaders { outputs.append(.answer(client, .failure(.stopped))) }

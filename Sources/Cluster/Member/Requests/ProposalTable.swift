@@ -163,4 +163,5 @@ enum OwnProposal: Hashable {
     case publishMember
     case finishLogRepair
     case promote
+    case originList
 }

@@ -50,6 +50,18 @@ public struct Restoration: Sendable {
         }
     }
 
+    /// The same for a backup whose source pushes its bytes. `advance` may then apply later commands to the store.
+    package static func restore(
+        _ options: ServerOptions, receiving read: (@escaping ([UInt8]) throws -> Void) throws -> Void,
+        then advance: (any OrderedStore, Contents) throws -> Contents
+    ) throws -> Restoration {
+        try restore(options) { (store: any OrderedStore) in
+            let sink: CheckpointSink = CheckpointSink(store)
+            try read(sink.receive)
+            return try advance(store, try sink.end())
+        }
+    }
+
     /// The same with what `fill` puts into the empty store.
     public static func restore(
         _ options: ServerOptions, filling fill: (any OrderedStore) throws -> Contents

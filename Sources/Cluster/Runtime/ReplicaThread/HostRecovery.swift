@@ -90,9 +90,12 @@ struct HostRecovery {
         settings.leaseReadsClockDriftPPM = options.leaseReadsClockDriftPPM
         let replica = Replica(settings: settings, recovered: durable)
         member = try store.read { reader in
-            try MemberCore(
+            var applier = try Applier(options.families, from: reader)
+            applier.recording = ChangeRecording(
+                retention: options.historyRetention, keepsCommands: options.archive != nil)
+            return try MemberCore(
                 settings: HostRecovery.memberSettings(options, identity), replica: replica,
-                applier: Applier(options.families, from: reader), from: reader, now: MonotonicClock.now())
+                applier: applier, from: reader, now: MonotonicClock.now())
         }
     }
 

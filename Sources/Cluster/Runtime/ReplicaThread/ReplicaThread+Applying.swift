@@ -30,6 +30,7 @@ extension ReplicaThread {
     private func applyNext() throws {
         let begun = MonotonicClock.now()
         replayMarker?.record(from: member.applier.applied.next, through: member.glance.chosen)
+        member.recording.unixMilliseconds = WallClock.unixMilliseconds
         let batch: AppliedBatch
         do {
             let allowance = WorkAllowance(units: ReplicaThread.unitsHere)
@@ -61,6 +62,7 @@ extension ReplicaThread {
         instruments.entriesApplied.add(batch.entries)
         if TimeSpan.milliseconds(100) < took { instruments.slowApplies.add(1) }
         instruments.count(batch)
+        if let commands: AppliedCommands = batch.appliedCommands { options.archive?(commands) }
         if !batch.consequences.incidents.isEmpty, member.glance.isLeading {
             say(batch.consequences.incidents)
         }

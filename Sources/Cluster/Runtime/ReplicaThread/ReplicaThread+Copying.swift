@@ -54,6 +54,7 @@ extension ReplicaThread {
             return onCopyFailed(error as? StoreError ?? StoreError(.failed, "\(error)"))
         }
         store.replace(by: copy.store)
+        member.recording.forgetStore()
         // The copy may not have removed as much compacted history as the store that it replaces.
         instruments.storage.beginScan(of: copy.store, report)
         tell(.storeSwitched(copy.standing))

@@ -3,17 +3,21 @@ import Coordination
 import Member
 import Paxos
 
-// Enforces `StorageQuotas` on the commands of this member's clients, whichever API they use.
+// Enforces `StorageQuotas` and the prefix quotas on the commands of this member's clients, whichever API they use.
 extension ReplicaThread {
     struct QuotaState {
         var quotas: StorageQuotas
         /// The admitted commands that have no result yet.
         var pending: [ClientToken: (account: SpaceID, bytes: Int)] = [:]
+        /// The same for the prefix quotas, by their index.
+        var pendingUnderPrefixes: [ClientToken: [(index: Int, bytes: Int)]] = [:]
+        var pendingPrefixBytes: [Int]
         var lastWarnings: [SpaceID: Instant] = [:]
         /// The slot at which the store was last asked which APIs have authentication enabled.
         var authenticationSlot: Slot?
 
         init(_ options: ServerOptions) {
+            pendingPrefixBytes = options.prefixQuotas.map { _ in 0 }
             quotas = StorageQuotas(
                 accounts: StorageUsage.accounts(of: options.families), secured: options.securedSpaces,
                 partlySecured: options.partlySecuredSpaces,
@@ -27,17 +31,12 @@ extension ReplicaThread {
         // The member rejects a payload that holds no command.
         let isAdmitted = try? EntryPayload.withCommand(in: payload) { (command, version, space) -> Bool in
             let account = StorageUsage.account(of: space)
-            guard quotaState.quotas.isLimited(account) else { return true }
-            let usedBytes = instruments.storage.usedBytes(of: account)
-            let refusal = quotaState.quotas.admit(bytes: command.count, to: account, usedBytes: usedBytes) {
-                StorageDemand(command, version: version, of: space, in: member.applier.ledger)
-            }
-            guard let refusal else {
-                releaseQuota(of: client)
-                quotaState.pending[client] = (account, command.count)
-                return true
-            }
-            reportRefusal(refusal, of: account, usedBytes: usedBytes)
+            releaseQuota(of: client)
+            guard
+                let cause: LogLine = reserveUnderPrefixes(command, version: version, of: space, for: client)
+                    ?? reserve(command, version: version, of: space, for: client)
+            else { return true }
+            reportRefusal(cause, of: account)
             let outcome = member.applier.ledger.refuse(command, version: version, of: space, .noSpace)
             answer(client, .success(.outcome(outcome, slot: member.applier.applied.rawValue)))
             return false
@@ -45,8 +44,56 @@ extension ReplicaThread {
         return isAdmitted ?? true
     }
 
+    /// Counts the command as pending for its API, or returns why it is refused.
+    private func reserve(
+        _ command: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, for client: ClientToken
+    ) -> LogLine? {
+        let account = StorageUsage.account(of: space)
+        guard quotaState.quotas.isLimited(account) else { return nil }
+        let usedBytes = instruments.storage.usedBytes(of: account)
+        let refusal = quotaState.quotas.admit(bytes: command.count, to: account, usedBytes: usedBytes) {
+            StorageDemand(command, version: version, of: space, in: member.applier.ledger)
+        }
+        switch refusal {
+        case nil:
+            quotaState.pending[client] = (account, command.count)
+            return nil
+        case .apiQuota(let bytes)?:
+            return
+                "the write would exceed its quota of \(bytes, as: "quota-bytes") bytes. Delete data or raise --api-quota-bytes"
+        case .storeReserve?:
+            return
+                "the rest of the store is reserved for secured APIs. Delete data or raise --quota-backend-bytes"
+        }
+    }
+
+    /// Counts the command as pending under each prefix quota that it writes to, or returns why it is refused.
+    private func reserveUnderPrefixes(
+        _ command: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, for client: ClientToken
+    ) -> LogLine? {
+        let quotas: [PrefixQuota] = options.prefixQuotas
+        guard !quotas.isEmpty else { return nil }
+        let demands: [(index: Int, bytes: Int)] = PrefixQuota.demands(
+            of: command, version: version, of: space, under: quotas)
+        for (index, bytes) in demands
+        where instruments.storage.usedBytes(underPrefix: index) + quotaState.pendingPrefixBytes[index] + bytes
+            > quotas[index].bytes
+        {
+            return "the write would exceed the quota of \(quotas[index].bytes, as: "quota-bytes") bytes for "
+                + "\(quotas[index].label, as: "prefix"). Delete data or raise --prefix-quota-bytes"
+        }
+        for (index, bytes) in demands { quotaState.pendingPrefixBytes[index] += bytes }
+        if !demands.isEmpty { quotaState.pendingUnderPrefixes[client] = demands }
+        return nil
+    }
+
     /// The request has its result, so it no longer counts as pending.
     func releaseQuota(of client: ClientToken) {
+        if !quotaState.pendingUnderPrefixes.isEmpty,
+            let demands = quotaState.pendingUnderPrefixes.removeValue(forKey: client)
+        {
+            for (index, bytes) in demands { quotaState.pendingPrefixBytes[index] -= bytes }
+        }
         guard !quotaState.pending.isEmpty, let command = quotaState.pending.removeValue(forKey: client) else {
             return
         }
@@ -68,17 +115,11 @@ extension ReplicaThread {
     }
 
     /// Counts every refusal, and logs one per API and minute.
-    private func reportRefusal(_ refusal: StorageQuotas.Refusal, of account: SpaceID, usedBytes: Int) {
+    private func reportRefusal(_ cause: LogLine, of account: SpaceID) {
         instruments.storage.countRefusal(of: account)
         if let last = quotaState.lastWarnings[account], now < last + .seconds(60) { return }
         quotaState.lastWarnings[account] = now
-        let cause: LogLine =
-            switch refusal {
-            case .apiQuota(let bytes):
-                "the write would exceed its quota of \(bytes, as: "quota-bytes") bytes. Delete data or raise --api-quota-bytes"
-            case .storeReserve:
-                "the rest of the store is reserved for secured APIs. Delete data or raise --quota-backend-bytes"
-            }
+        let usedBytes = instruments.storage.usedBytes(of: account)
         let api = StorageUsage.apiName(of: account)
         let subject: LogLine =
             "refusing a write to the \(api, as: "api") API, which uses \(usedBytes, as: "usage-bytes") bytes: "

@@ -43,9 +43,9 @@ final class Instruments: Sendable {
     let checkpointsSent = Counter()
     let checkpointsInstalled = Counter()
 
-    init(_ families: [any Space.Type] = Ledger.families) {
+    init(_ families: [any Space.Type] = Ledger.families, prefixQuotas: [PrefixQuota] = []) {
         tallies = TallyCounter(families)
-        storage = StorageMeter(families)
+        storage = StorageMeter(families, prefixes: prefixQuotas)
         operations = Dictionary(
             uniqueKeysWithValues: families.flatMap { $0.operations }.map { ($0, Counter()) })
     }

@@ -9,8 +9,8 @@ import Synchronization
 /// its change. Nothing is written to the store, so older releases and other members are not affected.
 final class StorageMeter: Sendable {
     private struct State {
-        var usage: StorageUsage = StorageUsage()
-        var changeSinceScanBegan: StorageUsage = StorageUsage()
+        var usage: StorageUsage
+        var changeSinceScanBegan: StorageUsage
         /// Until the first scan ends, `usage` holds only the changes since startup.
         var isMeasured: Bool = false
         var quotas: StorageQuotas?
@@ -18,13 +18,22 @@ final class StorageMeter: Sendable {
     }
 
     let accounts: [SpaceID]
-    private let state: Mutex<State> = Mutex(State())
+    private let prefixes: [PrefixQuota]
+    private let state: Mutex<State>
     /// A scan gives up when this number changes.
     private let scanNumber: Atomic<Int> = Atomic(0)
     /// The view of the latest scan. The lock is held while that scan reads.
     private let scanView: Mutex<(any OrderedView)?> = Mutex(nil)
 
-    init(_ families: [any Space.Type]) { accounts = StorageUsage.accounts(of: families) }
+    init(_ families: [any Space.Type], prefixes: [PrefixQuota]) {
+        (accounts, self.prefixes) = (StorageUsage.accounts(of: families), prefixes)
+        state = Mutex(
+            State(
+                usage: StorageUsage(prefixes: prefixes),
+                changeSinceScanBegan: StorageUsage(prefixes: prefixes)))
+    }
+
+    func usedBytes(underPrefix index: Int) -> Int { state.withLock { max(0, $0.usage.prefixBytes[index]) } }
 
     func usedBytes(of account: SpaceID) -> Int { state.withLock { max(0, $0.usage[account]) } }
 
@@ -35,7 +44,7 @@ final class StorageMeter: Sendable {
     func write<R>(to store: any ServerStore, _ body: (any OrderedTransaction) throws -> R) throws -> R {
         var change = StorageUsage()
         let result = try store.write { transaction in
-            let metered = MeteredTransaction(transaction)
+            let metered = MeteredTransaction(transaction, prefixes: prefixes)
             defer { change = metered.change }
             return try body(metered)
         }
@@ -54,7 +63,7 @@ final class StorageMeter: Sendable {
         guard let view = try? store.openView() else { return }
         let number = scanNumber.load(ordering: .relaxed)
         scanView.withLock { $0 = view }
-        state.withLock { $0.changeSinceScanBegan = StorageUsage() }
+        state.withLock { $0.changeSinceScanBegan = StorageUsage(prefixes: prefixes) }
         NIOThreadPool.singleton.submit { [self] _ in
             do { try scan(number) } catch is CancellationError {
                 // A later scan replaces this one, or the server is stopping.
@@ -78,7 +87,7 @@ final class StorageMeter: Sendable {
             guard scanNumber.load(ordering: .relaxed) == number, let view = held else { return }
             held = nil
             defer { view.close() }
-            let scanned = try StorageUsage(scanning: view) {
+            let scanned = try StorageUsage(scanning: view, prefixes: prefixes) {
                 if scanNumber.load(ordering: .relaxed) != number { throw CancellationError() }
             }
             state.withLock { state in
@@ -105,6 +114,13 @@ final class StorageMeter: Sendable {
         let usage = metrics("storage_usage_bytes") { .gauge(Double(state.usage[$0])) }
         let quotas = metrics("storage_quota_bytes") { .gauge(Double(state.quotas?.quotaBytes(of: $0) ?? 0)) }
         let refusals = metrics("storage_quota_refusals_total") { .counter(Double(state.refusals[$0] ?? 0)) }
-        return (state.isMeasured ? usage : []) + quotas + refusals
+        func prefixMetrics(_ name: String, _ bytes: [Int]) -> [ServiceMetric] {
+            zip(prefixes, bytes).map {
+                ServiceMetric(name: name, labels: [("prefix", $0.label)], value: .gauge(Double($1)))
+            }
+        }
+        let measured =
+            state.isMeasured ? usage + prefixMetrics("prefix_usage_bytes", state.usage.prefixBytes) : []
+        return measured + quotas + prefixMetrics("prefix_quota_bytes", prefixes.map(\.bytes)) + refusals
     }
 }

@@ -23,6 +23,7 @@ final class StoreCopy: @unchecked Sendable {
     /// two pieces, and ends the copy when it throws.
     init(
         of view: any OrderedView, in folders: StoreFolders, families: [any Space.Type],
+        history: ChangeJournal.Retention? = nil,
         pause: () throws -> Void
     ) throws {
         folder = try folders.makeIncoming()
@@ -30,6 +31,7 @@ final class StoreCopy: @unchecked Sendable {
             store = try folders.open(folder)
             try StoreCopy.copy(view, to: store, pause: pause)
             applier = try store.read { try Applier(families, from: $0) }
+            applier.recording = ChangeRecording(retention: history)
             durable = try store.durableSlot()
         } catch {
             folders.discard(folder)
@@ -72,6 +74,7 @@ final class StoreCopy: @unchecked Sendable {
     func apply(_ entries: [Entry], within allowance: WorkAllowance? = nil) throws {
         applier.enqueue(first: applier.applied.next, entries)
         defer { applier.dropQueue() }
+        applier.recording.unixMilliseconds = WallClock.unixMilliseconds
         while applier.hasWork {
             applier.adopt(try store.write { try applier.batch(in: $0, within: allowance) })
         }

@@ -23,12 +23,14 @@ final class StoreMaintenance: Sendable {
     private let host: Mailbox<HostInput>
     private let instruments: Instruments
     private let families: [any Space.Type]
+    private let history: ChangeJournal.Retention?
     private let isStopping = Atomic<Bool>(false)
 
     init(
         store: CurrentStore, folders: StoreFolders, host: Mailbox<HostInput>, instruments: Instruments,
-        families: [any Space.Type] = Ledger.families
+        families: [any Space.Type] = Ledger.families, history: ChangeJournal.Retention? = nil
     ) {
+        self.history = history
         self.families = families
         self.store = store
         self.folders = folders
@@ -80,7 +82,7 @@ final class StoreMaintenance: Sendable {
             answer {
                 let view = try source == .point ? store.store.openPoint() : store.store.openView()
                 defer { view.close() }
-                return try StoreCopy(of: view, in: folders, families: families) {
+                return try StoreCopy(of: view, in: folders, families: families, history: history) {
                     if isStopping.load(ordering: .relaxed) {
                         throw StoreError(.failed, "the process is stopping")
                     }

@@ -122,8 +122,9 @@ extension AgentKeys {
             .noEffect(unless: ["0"], reason: noRotation)),
         .init(["log_rotate_duration"], .duration, .noEffect(reason: noRotation)),
         .init(
-            ["audit.enabled"], .bool, .refused(remedy: "requests are not audited; remove the audit block"),
-            "Synod has no audit log."),
+            ["audit.enabled"], .bool,
+            .refused(remedy: "remove the audit block, and set SYNOD_AUDIT_LOG on the servers"),
+            "Servers write an audit log to the file that `SYNOD_AUDIT_LOG` names."),
         .init(["audit.sink", "telemetry"], .block, .noEffect()),
         .init(["audit.rpc_enabled", "enable_debug", "enable_syslog"], .bool, .noEffect()),
         .init(["syslog_facility"], .text, .noEffect()),

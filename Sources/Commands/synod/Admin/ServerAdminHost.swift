@@ -1,5 +1,6 @@
 import AdminAPI
 import Automata
+import ChubbyProtocol
 import Coordination
 import Glibc
 import NIOPosix
@@ -11,6 +12,7 @@ struct ServerAdminHost: AdminHost {
     let server: Server
     let doors: FrontDoors
     let backups: BackupState
+    let backupDirectory: String?
     /// All listeners of the process, as its startup log lists them.
     let listeners: @Sendable () -> [ListenerSummary]
 
@@ -29,6 +31,11 @@ struct ServerAdminHost: AdminHost {
             ($0.name, $0.address)
         }
         configuration.backupFailure = backups.failure
+        configuration.archiveFailure = backups.archiveFailure
+        configuration.backsUpIntoDataDirectory =
+            backupDirectory.map { (Self.absolute($0) + "/").hasPrefix(configuration.dataDirectory + "/") }
+            ?? false
+        configuration.recordsHistory = options.historyRetention != .off
         configuration.unixSeconds = time(nil)
         return configuration
     }
@@ -46,6 +53,10 @@ struct ServerAdminHost: AdminHost {
     func release(of member: UInt64) -> String? { server.release(of: ProcessID(member))?.description }
 
     func cellWaits() async -> CellWaits { await doors.cellWaits() }
+
+    func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?] {
+        await doors.restore(writes, for: client)
+    }
 
     func leave() async throws { try await NIOThreadPool.singleton.runIfActive { try server.leave() } }
 

@@ -1,5 +1,6 @@
 import CommandSupport
 import ScheduledBackups
+import TextForms
 
 extension ServerFlag.Section {
     static let backups: Self = Self(title: "Scheduled backups")
@@ -19,6 +20,12 @@ let backupScheduleFlags: [ServerFlag] = [
     ServerFlag(
         name: "backup-keep", section: .backups, kind: .unsigned, standard: "24",
         help: "Number of this member's scheduled backups to keep, from 1 to 10000. Older ones are deleted."),
+    ServerFlag(
+        name: "archive-interval", section: .backups, kind: .duration, standard: "0s",
+        help: """
+            How often this member saves its latest changes to --backup-to, at least 1s. With this archive, synod restore --to \
+            recovers any revision or time since the oldest backup. 0 turns archiving off.
+            """),
     ServerFlag(
         name: "backup-s3-endpoint", section: .backups, kind: .text, standard: "",
         help: """
@@ -41,6 +48,10 @@ struct BackupSchedule: Sendable {
     let destination: any BackupDestination
     let intervalSeconds: Int
     let keep: Int
+    /// Zero if the member archives no changes.
+    let archiveInterval: Duration
+    /// Nil for S3.
+    let directory: String?
 
     /// Nil if the member takes no backups.
     init?(_ values: FlagValues, environment: [String: String] = ProcessInput.environment) throws(UsageError) {
@@ -61,10 +72,22 @@ struct BackupSchedule: Sendable {
         guard (1...10_000).contains(keep) else {
             throw UsageError(message: "--backup-keep must be from 1 to 10000")
         }
+        let period: Duration = .nanoseconds(GoDuration.nanoseconds(values["archive-interval"]) ?? -1)
+        guard period == .zero || period >= .seconds(1) else {
+            throw UsageError(message: "--archive-interval must be 0, or at least 1s")
+        }
         guard isS3 || !location.contains("://") else {
             throw UsageError(message: "--backup-to must be a directory or s3://BUCKET/PREFIX")
         }
-        destination = isS3 ? try Self.bucket(location, values, environment) : DirectoryDestination(location)
+        (archiveInterval, directory) = (period, isS3 ? nil : location)
+        destination = try Self.destination(location, values, environment: environment)
+    }
+
+    static func destination(_ location: String, _ values: FlagValues, environment: [String: String])
+        throws(UsageError) -> any BackupDestination
+    {
+        location.hasPrefix("s3://")
+            ? try bucket(location, values, environment) : DirectoryDestination(location)
     }
 
     private static func bucket(_ location: String, _ values: FlagValues, _ environment: [String: String])
@@ -78,7 +101,7 @@ struct BackupSchedule: Sendable {
         else {
             throw UsageError(
                 message:
-                    "--backup-to=\(location) needs the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                    "\(location) needs the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
             )
         }
         let text: String = String(values["backup-s3-endpoint"].reversed().drop { $0 == "/" }.reversed())
@@ -87,7 +110,7 @@ struct BackupSchedule: Sendable {
             let endpoint: ServerURL = (try? ServerURL(text)) ?? (try? ServerURL(text + defaultPort))
         else {
             throw UsageError(
-                message: "--backup-to=\(location) needs --backup-s3-endpoint=https://HOST[:PORT]")
+                message: "\(location) needs --backup-s3-endpoint=https://HOST[:PORT]")
         }
         let caFile: String? = values["backup-s3-ca-file"].isEmpty ? nil : values["backup-s3-ca-file"]
         guard caFile == nil || endpoint.isEncrypted else {

@@ -20,6 +20,9 @@ final class BackupScheduler: Sendable {
     /// A thread of its own, because a stalled destination must not hold up large reads.
     private let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
     private let isStopped: Atomic<Bool> = Atomic(false)
+    /// The change archive has a gap, so the next backup must not wait for the interval.
+    private let isBackupWanted: Atomic<Bool> = Atomic(false)
+    private let archiver: Mutex<ChangeArchiver?> = Mutex(nil)
 
     init(_ schedule: BackupSchedule, of server: Server, state: BackupState, log: Reporter) {
         (self.schedule, self.server, self.state, self.log) = (schedule, server, state, log)
@@ -28,12 +31,24 @@ final class BackupScheduler: Sendable {
             keep: schedule.keep)
     }
 
-    func start() {
+    /// - Parameter queue: nil if the member archives no changes.
+    func start(archiving queue: ArchiveQueue?) {
         thread.start()
+        if let queue {
+            let started: ChangeArchiver = ChangeArchiver(queue, of: series, schedule, state: state, log: log)
+            { [self] in
+                isBackupWanted.store(true, ordering: .relaxed)
+            }
+            archiver.withLock { $0 = started }
+            started.start()
+        }
         Task {
             var wait: Int = await attempt(secondsUntilDue)
             while true {
-                try await Task.sleep(for: .seconds(wait))
+                for _ in 0..<wait {
+                    try await Task.sleep(for: .seconds(1))
+                    if isBackupWanted.exchange(false, ordering: .relaxed) { break }
+                }
                 guard !isStopped.load(ordering: .relaxed) else { return }
                 wait = await attempt(takeBackup)
             }
@@ -42,6 +57,9 @@ final class BackupScheduler: Sendable {
 
     /// Abandons a backup that is under way. It does not wait, because the destination may not respond.
     func stop() { isStopped.store(true, ordering: .relaxed) }
+
+    /// Archives the last changes. Call it when the member has stopped.
+    func finishArchive() { archiver.withLock { $0.take() }?.stop() }
 
     /// Runs a step, and returns the seconds until the next backup.
     private func attempt(_ step: @escaping @Sendable () throws -> Int) async -> Int {
@@ -100,6 +118,7 @@ final class BackupScheduler: Sendable {
                     "the cluster's revision fell after the backup \(last.name, as: "file"), so it may have lost data; "
                         + "that backup and the earlier ones stay until you move or delete them")
             }
+            try series.pruneSegments()
         } catch {
             log(
                 .warning,

@@ -125,7 +125,8 @@ extension FileCommand {
                 """
                 FILE is a backup from synod backup, a snapshot from etcdctl snapshot save (taken from Synod \
                 or etcd), or the dataDir of an Apache ZooKeeper server. Use - to read a Synod backup from \
-                standard input.
+                standard input. With --to, FILE is the directory or s3://BUCKET/PREFIX of scheduled backups, \
+                and the command replays the change archive there up to a revision or a time.
 
                 A restore creates a new cluster. Run the command with the same FILE for each initial member, \
                 then start each member with \(personality.command) and the name, data directory and cluster \
@@ -147,9 +148,15 @@ extension FileCommand {
             let own = configuration.apacheDirectories
             if log == nil, own.data.split(separator: "/") == file.split(separator: "/") { log = own.log }
         }
-        let options = try ServeSettings(values, personality: personality).server
+        var memberValues: FlagValues = values
+        memberValues.withdraw(PointInTimeRestore.flags)
+        let options = try ServeSettings(memberValues, personality: personality).server
         let restored: Restoration
-        if access("\(file)/.", F_OK) == 0 {
+        if !values.isGiven("to") { try PointInTimeRestore.checkUnused(for: file, values) }
+        if values.isGiven("to") {
+            try refuseSnapshotFlags(values, for: file)
+            restored = try PointInTimeRestore.run(from: file, values, options)
+        } else if access("\(file)/.", F_OK) == 0 {
             try refuseSnapshotFlags(values, for: file)
             restored = try ApacheDirectories(data: file, log: log).restore(options) {
                 writeAll("synod restore: \($0)\n", to: 2)

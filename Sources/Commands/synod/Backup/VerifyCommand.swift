@@ -2,6 +2,7 @@ import AdminAPI
 import CommandSupport
 import Coordination
 import Glibc
+import ScheduledBackups
 import TextForms
 
 extension FileCommand {
@@ -10,7 +11,7 @@ extension FileCommand {
         discussion: HelpText.wrapped(
             """
             The command reads the whole file and checks its checksums, the order of its entries and its end marker. \
-            Use - to read standard input. It exits with 1 if the file is damaged or truncated.
+            Use - to read standard input. It also checks a segment of the change archive. It exits with 1 if the file is damaged or truncated.
 
             """), flags: [.option("json", .bool, "Print the result as JSON.")]
     ) { (file: String, values: FlagValues) in
@@ -19,6 +20,9 @@ extension FileCommand {
         var bytes: Int = 0
         do {
             while case let chunk = try source.read(), !chunk.isEmpty {
+                if bytes == 0, ArchiveSegment.isOne(chunk) {
+                    return try verifySegment(file, chunk, source, asJSON: values.isTrue("json"))
+                }
                 bytes += chunk.count
                 try chunk.withUnsafeBytes { try usage.add(checkpoint: $0, of: &stream) }
             }
@@ -43,6 +47,31 @@ extension FileCommand {
         for api in apis {
             print(HelpText.entry(api.name, api.bytes > 0 ? byteSize(api.bytes) : "no data", column: 13))
         }
+    }
+
+    private static func verifySegment(
+        _ file: String, _ beginning: [UInt8], _ source: BackupSource, asJSON: Bool
+    ) throws {
+        var bytes: [UInt8] = beginning
+        while bytes.count <= 256 << 20, case let chunk = try source.read(), !chunk.isEmpty { bytes += chunk }
+        let commands: AppliedCommands
+        do { commands = try ArchiveSegment.decode(bytes).commands } catch {
+            throw UsageError(message: "\(file) is a damaged archive segment: \(error)")
+        }
+        let last: AppliedCommands.Item? = commands.items.last
+        let result: AdminJSON = [
+            "firstSlot": Int(clamping: commands.slots.lowerBound),
+            "lastSlot": Int(clamping: commands.slots.upperBound),
+            "commands": commands.items.count, "revision": last.map { Int($0.revision) },
+            "time": last.map { utcTime($0.unixMilliseconds) },
+            "bytes": bytes.count,
+        ]
+        let end: String =
+            last.map { ", up to revision \($0.revision) of \(utcTime($0.unixMilliseconds))" } ?? ""
+        print(
+            asJSON
+                ? result.encoded
+                : "\(file) is an intact archive segment with \(commands.items.count) commands\(end)")
     }
 
     /// `synod backup verify` alone, or followed only by flags of a backup, saves a backup to a file named `verify`.

@@ -93,4 +93,4 @@ let restoreFlags: [ServerFlag] =
                 Mark the history before the restored revision of an etcd snapshot as compacted, so that \
                 watchers must read their keys again.
                 """),
-    ]
+    ] + PointInTimeRestore.flags

@@ -82,6 +82,8 @@ struct FlagValues: Equatable, Sendable {
     /// Adds what holds where nothing is given.
     mutating func supply(_ beneath: [String: String]) { given.merge(beneath) { own, _ in own } }
 
+    mutating func withdraw(_ flags: [ServerFlag]) { for flag in flags { given[flag.name] = nil } }
+
     func isGiven(_ name: String) -> Bool { given[name] != nil }
 
     private static func values(

@@ -71,7 +71,7 @@ let memberFlags: [ServerFlag] = [
         name: "auto-disarm-nospace", section: .member, kind: .bool, standard: "false",
         help: """
             Disarm this member's NOSPACE alarm automatically when the store is below 90% of the storage \
-            quota and there is free disk space.
+            quota and there is free disk space. This is the default on a member that does not serve the etcd API.
             """),
     ServerFlag(
         name: "auto-restore-votes", section: .member, kind: .bool, standard: "true",

@@ -14,5 +14,6 @@ let later = "not supported yet"
 let serverFlags: [ServerFlag] =
     [
         memberFlags, [apisFlag], clusterFlags, securityFlags, allFrontends.flatMap { $0.flags },
-        adminFlags, backupScheduleFlags, observationFlags, limitFlags, featureFlags,
+        adminFlags, historyFlags, backupScheduleFlags, tenantFlags, observationFlags, limitFlags,
+        featureFlags,
     ].flatMap { $0 }

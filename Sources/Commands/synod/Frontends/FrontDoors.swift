@@ -1,3 +1,4 @@
+import ChubbyProtocol
 import Coordination
 import NIOCore
 
@@ -31,6 +32,13 @@ struct FrontDoors: Sendable {
             if let waits: CellWaits = await door.cellWaits() { return waits }
         }
         return CellWaits()
+    }
+
+    func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?] {
+        for door in doors {
+            if let results: [CellRefusal?] = await door.restore(writes, for: client) { return results }
+        }
+        return writes.map { _ in .notMaster }
     }
 
     /// Opens those doors that wait for the cluster, or those that do not.

@@ -1,3 +1,4 @@
+import ChubbyProtocol
 import CommandSupport
 import Coordination
 import Endpoints
@@ -88,6 +89,9 @@ protocol FrontDoor: Sendable {
     /// Nil unless this is the listener of a running Chubby master.
     func cellWaits() async -> CellWaits?
 
+    /// Nil unless this is the Chubby listener. See `AdminHost.restore`.
+    func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?]?
+
     /// Is called when a member with an empty data directory begins to look for its cluster, before `open`.
     func openDuringClusterSearch() async throws
     /// Hears who has connected and who will. What the family does by itself it does on `loop`.
@@ -101,6 +105,7 @@ protocol FrontDoor: Sendable {
 extension FrontDoor {
     func openDuringClusterSearch() async throws {}
     func cellWaits() async -> CellWaits? { nil }
+    func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?]? { nil }
 }
 
 /// What an operator reads of a door that is open.

@@ -1,6 +1,7 @@
 import Automata
 import CommandSupport
 import ConsulAgent
+import Endpoints
 import Listening
 import Runtime
 import TLS
@@ -24,6 +25,8 @@ struct ServeSettings: Sendable {
     var resourceLimits: ResourceLimits.Settings = ResourceLimits.Settings()
     var admin: AdminSettings = AdminSettings()
     var backups: BackupSchedule?
+    var history: HistorySettings = HistorySettings()
+    var rateLimits: [RateLimit] = []
 
     /// - Parameters:
     ///   - personality: decides what is used when no data directory and no form of log is named.
@@ -80,6 +83,14 @@ struct ServeSettings: Sendable {
         resourceLimits = try ResourceLimits.Settings(flags: { values[$0] })
         admin = try AdminSettings(values)
         backups = try BackupSchedule(values)
+        history = try HistorySettings(values, quotaBytes: server.limits.quotaBytes)
+        server.historyRetention = history.retention
+        server.prefixQuotas = try TenantLimits.prefixQuotas(values)
+        rateLimits = try TenantLimits.rateLimits(values)
+        // Only etcd's operators know the alarm, and expect to disarm it themselves.
+        if !values.isGiven("auto-disarm-nospace") {
+            server.disarmsNoSpace = !heard.contains { $0 is EtcdFrontend && $0.isWanted }
+        }
         server.autoCompaction = try Self.compaction(
             mode: values["auto-compaction-mode"], retention: values["auto-compaction-retention"])
         for index in heard.indices { heard[index].fit(&server) }

@@ -4,11 +4,16 @@ import Runtime
 
 extension ServerProcess {
     /// The rule for cluster-wide operations, with the audit log. All listeners share one.
-    func makeAuthorizer() -> ClusterAuthorizer {
-        let audit = AuditLog { [log] entry in
-            log(entry.failure == nil ? .info : .warning, Self.line(for: entry))
-        }
-        return ClusterAuthorizer(checks: settings.frontends.compactMap(\.administrators), audit: audit)
+    func makeAuthorizer(auditFile: AuditFileWriter?) -> ClusterAuthorizer {
+        let audit = AuditLog(
+            write: { [log] entry in
+                log(entry.failure == nil ? .info : .warning, Self.line(for: entry))
+                auditFile?.write(entry, isDenial: false)
+            },
+            writeDenial: auditFile.map { file in { @Sendable in file.write($0, isDenial: true) } })
+        return ClusterAuthorizer(
+            checks: settings.frontends.compactMap(\.administrators), audit: audit,
+            traffic: ClientTraffic(recordsOrigins: settings.history.isRecording, limits: settings.rateLimits))
     }
 
     func frontends(securedBy authorizer: ClusterAuthorizer) -> [any Frontend] {

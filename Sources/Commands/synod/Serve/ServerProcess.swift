@@ -25,8 +25,16 @@ struct ServerProcess: Sendable {
         // Before the first thread, which would not have the mask. SIGUSR1 is the backtracer's.
         let failure = SIGUSR2
         let reloads: [@Sendable () -> Void] = settings.frontends.compactMap(\.reloadConfiguration)
+        let auditFile: AuditFileWriter?
+        do {
+            auditFile = try settings.history.auditLogPath.map { try AuditFileWriter(path: $0, log: log) }
+        } catch {
+            log(.fatal, "\(error)")
+            return 1
+        }
         let signals = Signals([SIGTERM, SIGINT, failure]) { [log, output] in
             for failure in output.reopenFiles() { log(.warning, LogLine(failure)) }
+            auditFile?.reopen()
             guard reloads.isEmpty else {
                 log(.info, "received SIGHUP and reopened the log files; reloading the configuration")
                 for reload in reloads { reload() }
@@ -48,8 +56,15 @@ struct ServerProcess: Sendable {
         for notice in settings.notices { log(.warning, LogLine(notice)) }
         var options = settings.server
         options.log = output.write
-        let backups: BackupState = BackupState(intervalSeconds: settings.backups?.intervalSeconds ?? 0)
-        options.processMetrics = { CertificateMetrics.current() + backups.metrics }
+        let archiveSeconds: Int = Int(settings.backups?.archiveInterval.components.seconds ?? 0)
+        let backups: BackupState = BackupState(
+            intervalSeconds: settings.backups?.intervalSeconds ?? 0, archiveIntervalSeconds: archiveSeconds)
+        let archive: ArchiveQueue? = archiveSeconds > 0 ? ArchiveQueue() : nil
+        options.archive = archive?.add
+        let authorizer: ClusterAuthorizer = makeAuthorizer(auditFile: auditFile)
+        options.processMetrics = {
+            CertificateMetrics.current() + backups.metrics + authorizer.traffic.metrics
+        }
         options.failed = { [log] message in
             log(.fatal, LogLine(message))
             kill(getpid(), failure)
@@ -87,7 +102,6 @@ struct ServerProcess: Sendable {
         let doors: FrontDoors
         let admin: AdminListeners
         do {
-            let authorizer: ClusterAuthorizer = makeAuthorizer()
             admin = try wait { [settings, log] in
                 try await AdminListeners(settings.admin, authorizer: authorizer, on: loops) {
                     log(.warning, LogLine($0))
@@ -127,7 +141,9 @@ struct ServerProcess: Sendable {
         let listeners: @Sendable () -> [ListenerSummary] = {
             doors.summaries(of: server) + admin.summaries(of: server)
         }
-        let host: ServerAdminHost = ServerAdminHost(server: server, doors: doors, backups: backups) {
+        let host: ServerAdminHost = ServerAdminHost(
+            server: server, doors: doors, backups: backups, backupDirectory: settings.backups?.directory
+        ) {
             listeners() + peerListeners
         }
         let scheduler: BackupScheduler? = settings.backups.map {
@@ -157,10 +173,11 @@ struct ServerProcess: Sendable {
             signal = waitUntilPublished(server, signals, for: nil)
         }
         if signal == nil {
+            auditFile?.start(server)
             for line in personality.readiness(name: settings.server.name) { log(.info, line) }
             noteStrangers(among: server.status.members)
             Supervisor.tell(.ready)
-            scheduler?.start()
+            scheduler?.start(archiving: archive)
             signal = signals.wait()
         }
         scheduler?.stop()
@@ -192,7 +209,9 @@ struct ServerProcess: Sendable {
             await doors.close()
         }
         server.adminRelay.serve(nil)
+        if signal != failure { auditFile?.stop() }
         server.stop()
+        scheduler?.finishArchive()
         try? loops.syncShutdownGracefully()
         if restarts { return restartToRepairStore(startedAt: start, signals) }
         return signal == failure ? 1 : 0

@@ -2,7 +2,9 @@ import Coordination
 
 // The checks of `synod admin doctor` that each member runs on itself. docs/operations/admin.md lists their thresholds.
 extension MemberReport {
-    var findings: [Finding] { space + history + disk + certificates + listeners + backups }
+    var findings: [Finding] {
+        space + history + disk + certificates + listeners + backups + archive + backupLocation
+    }
 
     private var space: [Finding] {
         var findings: [Finding] = []
@@ -25,6 +27,16 @@ extension MemberReport {
                         + "\(byteSize(number("storage_quota_bytes", label: api))) on \(name).",
                     remedy:
                         "Find the data with synod admin du \(api) and delete it, or raise --api-quota-bytes.")
+            )
+        }
+        for (prefix, quota) in readings("prefix_quota_bytes") {
+            let usage: Int = number("prefix_usage_bytes", label: prefix)
+            guard Double(usage) > quota * 0.8 else { continue }
+            findings.append(
+                Finding(
+                    .warning, "prefix-quota",
+                    "The prefix \(prefix) uses \(byteSize(usage)) of its quota of \(byteSize(number("prefix_quota_bytes", label: prefix))) on \(name).",
+                    remedy: "Find the data with synod admin du and delete it, or raise --prefix-quota-bytes.")
             )
         }
         if total - used > max(used, 256 << 20) {
@@ -110,6 +122,32 @@ extension MemberReport {
                     ? "Use https peer URLs with --peer-trusted-ca-file. See docs/operations/tls.md."
                     : "Secure it, or close it with --apis. See docs/operations/security.md.")
         }
+    }
+
+    private var archive: [Finding] {
+        let (interval, last): (Int, Int) = (
+            number("archive_interval_seconds"), number("archive_last_success_timestamp_seconds")
+        )
+        let isStalled: Bool = interval > 0 && last > 0 && configuration.unixSeconds - last > 3 * interval + 30
+        guard
+            let reason: String = configuration.archiveFailure
+                ?? (isStalled ? "the destination does not respond" : nil)
+        else { return [] }
+        return [
+            Finding(
+                .error, "archive", "\(name) cannot archive its changes: \(reason).",
+                remedy: "Check the destination in --backup-to. The member tries again by itself.")
+        ]
+    }
+
+    private var backupLocation: [Finding] {
+        guard configuration.backsUpIntoDataDirectory else { return [] }
+        return [
+            Finding(
+                .warning, "backup-location",
+                "\(name) saves its backups inside its data directory, so they are lost with it.",
+                remedy: "Set --backup-to to another disk, or to S3-compatible storage.")
+        ]
     }
 
     private var backups: [Finding] {

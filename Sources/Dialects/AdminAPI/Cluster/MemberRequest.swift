@@ -8,6 +8,8 @@ enum MemberRequest: Equatable, Sendable {
     case defragment
     case transferLeadership(to: UInt64)
     case setLogLevel(String)
+    case tally(seconds: Int, limit: Int)
+    case undo(UndoRequest)
 
     var json: AdminJSON {
         switch self {
@@ -16,6 +18,8 @@ enum MemberRequest: Equatable, Sendable {
         case .defragment: ["request": "defrag"]
         case .transferLeadership(let member): ["request": "transfer", "argument": String(member, radix: 16)]
         case .setLogLevel(let level): ["request": "log-level", "argument": level]
+        case .tally(let seconds, let limit): ["request": "tally", "seconds": seconds, "limit": limit]
+        case .undo(let request): ["request": "undo", "argument": request.json]
         }
     }
 
@@ -29,6 +33,14 @@ enum MemberRequest: Equatable, Sendable {
         case "transfer":
             guard let member: UInt64 = UInt64(argument, radix: 16) else { return nil }
             self = .transferLeadership(to: member)
+        case "tally":
+            guard let seconds: Int = json["seconds"].integer, (1...300).contains(seconds),
+                let limit: Int = json["limit"].integer, limit > 0
+            else { return nil }
+            self = .tally(seconds: seconds, limit: limit)
+        case "undo":
+            guard let request: UndoRequest = UndoRequest(json["argument"]) else { return nil }
+            self = .undo(request)
         default: return nil
         }
     }
@@ -37,7 +49,8 @@ enum MemberRequest: Equatable, Sendable {
         switch self {
         case .report, .cellWaits, .setLogLevel: 3
         case .transferLeadership: 30
-        case .defragment: 3600
+        case .tally(let seconds, _): Int64(seconds) + 3
+        case .defragment, .undo: 3600
         }
     }
 }
@@ -102,6 +115,8 @@ extension AdminServer {
         switch request {
         case .report: return MemberReport(service, host.configuration).json
         case .cellWaits: return try await cellWaitsHere()
+        case .tally(let seconds, let limit): return try await tallyHere(seconds: seconds, limit: limit)
+        case .undo(let request): return try await undoHere(request)
         case .defragment:
             let before: Int = service.status.storeBytes
             try await call(.defragment)

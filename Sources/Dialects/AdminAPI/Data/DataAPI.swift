@@ -14,6 +14,24 @@ enum DataAPI: String, CaseIterable, Sendable {
         return [api]
     }
 
+    var space: SpaceID {
+        switch self {
+        case .etcd: .keyValue
+        case .zookeeper: .tree
+        case .consul: .catalog
+        case .chubby: .cell
+        }
+    }
+
+    /// The prefix as the state machine spells it, which for Chubby is within the cell. Nil if no key can start with it.
+    func storedPrefix(_ prefix: [UInt8], in view: any OrderedReader) throws -> [UInt8]? {
+        guard self == .chubby else { return prefix }
+        let (full, cell): ([UInt8], [UInt8]) = (
+            try canonical(prefix, in: view), try root(in: view).dropLast()
+        )
+        return full.starts(with: cell) || cell.starts(with: full) ? Array(full.dropFirst(cell.count)) : nil
+    }
+
     /// What precedes the first name of every key. It does not count as a level of the hierarchy.
     func root(in view: any OrderedReader) throws -> [UInt8] {
         self == .chubby ? Array("/ls/\(try CellReader(view).cellName())/".utf8) : []

@@ -1,9 +1,12 @@
+import Coordination
 import Endpoints
 import HTTP
 
 /// The query parameters of one request.
 struct AdminArguments: Sendable {
     private let query: QueryParameters
+    /// Who makes the request, for the change history.
+    var client: ClientLabel = ClientOrigin.unknown.label
 
     /// Throws for a parameter that the route does not take or that is repeated.
     init(uri: String, allowing names: [String]) throws(AdminFailure) {

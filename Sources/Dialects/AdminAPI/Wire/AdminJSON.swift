@@ -63,6 +63,7 @@ package enum AdminJSON: Equatable, Sendable {
     package var integer: Int? { if case .integer(let value) = self { value } else { nil } }
     package var text: String? { if case .text(let value) = self { value } else { nil } }
     package var list: [AdminJSON] { if case .list(let values) = self { values } else { [] } }
+    var fields: [Field] { if case .object(let fields) = self { fields } else { [] } }
     package var isTrue: Bool { self == .bool(true) }
 }
 

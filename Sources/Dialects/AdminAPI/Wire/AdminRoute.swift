@@ -29,6 +29,16 @@ struct AdminRoute: Sendable {
             try await $0.usage($1)
         },
         AdminRoute(.GET, "locks", .inspection, ["api", "prefix", "limit"]) { try await $0.locks($1) },
+        AdminRoute(.GET, "top", .inspection, ["seconds", "limit"]) { try await $0.top($1) },
+        AdminRoute(.GET, "history", .inspection, ["api", "key", "prefix", "before", "limit"]) {
+            try await $0.history($1)
+        },
+        AdminRoute(.GET, "undo/preview", .inspection, AdminServer.undoParameters) {
+            try await $0.previewUndo($1)
+        },
+        AdminRoute(.POST, "undo", .undo, AdminServer.undoParameters + ["previewed"]) {
+            try await $0.undo($1)
+        },
         AdminRoute(.GET, "backup", .backup, [], nil),
         AdminRoute(.POST, "members/add", .membership, ["peer-urls", "learner"]) {
             try await $0.addMember($1)

@@ -38,9 +38,10 @@ final class AccessDesk: Sendable {
         let holder =
             secret == AccessToken.anonymousSecret
             ? "anonymous token" : "token with AccessorID '\(token.accessor)'"
-        let rights = AccessRights(
+        var rights = AccessRights(
             of: holder, try token.grants.rules(in: datacenter, reader),
             allowsByDefault: settings.allowsByDefault)
+        if secret != AccessToken.anonymousSecret { rights.accessor = "\(token.accessor)" }
         known.withLock { known in
             guard known.index <= index else { return }
             if known.index < index || known.rights.count >= Self.mostKnown { known.rights = [:] }

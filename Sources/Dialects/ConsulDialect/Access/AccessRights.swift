@@ -39,6 +39,8 @@ struct AccessRights: Sendable {
 
     /// As refusals name who it is.
     let holder: String
+    /// The accessor ID of the token; empty for the anonymous token.
+    var accessor: String = ""
     let isUnlimited: Bool
     /// Whether what no rule is about is allowed. Rights themselves are not.
     let allowsByDefault: Bool

@@ -1,3 +1,5 @@
+import Coordination
+import Endpoints
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -8,6 +10,7 @@ final class ConsulRequests: HTTPRequests {
     private let endpoint: ConsulEndpoint
     private let body: RequestBody
     private var call: ConsulCall?
+    private lazy var client: ClientLabel = ClientOrigin(of: connection.channel, isEncrypted: false).label
 
     init(on connection: HTTPConnection, _ endpoint: ConsulEndpoint) {
         self.connection = connection
@@ -74,6 +77,7 @@ final class ConsulRequests: HTTPRequests {
             }
             call.binaryKey = Array(bytes.dropFirst("/v1/kv/".utf8.count))
         }
+        call.anonymousClient = client
         self.call = call
         call.begin(route)
     }

@@ -92,6 +92,10 @@ final class ConsulCall: ServiceCaller, TurnReader {
     var auditEvent: AuditEvent?
     /// Whether an administrator of another API has been authorized for this cluster-wide operation.
     var bypassesACLs: Bool = false
+    /// The address of the connection, for `ClientTraffic`.
+    var anonymousClient: ClientLabel = ClientOrigin.unknown.label
+    /// The accessor ID of the request's token, once a write has been authorized with it.
+    var accessor: String = ""
     var origin: ClientOrigin { ClientOrigin(of: connection?.channel, isEncrypted: false) }
 
     init(
@@ -125,7 +129,11 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     /// The catalog as the client sees it in a view.
     private func seen(_ view: any OrderedReader, within budget: RequestBudget) throws -> SeenCatalog {
-        try SeenCatalog(view, for: bypassesACLs ? nil : secret, endpoint.server.access, within: budget)
+        let seen = try SeenCatalog(
+            view, for: bypassesACLs ? nil : secret, endpoint.server.access, within: budget)
+        // A write has one handler at a time, so no other thread uses the property.
+        if method != .GET, !seen.rights.isUnlimited { accessor = seen.rights.accessor }
+        return seen
     }
 
     /// What stands in the catalog, as this process has applied it.
@@ -174,6 +182,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
             }
             try query.refuseEnterpriseParameters()
             try authorizeAgent(route)
+            try admit(route)
             let wanted = query.values("dc").first ?? query.values("datacenter").first
             if let wanted, !wanted.isEmpty, wanted != endpoint.server.settings.datacenter {
                 var fault = ConsulFault("No path to datacenter")
@@ -406,7 +415,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     func submit(
         _ command: CatalogCommand, tag: Int = 0, _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?
     ) {
-        let request = ServiceRequest.command(command.command)
+        let request = tag == Self.readTag ? .command(command.command) : request(for: command)
         perform { [self] in
             if !isOver { onOutcome = relinkingChecks(after: command, then: body) }
             if tag != Self.readTag { submittedAt = .now() }
@@ -514,6 +523,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     func fail(_ fault: ConsulFault) {
         if attempt == nil, auditEvent == nil, fault.text == ConsulFault.noToken.text { auditUnknownToken() }
+        if attempt == nil { auditIfDenied(fault) }
         let more = fault.reason.isEmpty || !query.contains("explain") ? "" : ": " + fault.reason
         var answer = ConsulAnswer(status: fault.status, body: .text(fault.text + more))
         answer.tellsNoPolicy = fault.tellsNoPolicy

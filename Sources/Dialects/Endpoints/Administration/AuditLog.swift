@@ -1,3 +1,4 @@
+import Coordination
 import NIOCore
 import Synchronization
 
@@ -13,6 +14,13 @@ public struct AuditEvent: Sendable {
 
     package init(api: String, action: String, caller: String = anonymous, address: String) {
         (self.api, self.action, self.caller, self.address) = (api, action, caller, address)
+    }
+
+    package init(api: String, action: String, by client: ClientLabel) {
+        let principal: String = client.principal
+        self.init(
+            api: api, action: action, caller: principal.isEmpty ? Self.anonymous : principal,
+            address: client.address)
     }
 
     /// Quotes and shortens text that a client chose, so that it can neither forge a line nor flood the log.
@@ -44,15 +52,18 @@ public final class AuditLog: Sendable {
     }
 
     /// Admits a fixed number of entries in each second.
-    private struct RateLimit {
+    private struct EntryLimit {
+        private let entriesPerSecond: Int
         private var periodEnd: NIODeadline = .distantPast
         private var admitted: Int = 0
         private var omitted: Int = 0
 
+        init(_ entriesPerSecond: Int = AuditLog.entriesPerSecond) { self.entriesPerSecond = entriesPerSecond }
+
         /// Returns the number left out since the last admitted entry, or nil to leave this one out.
         mutating func admit(at now: NIODeadline) -> Int? {
             if now >= periodEnd { (periodEnd, admitted) = (now + .seconds(1), 0) }
-            guard admitted < AuditLog.entriesPerSecond else {
+            guard admitted < entriesPerSecond else {
                 omitted += 1
                 return nil
             }
@@ -64,11 +75,26 @@ public final class AuditLog: Sendable {
     static let entriesPerSecond: Int = 50
 
     private let write: @Sendable (Entry) -> Void
-    private let failures: Mutex<RateLimit> = Mutex(RateLimit())
-    private let failedLogins: Mutex<RateLimit> = Mutex(RateLimit())
-    private let clientChanges: Mutex<RateLimit> = Mutex(RateLimit())
+    private let failures: Mutex<EntryLimit> = Mutex(EntryLimit())
+    private let failedLogins: Mutex<EntryLimit> = Mutex(EntryLimit())
+    private let clientChanges: Mutex<EntryLimit> = Mutex(EntryLimit())
+    private let writeDenial: (@Sendable (Entry) -> Void)?
+    private let denials: Mutex<EntryLimit> = Mutex(EntryLimit(1000))
 
-    public init(write: @escaping @Sendable (Entry) -> Void = { _ in }) { self.write = write }
+    public init(write: @escaping @Sendable (Entry) -> Void = { _ in }) {
+        (self.write, writeDenial) = (write, nil)
+    }
+
+    /// - Parameter writeDenial: receives the ordinary requests that were denied, which are too many for the server log.
+    package init(write: @escaping @Sendable (Entry) -> Void, writeDenial: (@Sendable (Entry) -> Void)?) {
+        (self.write, self.writeDenial) = (write, writeDenial)
+    }
+
+    /// Records a read or a write that its API's access control has refused.
+    package func denied(_ event: @autoclosure () -> AuditEvent, because reason: String) {
+        guard let writeDenial, let omitted = denials.withLock({ $0.admit(at: .now()) }) else { return }
+        writeDenial(Entry(event: event(), failure: reason, omitted: omitted))
+    }
 
     /// Records an operation that succeeded.
     package func succeeded(_ event: AuditEvent) { write(Entry(event: event, failure: nil, omitted: 0)) }

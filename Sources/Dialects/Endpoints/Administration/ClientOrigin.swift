@@ -1,9 +1,11 @@
+import Coordination
 import Glibc
 import NIOCore
 
 /// Where a client's connection comes from. One instance serves all requests of the connection.
 package final class ClientOrigin: Sendable {
-    private let remote: SocketAddress?
+    /// The address, without a principal.
+    package let label: ClientLabel
     /// Whether the connection is encrypted. If its listener demands certificates, the client has shown one.
     package let isEncrypted: Bool
     /// The user ID of a client on a Unix socket, if that is root or the server's own user. Such a process can
@@ -14,14 +16,13 @@ package final class ClientOrigin: Sendable {
 
     /// Call this on the channel's event loop.
     package init(of channel: (any Channel)?, isEncrypted: Bool) {
-        remote = channel?.remoteAddress
+        label = ClientLabel(
+            address: channel?.remoteAddress.map { $0.ipAddress ?? "a Unix socket" } ?? "an unknown address")
         self.isEncrypted = isEncrypted
         localAdministrator = channel.flatMap(Self.peerUser).flatMap { $0 == 0 || $0 == geteuid() ? $0 : nil }
     }
 
-    package var address: String {
-        remote.map { $0.ipAddress ?? "a Unix socket" } ?? "an unknown address"
-    }
+    package var address: String { label.address }
 
     /// The layout of Linux's `struct ucred`.
     private struct PeerCredentials: Sendable {

@@ -24,9 +24,14 @@ public struct ClusterAuthorizer: Sendable {
 
     private let checks: [any AdministratorCheck]
     public let audit: AuditLog
+    public let traffic: ClientTraffic
 
     /// Without checks no API is secured.
-    public init(checks: [any AdministratorCheck] = [], audit: AuditLog = AuditLog()) {
+    public init(
+        checks: [any AdministratorCheck] = [], audit: AuditLog = AuditLog(),
+        traffic: ClientTraffic = ClientTraffic()
+    ) {
+        self.traffic = traffic
         self.checks = checks
         self.audit = audit
     }

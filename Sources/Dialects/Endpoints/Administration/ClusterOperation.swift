@@ -12,6 +12,7 @@ public enum ClusterOperation: String, Sendable {
     case logStream = "streaming the server log"
     /// Reports that name the keys, locks and listeners of all APIs.
     case inspection = "inspecting the cluster"
+    case undo = "undoing changes"
     case shutdown = "stopping a member"
     /// Creates or changes an API's own administrators: etcd's users and roles, or Consul's first token. An
     /// anonymous caller could otherwise make itself an administrator of the other APIs this way.

@@ -46,6 +46,9 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
             } else if let demand = method.demand {
                 try endpoint.check(demand, credential)
             }
+            if method.isRateLimitedByMessage {
+                try admit(isWrite: method == .leaseGrant || method.changesKeys)
+            }
             try onMessage(message)
         } catch { fail(error) }
     }
@@ -142,6 +145,7 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
 
     final func fail(_ fault: EtcdFault) {
         guard let transport else { return }
+        if audited == nil { auditIfDenied(fault) }
         // etcd's locks and elections are clients of the server that they run in, and tell its errors without their codes;
         // but who may try again is told so.
         let fault =

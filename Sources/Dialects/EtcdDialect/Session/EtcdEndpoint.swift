@@ -122,7 +122,7 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
 
     /// Has a command ordered on behalf of the call's client.
     func submit(_ command: some SpaceCommand, for call: EtcdCall, tag: Int = 0) {
-        do { submit(.command(try signed(command.command, by: call.credential)), for: call, tag: tag) } catch {
+        do { submit(try call.request(for: command.command), for: call, tag: tag) } catch {
             call.fail(error)
         }
     }

@@ -15,6 +15,7 @@ extension UnaryCall {
 
     private func onRange(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         let (query, serializable) = try KeyValueRequestDecoder.range(message)
+        try admit(isWrite: false, key: query.range.key)
         if serializable {
             try refuseWithoutData()
             readLocally(.range(query))
@@ -31,12 +32,14 @@ extension UnaryCall {
 
     private func onPut(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         let operation = try KeyValueRequestDecoder.put(message)
+        try admit(isWrite: true, key: operation.key)
         try checkSize(message)
         submit(.put(operation))
     }
 
     private func onDeleteRange(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         let operation = try KeyValueRequestDecoder.delete(message)
+        try admit(isWrite: true, key: operation.range.key)
         try checkSize(message)
         submit(.delete(operation))
     }
@@ -44,6 +47,7 @@ extension UnaryCall {
     private func onTxn(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         let (transaction, traits) = try KeyValueRequestDecoder.transaction(
             message, operationLimit: endpoint.limits.transactionOperations)
+        try admit(isWrite: !traits.readsOnly, key: transaction.firstKey)
         if traits.readsOnly && traits.serializable {
             try refuseWithoutData()
             readLocally(.transaction(transaction))

@@ -161,6 +161,25 @@ enum MetricNames {
             "Unix time of this member's newest scheduled backup, or 0 if there is none."),
         "backup_failures_total": .init(
             "synod_backup_failures_total", "Number of scheduled backups that failed."),
+        "archive_interval_seconds": .init(
+            "synod_archive_interval_seconds",
+            "Interval at which this member archives its changes, or 0 if it archives none."),
+        "archive_last_success_timestamp_seconds": .init(
+            "synod_archive_last_success_timestamp_seconds",
+            "Unix time up to which this member has archived the changes that it applied, or 0 if it has not yet."
+        ),
+        "archive_failures_total": .init(
+            "synod_archive_failures_total", "Number of failed attempts to archive changes."),
+        "prefix_usage_bytes": .init(
+            "synod_prefix_usage_bytes", "Size of the data below each prefix that has a quota, in bytes."),
+        "prefix_quota_bytes": .init(
+            "synod_prefix_quota_bytes", "Storage quota of each prefix in --prefix-quota-bytes."),
+        "client_requests_total": .init(
+            "synod_client_requests_total",
+            "Number of client requests to each API, without renewals of sessions, leases and checks."),
+        "rate_limited_requests_total": .init(
+            "synod_rate_limited_requests_total",
+            "Number of requests to each API that --client-rate-limits has refused."),
         "checkpoints_sent_total": .init(
             "synod_checkpoints_sent_total", "Number of checkpoints sent to peers."),
         "checkpoints_installed_total": .init(

@@ -78,6 +78,7 @@ extension ClientConnection {
             let zxid = item.xid == RequestHeader.authXid ? 0 : reply.zxid ?? counters.lastRevision
             write(reply, xid: item.xid, zxid: zxid)
             noteAnswer(to: item)
+            auditIfDenied(reply, to: item.origin)
             if item.endsConnection { return end() }
         }
         if requests.isSettled { releaseChanges(through: .max) }

@@ -50,8 +50,13 @@ extension ClientConnection {
 
     func onAttachment(_ answer: ServiceAnswer, _ request: ConnectRequest) {
         guard case .outcome(let outcome as TreeOutcome, _) = answer else { return end() }
+        if case .refused(.ledger(.noSpace), _, _) = outcome, request.session == nil {
+            let timeout = endpoint.settings.sessionTimeout(wanted: request.timeout)
+            let command = FullStoreSession(milliseconds: timeout, password: password).command
+            return endpoint.submit(.command(command), for: self, Self.attachment)
+        }
         guard case .attached(let session, let attachment, let timeout, let revision) = outcome else {
-            // Only who is told that its session is over begins another; for want of room it is to ask again.
+            // Only who is told that its session is over begins another; after any other refusal it asks again.
             guard case .refused(.sessionExpired, _, _) = outcome else { return end() }
             return refuse(request, "no session has this ID and password")
         }

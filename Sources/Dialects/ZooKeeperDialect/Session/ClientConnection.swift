@@ -29,6 +29,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
     let endpoint: ZooKeeperEndpoint
     weak var socket: (any ClientSocket)?
     let address: String
+    let anonymousClient: ClientLabel
     var phase = Phase.connecting
     var requests = RequestQueue()
     /// As whom the client is known; its session once it has one.
@@ -71,6 +72,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
         self.number = number
         self.endpoint = endpoint
         self.address = address
+        anonymousClient = ClientLabel(address: address)
         mustProveIdentity = !endpoint.settings.authentication.requiredSchemes.isEmpty
         actor.identities = [ClientIdentity(scheme: Array("ip".utf8), id: Array(address.utf8))]
     }
@@ -95,8 +97,9 @@ final class ClientConnection: ServiceCaller, TurnReader {
         var reader = JuteReader(frame)
         if case .connecting = phase { return connect(&reader) }
         guard !hasEnded, let header = try? RequestHeader(reading: &reader) else { return end() }
-        do {
+        do throws(RequestFault) {
             let request = try ZooKeeperRequest(opcode: header.opcode, reading: &reader)
+            guard admits(request) else { throw RequestFault.throttled }
             requests.append(
                 request == .ping ? RequestHeader.pingXid : header.xid, .held(request), origin(header))
         } catch {
@@ -161,7 +164,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
                 guard pendingSyncs == 0 else { return }
                 requests.begin(.asked(.close))
                 let command = TreeCommand.closeSession(actor.session, attachment: actor.attachment)
-                endpoint.submit(.command(command.command), for: self, number)
+                endpoint.submit(request(for: command), for: self, number)
             case .held(.ping):
                 guard requests.isSettled else { return }
                 requests.begin(.reading)
@@ -241,7 +244,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
         var request = TreeChangeRequest(operations, by: actor, at: endpoint.wallTime)
         request.enforcesQuotas = endpoint.settings.enforcesQuotas
         requests.begin(.asked(question(actor.number)))
-        endpoint.submit(.command(TreeCommand.change(request).command), for: self, number)
+        endpoint.submit(self.request(for: .change(request)), for: self, number)
     }
 
     // MARK: The end

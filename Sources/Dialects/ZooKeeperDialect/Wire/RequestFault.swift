@@ -14,6 +14,8 @@ enum RequestFault: ByteReadingError, Hashable {
     case unknownOpcode
     /// What is to say who the client is cannot be read.
     case malformedCredentials
+    /// The client has exceeded its rate limit.
+    case throttled
 
     /// What follows for the connection.
     enum Ending: Hashable {
@@ -28,13 +30,14 @@ enum RequestFault: ByteReadingError, Hashable {
         case .malformed, .mixedKinds: .marshallingError
         case .badArguments: .badArguments
         case .unknownOpcode: .unimplemented
+        case .throttled: .throttled
         case .malformedCredentials: .authenticationFailed
         }
     }
 
     var ending: Ending {
         switch self {
-        case .malformed, .mixedKinds, .badArguments: .staysOpen
+        case .malformed, .mixedKinds, .badArguments, .throttled: .staysOpen
         case .unknownOpcode: .closesAfterReply
         case .malformedCredentials: .closesAtOnce
         }

@@ -196,7 +196,7 @@ private let three = """
         #expect(
             file.notices == [
                 "zoo.cfg: unknown key tickTme; did you mean tickTime?",
-                "zoo.cfg: audit.enable=true has no effect: znode operations are not audited",
+                "zoo.cfg: audit.enable=true has no effect: use --audit-log=FILE or SYNOD_AUDIT_LOG",
                 "zoo.cfg: peerType=observer has no effect: the server.N line sets the role",
             ])
     }

@@ -34,6 +34,16 @@ package struct CellMaster: Sendable {
     /// Empty unless this member is the master.
     package var waits: CellWaits { tenure?.waits ?? CellWaits() }
 
+    /// The call that a proposed write answers, and the principal of its session.
+    package func origin(ofProposal token: UInt64) -> (call: UInt64, principal: String)? {
+        tenure?.origin(ofProposal: token)
+    }
+
+    /// Nil unless this member is the master, and the caller has shown the secret of a live session.
+    package func principal(of caller: Caller) -> String? {
+        tenure?.isGenuine(caller) == true ? tenure?.table.sessions[caller.session]?.principal : nil
+    }
+
     /// Takes what has happened in one turn. `view` shows at least what was decided and confirmed among these inputs.
     /// Throws what the store throws; the host then calls `abandon`.
     package mutating func step(
@@ -102,7 +112,7 @@ package struct CellMaster: Sendable {
             if message.number != 0 || message.ends || message.caller.session == 0 || tenure == nil {
                 queue(input, &outputs)
             }
-        case .called, .cancelled: queue(input, &outputs)
+        case .called, .cancelled, .restoring: queue(input, &outputs)
         case .ticked(let leader): try onTick(leader: leader, reader, at: now, &outputs)
         case .confirmed(let isConfirmed):
             guard isConfirmed else {
@@ -153,6 +163,9 @@ package struct CellMaster: Sendable {
 
     private static func turnAway(_ request: MasterInput, _ outputs: inout [MasterOutput]) {
         if case .called(let call, _, _) = request {
+            outputs.append(.answer(call: call, .failure(.notMaster)))
+        }
+        if case .restoring(let call, _) = request {
             outputs.append(.answer(call: call, .failure(.notMaster)))
         }
         if case .keptAlive(let link, _) = request { outputs.append(.hangUp(link: link, .notMaster)) }

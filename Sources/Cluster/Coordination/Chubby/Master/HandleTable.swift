@@ -41,6 +41,16 @@ struct HandleGrant: CodedMessage {
     }
 }
 
+extension CellPath {
+    /// The path that a handle claims to be for. Its check digits are not verified, so use it only for statistics.
+    package init?(unverifiedHandle sealed: [UInt8]) {
+        guard sealed.count > 8, let grant: HandleGrant = try? HandleGrant(decoding: sealed.dropLast(8)) else {
+            return nil
+        }
+        self = grant.path
+    }
+}
+
 /// The handles that are open at this master.
 struct HandleTable: Sendable {
     static let mostOfSession = 20_000

@@ -32,6 +32,8 @@ package struct MasterSettings: Sendable {
 package enum MasterInput: Sendable {
     case called(UInt64, CellMethod, CellRequest)
     case cancelled(call: UInt64)
+    /// A call of `synod admin undo`.
+    case restoring(UInt64, CellRestoration)
     case keptAlive(link: UInt64, KeepAlive)
     /// Every tenth of a second. `leader` is 0 while this member knows of none.
     case ticked(leader: UInt64)

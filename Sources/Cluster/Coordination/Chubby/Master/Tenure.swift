@@ -76,12 +76,18 @@ struct Tenure: Sendable {
         switch request {
         case .called(let call, let method, let request): try onCall(call, method, request, reader)
         case .cancelled(let call): locks.cancel(call)
+        case .restoring(let call, let restoration): try restore(restoration, for: call, reader)
         case .keptAlive(let link, let message): try onKeepAlive(message, on: link, reader)
         case .ticked, .confirmed, .decided: break
         }
     }
 
     func awaits(_ token: UInt64) -> Bool { proposed[token] != nil }
+
+    func origin(ofProposal token: UInt64) -> (call: UInt64, principal: String)? {
+        guard case .write(let pending)? = proposed[token], let call: UInt64 = pending.call else { return nil }
+        return (call, table.sessions[pending.write.session]?.principal ?? "")
+    }
 
     mutating func onOutcome(_ outcome: CellOutcome, of token: UInt64, _ reader: CellReader) throws {
         if case .freed(let paths) = outcome { for path in paths { try onFreed(path, reader) } }

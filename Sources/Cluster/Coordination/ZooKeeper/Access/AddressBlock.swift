@@ -1,10 +1,10 @@
 /// Addresses that begin with the same bits: `10.1.0.0/16`, `2001:db8::/32`, or one address.
-struct AddressBlock: Hashable {
+package struct AddressBlock: Hashable, Sendable {
     /// 4 or 16.
     private var bytes: [UInt8]
     private var bits: Int
 
-    init?(_ text: [UInt8]) {
+    package init?(_ text: [UInt8]) {
         let parts = text.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
         guard let first = parts.first, parts.count <= 2,
             let bytes = first.contains(UInt8(ascii: ":")) ? Self.six(first) : Self.four(first)
@@ -17,7 +17,7 @@ struct AddressBlock: Hashable {
         }
     }
 
-    func contains(_ other: AddressBlock) -> Bool {
+    package func contains(_ other: AddressBlock) -> Bool {
         guard bytes.count == other.bytes.count, bits <= other.bits else { return false }
         let whole = bits / 8
         guard bytes[..<whole] == other.bytes[..<whole] else { return false }

@@ -22,7 +22,7 @@ struct ChubbyFrontend: Frontend {
     private(set) var encryption: TLSSettings?
     private(set) var rules = CellRules()
     let lease: TimeSpan
-    private var audit: AuditLog = AuditLog()
+    private var authorizer: ClusterAuthorizer = ClusterAuthorizer()
     private var info: @Sendable (String) -> Void = { _ in }
 
     var isWanted: Bool { needsAddresses && !addresses.isEmpty }
@@ -69,7 +69,7 @@ struct ChubbyFrontend: Frontend {
         encryption?.clientCertificates == .need ? SecuredWithoutSecrets(api: "chubby") : nil
     }
 
-    mutating func use(_ authorizer: ClusterAuthorizer) { audit = authorizer.audit }
+    mutating func use(_ authorizer: ClusterAuthorizer) { self.authorizer = authorizer }
 
     mutating func logEvents(to info: @escaping @Sendable (String) -> Void) { self.info = info }
 
@@ -77,7 +77,8 @@ struct ChubbyFrontend: Frontend {
         -> any FrontDoor
     {
         let desk = CellDesk(
-            on: loops.next(), needsCertificates: encryption?.clientCertificates == .need, audit: audit)
+            on: loops.next(), needsCertificates: encryption?.clientCertificates == .need,
+            audit: authorizer.audit, traffic: authorizer.traffic)
         var server: GRPCServer?
         do {
             if !addresses.isEmpty {
@@ -137,6 +138,16 @@ private struct ChubbyDoor: FrontDoor {
     func cellWaits() async -> CellWaits? {
         guard let host: MasterHost = host.serverIfOpen else { return nil }
         return try? await desk.loop.submit { host.waits }.get()
+    }
+
+    func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?]? {
+        let results: [EventLoopPromise<CellRefusal?>] = writes.map { _ in desk.loop.makePromise() }
+        desk.loop.execute {
+            for (write, result) in zip(writes, results) {
+                desk.restore(write, for: client, answer: result.succeed)
+            }
+        }
+        return try? await EventLoopFuture.whenAllSucceed(results.map(\.futureResult), on: desk.loop).get()
     }
 
     /// A session's stream would never end by itself, and every call of a cell may be sent again to the next master.

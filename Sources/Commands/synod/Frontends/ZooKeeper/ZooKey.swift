@@ -73,7 +73,7 @@ enum ZooKey {
         ),
         // What somebody may miss.
         (["skipACL"], .noted(unless: ["no"], because: "ACLs are always enforced")),
-        (["audit.enable"], .noted(unless: ["false"], because: "znode operations are not audited")),
+        (["audit.enable"], .noted(unless: ["false"], because: "use --audit-log=FILE or SYNOD_AUDIT_LOG")),
         (
             ["maxCnxns"],
             .noted(unless: ["0"], because: "use maxClientCnxns or --max-connections to limit connections")

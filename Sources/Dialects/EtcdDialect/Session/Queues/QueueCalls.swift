@@ -49,7 +49,7 @@ extension UnaryCall {
     private func change(
         _ command: KeyValueCommand, _ judge: @escaping (KeyValueOutcome) -> EtcdFault?
     ) throws(EtcdFault) {
-        submit(.command(try endpoint.signed(command.command, by: credential))) {
+        submit(try request(for: command.command)) {
             call, answer throws(EtcdFault) in
             guard case .outcome(let outcome as KeyValueOutcome, _) = answer else {
                 throw EtcdFault(.internalError, "etcdserver: unexpected answer \(answer)")

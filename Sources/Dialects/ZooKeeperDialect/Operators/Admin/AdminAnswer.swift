@@ -52,7 +52,7 @@ struct AdminAnswer {
         // Members compare their stores in another way.
         case .hash: [("digests", .list([]))]
         case .initialConfiguration: [("initial_configuration", .text(desk.installation.initialConfiguration))]
-        case .isReadOnly: [("read_only", .flag(report.isReadOnly))]
+        case .isReadOnly: [("read_only", .flag(report.refusesWrites))]
         // Apache's answer where there is none: what is applied is in a store, not in snapshots.
         case .lastSnapshot: [("zxid", .text("ffffffffffffffff")), ("timestamp", .number(-1))]
         case .monitor: MonitorPage(report, desk).fields

@@ -24,6 +24,9 @@ struct ServerReport: Sendable {
     /// Without a leader nobody is served, or only who reads.
     var isServing: Bool { status.leaderID != 0 || isReadOnly }
 
+    /// Under the NOSPACE alarm, clients can only read and delete.
+    var refusesWrites: Bool { isReadOnly || status.alarms.contains { $0.kind == .noSpace } }
+
     var role: Role {
         if isReadOnly { return .readOnly }
         if !status.isEnsemble(file: file) { return .standalone }

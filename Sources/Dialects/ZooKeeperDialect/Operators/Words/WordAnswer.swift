@@ -32,7 +32,7 @@ struct WordAnswer {
         case .ruok: return "imok"
         case .envi: return environment
         case .gtmk, .stmk: return "\(desk.traceMask)"
-        case .isro: return report.isReadOnly ? "ro" : report.isServing ? "rw" : "null"
+        case .isro: return !report.isServing ? "null" : report.refusesWrites ? "ro" : "rw"
         case .hash: return report.isServing ? "" : Self.notServing
         default: break
         }

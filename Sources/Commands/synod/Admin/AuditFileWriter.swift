@@ -1,0 +1,67 @@
+import AdminAPI
+import Coordination
+import Endpoints
+import NIOCore
+import NIOPosix
+import Runtime
+import Synchronization
+
+/// Feeds the file of `--audit-log`. A file that cannot be written never stops the member; the server log reports it.
+final class AuditFileWriter: Sendable {
+    private static let period: Duration = .milliseconds(200)
+
+    private let file: AuditFile
+    private let log: Reporter
+    /// Nil before the start and after the stop. The lock is held while changes are written.
+    private let server: Mutex<Server?> = Mutex(nil)
+    private let nextWarning: Mutex<ContinuousClock.Instant> = Mutex(.now)
+
+    init(path: String, log: Reporter) throws { (file, self.log) = (try AuditFile(path: path), log) }
+
+    func write(_ entry: AuditLog.Entry, isDenial: Bool) {
+        attempt { try file.write(entry, isDenial: isDenial) }
+    }
+
+    func reopen() { attempt(file.reopen) }
+
+    /// Follows the change history of a member that is ready.
+    func start(_ running: Server) {
+        _ = try? running.call(.linearizableRead, on: MultiThreadedEventLoopGroup.singleton.any())
+        attempt { try running.read(file.begin) }
+        server.withLock { $0 = running }
+        let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+        thread.start()
+        Task {
+            while try await thread.runIfActive({ self.server.withLock { self.writeChanges(of: $0) } }) {
+                try await Task.sleep(for: Self.period)
+            }
+            try await thread.shutdownGracefully()
+        }
+    }
+
+    /// Writes the remaining changes. Call it before the member stops.
+    func stop() { server.withLock { _ = writeChanges(of: $0.take()) } }
+
+    /// Returns false if there is no member.
+    private func writeChanges(of server: Server?) -> Bool {
+        guard let server else { return false }
+        attempt {
+            let view: any OrderedView = try server.openView()
+            defer { view.close() }
+            try file.writeChanges(from: view)
+        }
+        return true
+    }
+
+    /// Logs one failure a minute.
+    private func attempt(_ body: () throws -> Void) {
+        do { try body() } catch {
+            let isDue: Bool = nextWarning.withLock { (next: inout ContinuousClock.Instant) in
+                guard next <= .now else { return false }
+                next = .now + .seconds(60)
+                return true
+            }
+            if isDue { log(.warning, "the audit log is falling behind: \(error, as: "error")") }
+        }
+    }
+}

@@ -1,0 +1,116 @@
+import CommandSupport
+import Coordination
+import Endpoints
+
+extension ServerFlag.Section {
+    static let tenants: Self = Self(title: "Limits per tenant")
+}
+
+let tenantFlags: [ServerFlag] = [
+    ServerFlag(
+        name: "prefix-quota-bytes", section: .tenants, kind: .text, standard: "",
+        help: """
+            Storage quotas for the keys below a prefix, as API:PREFIX=BYTES separated by commas. The APIs are etcd, zookeeper, \
+            consul and chubby. Example: etcd:/teams/a/=100000000,consul:apps/=5000000.
+            """),
+    ServerFlag(
+        name: "client-rate-limits", section: .tenants, kind: .text, standard: "",
+        help: """
+            Requests per second that this member takes from each client, as address:CIDR=RATE or principal:NAME=RATE separated \
+            by commas. A * stands for any address, or for the rest of a name. The first matching limit of each kind applies, and \
+            0 means no limit. Example: principal:root=0,principal:*=500,address:*=2000.
+            """),
+]
+
+/// Reads `tenantFlags`.
+enum TenantLimits {
+    private static let maxItems: Int = 256
+
+    static func prefixQuotas(_ values: FlagValues) throws(UsageError) -> [PrefixQuota] {
+        let accounts: [SpaceID] = StorageUsage.accounts(of: Ledger.families)
+        var quotas: [PrefixQuota] = []
+        for (kind, name, bytes) in try items("prefix-quota-bytes", form: "API:PREFIX=BYTES", values) {
+            func wrong(_ reason: String) -> UsageError {
+                UsageError(message: "--prefix-quota-bytes: \(kind):\(name): \(reason)")
+            }
+            guard let space: SpaceID = accounts.first(where: { StorageUsage.apiName(of: $0) == kind }) else {
+                throw wrong("the API must be etcd, zookeeper, consul or chubby")
+            }
+            guard bytes > 0 else { throw wrong("the quota must be at least 1 byte") }
+            var prefix: Substring = name[...]
+            if space == .cell {
+                guard
+                    let root: String = ["local", values["chubby-cell"]].map({ "/ls/\($0)/" }).first(
+                        where: name.hasPrefix)
+                else {
+                    throw wrong("a Chubby path starts with /ls/local/")
+                }
+                prefix = prefix.dropFirst(root.count - 1)
+            }
+            guard space != .tree || name.hasPrefix("/") else {
+                throw wrong("a ZooKeeper path starts with a slash")
+            }
+            guard space != .catalog || !name.hasPrefix("/") else {
+                throw wrong("a Consul key does not start with a slash")
+            }
+            quotas.append(
+                PrefixQuota(space: space, prefix: Array(prefix.utf8), bytes: bytes, label: "\(kind):\(name)"))
+        }
+        return quotas
+    }
+
+    static func rateLimits(_ values: FlagValues) throws(UsageError) -> [RateLimit] {
+        var limits: [RateLimit] = []
+        for (kind, name, rate) in try items(
+            "client-rate-limits", form: "address:CIDR=RATE or principal:NAME=RATE", values)
+        {
+            func wrong(_ reason: String) -> UsageError {
+                UsageError(message: "--client-rate-limits: \(kind):\(name): \(reason)")
+            }
+            guard rate <= 1_000_000 else { throw wrong("the rate must be at most 1000000") }
+            let subject: RateLimit.Subject
+            switch kind {
+            case "address" where name == "*": subject = .everyAddress
+            case "address":
+                guard let block: AddressBlock = AddressBlock(Array(name.utf8)) else {
+                    throw wrong("expected an IP address, a CIDR block or *")
+                }
+                subject = .addresses(block)
+            case "principal" where !name.isEmpty:
+                subject =
+                    name.hasSuffix("*")
+                    ? .principals(startingWith: String(name.dropLast())) : .principal(name)
+            default: throw wrong("expected address:CIDR or principal:NAME")
+            }
+            limits.append(RateLimit(subject, perSecond: UInt64(rate)))
+        }
+        return limits
+    }
+
+    /// A name may contain colons and equals signs, but no comma.
+    private static func items(_ flag: String, form: String, _ values: FlagValues) throws(UsageError) -> [(
+        kind: String, name: String, number: Int
+    )] {
+        var found: [(kind: String, name: String, number: Int)] = []
+        for item in values[flag].split(separator: ",").map(trimmed) where !item.isEmpty {
+            guard let colon: String.Index = item.firstIndex(of: ":"),
+                let equals: String.Index = item.lastIndex(of: "="), colon < equals,
+                let number: Int = Int(trimmed(item[item.index(after: equals)...])), number >= 0
+            else {
+                throw UsageError(
+                    message: "--\(flag): expected \(form) with a whole number, found \"\(item)\"")
+            }
+            let (kind, name): (String, String) = (
+                item[..<colon].lowercased(), trimmed(item[item.index(after: colon)..<equals])
+            )
+            guard !found.contains(where: { $0.kind == kind && $0.name == name }) else {
+                throw UsageError(message: "--\(flag): \(kind):\(name) is listed twice")
+            }
+            found.append((kind, name, number))
+        }
+        guard found.count <= maxItems else {
+            throw UsageError(message: "--\(flag) takes at most \(maxItems) items")
+        }
+        return found
+    }
+}

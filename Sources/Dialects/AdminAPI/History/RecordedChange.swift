@@ -1,0 +1,50 @@
+import Coordination
+import Glibc
+
+/// A change in the journal, under the name that its API's clients use.
+struct RecordedChange: Sendable {
+    let revision: Int64
+    let api: DataAPI
+    /// `key`, or `node` or `service` for Consul's catalog.
+    let kind: String
+    let name: [UInt8]
+    let isDeletion: Bool
+    let origin: ChangeOrigin
+
+    /// - Parameter cell: what precedes the path of a Chubby node, as in `/ls/local`.
+    init?(_ entry: JournalEntry, cell: [UInt8], maxNameBytes: Int = 4096) {
+        guard let api: DataAPI = DataAPI.allCases.first(where: { $0.space == entry.space }) else {
+            return nil
+        }
+        (revision, self.api, isDeletion, origin) = (entry.revision, api, entry.isDeletion, entry.origin)
+        name = (api == .chubby ? cell : []) + Self.storedName(of: entry).prefix(maxNameBytes)
+        kind = api == .consul ? entry.key.first.flatMap(CatalogKind.init).map { "\($0)" } ?? "key" : "key"
+    }
+
+    /// For Chubby, the path within the cell.
+    static func storedName(of entry: JournalEntry) -> UnsafeRawBufferPointer {
+        UnsafeRawBufferPointer(rebasing: entry.key.dropFirst(entry.space == .catalog ? 1 : 0))
+    }
+
+    var fields: [AdminJSON.Field] {
+        let principal: String? = origin.client.flatMap { $0.principal.isEmpty ? nil : $0.principal }
+        let object: AdminJSON = [
+            "time": utcTime(origin.unixMilliseconds), "revision": Int(revision), "api": api.rawValue,
+            "action": isDeletion ? "delete" : "put", "kind": kind, "key": AdminJSON(key: name),
+            "principal": principal,
+            "address": origin.client?.address,
+        ]
+        return object.fields
+    }
+}
+
+/// RFC 3339 in UTC, with milliseconds.
+package func utcTime(_ unixMilliseconds: Int64) -> String {
+    let time: Int64 = min(max(unixMilliseconds, 0), 253_402_300_799_999)
+    var (seconds, calendar): (time_t, tm) = (time_t(time / 1000), tm())
+    gmtime_r(&seconds, &calendar)
+    var buffer: [CChar] = [CChar](repeating: 0, count: 32)
+    let count: Int = strftime(&buffer, 32, "%Y-%m-%dT%H:%M:%S", &calendar)
+    return String(decoding: buffer[..<count].map(UInt8.init(bitPattern:)), as: UTF8.self)
+        + ".\("\(1000 + time % 1000)".dropFirst())Z"
+}

@@ -1,0 +1,42 @@
+import Coordination
+
+/// What an undo would do, or has done, to one API. It counts every key and lists the first few.
+struct UndoReport: Sendable {
+    private let api: DataAPI
+    private let limit: Int
+    /// What precedes the keys of the plan in their full names.
+    private let root: [UInt8]
+    private let warnings: [String]
+    private var counts: [UndoPlan.Action: Int] = [:]
+    private var changes: [AdminJSON] = []
+    private var skipped: [AdminJSON] = []
+    private var skippedCount: Int = 0
+
+    init(_ request: UndoRequest, _ plan: UndoPlan?, in view: any OrderedReader) throws {
+        (api, limit, warnings) = (request.api, request.limit, plan?.warnings ?? [])
+        root = try api.root(in: view).dropLast()
+        for (key, reason) in plan?.skipped ?? [] { skip(key, because: reason.rawValue) }
+    }
+
+    var written: Int { counts.values.reduce(0, +) }
+
+    mutating func count(_ step: UndoPlan.Step) {
+        counts[step.action, default: 0] += 1
+        if changes.count < limit {
+            changes.append(["action": step.action.rawValue, "key": AdminJSON(key: root + step.key)])
+        }
+    }
+
+    mutating func skip(_ key: [UInt8], because reason: String) {
+        skippedCount += 1
+        if skipped.count < limit { skipped.append(["key": AdminJSON(key: root + key), "reason": reason]) }
+    }
+
+    var json: AdminJSON {
+        [
+            "api": api.rawValue, "create": counts[.create] ?? 0, "update": counts[.update] ?? 0,
+            "delete": counts[.delete] ?? 0,
+            "skip": skippedCount, "changes": changes, "skipped": skipped, "warnings": warnings,
+        ]
+    }
+}

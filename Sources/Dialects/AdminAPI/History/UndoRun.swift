@@ -1,0 +1,188 @@
+import ChubbyProtocol
+import Coordination
+import Endpoints
+
+/// Applies the steps of an `UndoPlan` in transactions of moderate size, between which other clients' writes go on.
+struct UndoRun {
+    private typealias Steps = ArraySlice<UndoPlan.Step>
+
+    private static let maxSteps: Int = 256
+    private static let maxBytes: Int = 1 << 20
+    private static let sessionMilliseconds: Int64 = 60_000
+    private static let conflict: String = "it has changed meanwhile"
+
+    private let server: AdminServer
+    private let client: ClientLabel
+    private(set) var report: UndoReport
+    /// ZooKeeper's writes need a session. It bypasses all ACLs, and owns no znode.
+    private var superuser: TreeActor?
+
+    init(server: AdminServer, client: ClientLabel, report: UndoReport) {
+        (self.server, self.client, self.report) = (server, client, report)
+    }
+
+    mutating func apply(_ steps: [UndoPlan.Step]) async throws {
+        var rest: Steps = steps[...]
+        while !rest.isEmpty {
+            let group: Steps = Self.nextGroup(of: rest)
+            rest = rest.dropFirst(group.count)
+            if case .cell? = group.first?.write {
+                try await applyToCell(group)
+            } else {
+                try await applyOrSplit(group)
+            }
+        }
+        // After a failure the session expires.
+        guard let actor: TreeActor = superuser.take() else { return }
+        _ = try? await server.call(
+            .command(TreeCommand.closeSession(actor.session, attachment: actor.attachment).command))
+    }
+
+    /// Chubby's master takes the writes of a group in any order, so none of them may depend on another.
+    private static func nextGroup(of steps: Steps) -> Steps {
+        var bytes: Int = 0
+        func level(_ step: UndoPlan.Step) -> [Int] {
+            guard case .cell = step.write else { return [] }
+            return [
+                step.action == .delete ? 0 : 1, step.key.count { $0 == UInt8(ascii: "/") },
+                step.key.starts(with: "/acl/".utf8) ? 0 : 1,
+            ]
+        }
+        let first: [Int]? = steps.first.map(level)
+        let group: Steps = steps.prefix(maxSteps).prefix { (step: UndoPlan.Step) in
+            bytes += step.bytes
+            return bytes <= maxBytes && level(step) == first
+        }
+        return group.isEmpty ? steps.prefix(1) : group
+    }
+
+    /// A refused transaction is halved until the keys that it was refused for are known.
+    private mutating func applyOrSplit(_ steps: Steps) async throws {
+        guard let reason: String = try await refusal(of: steps) else {
+            for step in steps { report.count(step) }
+            return
+        }
+        guard steps.count > 1 else { return report.skip(steps[steps.startIndex].key, because: reason) }
+        try await applyOrSplit(steps.prefix(steps.count / 2))
+        try await applyOrSplit(steps.dropFirst(steps.count / 2))
+    }
+
+    /// Nil if all of the steps have taken effect; otherwise none has.
+    private mutating func refusal(of steps: Steps) async throws -> String? {
+        var transaction: KeyValueTransaction = KeyValueTransaction()
+        var (treeOperations, consulOperations): ([TreeOperation], [TransactionOperation]) = ([], [])
+        for step in steps {
+            switch step.write {
+            case .keyValue(let compare, let operation):
+                transaction.compares.append(compare)
+                transaction.success.append(operation)
+            case .tree(let operations): treeOperations += operations
+            case .catalog(let operation): consulOperations.append(.key(operation))
+            case .cell: preconditionFailure("Chubby's writes go through its master")
+            }
+        }
+        if !treeOperations.isEmpty { return try await refusal(of: treeOperations) }
+        guard !consulOperations.isEmpty else { return try await refusal(of: transaction) }
+        switch try await outcome(of: CatalogCommand.transaction(consulOperations).command) as CatalogOutcome {
+        case .refused(let refusal, _): throw Self.failure(refusal)
+        case .failedTransaction: return Self.conflict
+        default: return nil
+        }
+    }
+
+    private func refusal(of transaction: KeyValueTransaction) async throws -> String? {
+        let rules: AccessRules = try server.service.read { try UserReader($0).rules() }
+        var command: Command = KeyValueCommand.transaction(transaction).command
+        // The user root exists while authentication is enabled.
+        if rules.areEnabled {
+            command =
+                ActingCommand(
+                    command, by: ActingUser(name: Array("root".utf8), rulesRevision: rules.revision)
+                ).encoded
+        }
+        switch try await outcome(of: command) as KeyValueOutcome {
+        case .transaction(let result, _): return result.succeeded ? nil : Self.conflict
+        case .refused(.ledger(let refusal), _): throw Self.failure(refusal)
+        case let other: throw AdminFailure(status: 500, "unexpected result of a transaction: \(other)")
+        }
+    }
+
+    private mutating func refusal(of operations: [TreeOperation]) async throws -> String? {
+        let request: TreeChangeRequest = TreeChangeRequest(
+            operations, by: try await liveSuperuser(), at: ClientTraffic.unixMilliseconds)
+        guard
+            case .refused(let refusal, _, _) = try await outcome(of: TreeCommand.change(request).command)
+                as TreeOutcome
+        else { return nil }
+        switch refusal {
+        case .ledger(let refusal): throw Self.failure(refusal)
+        case .sessionExpired, .sessionMoved, .outOfOrder:
+            throw AdminFailure.unavailable("its ZooKeeper session has expired")
+        case .notEmpty: return "it has children that stay"
+        case .noNode, .noChildrenForEphemerals:
+            return "it or its parent has changed meanwhile, or was skipped"
+        case .badVersion, .nodeExists: return Self.conflict
+        case .badArguments, .noAuthority, .invalidAccess, .quotaExceeded:
+            return "ZooKeeper refuses it: \(refusal)"
+        }
+    }
+
+    private mutating func liveSuperuser() async throws -> TreeActor {
+        if let superuser {
+            try await server.call(.renewLeases([superuser.session.lease(over: superuser.attachment)]))
+            return superuser
+        }
+        let password: [UInt8] = (0..<16).map { _ in .random(in: 0 ... .max) }
+        switch try await outcome(
+            of: TreeCommand.openSession(milliseconds: Self.sessionMilliseconds, password: password).command)
+            as TreeOutcome
+        {
+        case .attached(let session, let attachment, _, _):
+            var actor: TreeActor = TreeActor(session: session, attachment: attachment)
+            actor.isSuperuser = true
+            superuser = actor
+            return actor
+        case .refused(.ledger(let refusal), _, _): throw Self.failure(refusal)
+        case let other: throw AdminFailure(status: 500, "cannot open a ZooKeeper session: \(other)")
+        }
+    }
+
+    private mutating func applyToCell(_ steps: Steps) async throws {
+        let writes: [[CellRestoration]] = steps.map {
+            if case .cell(let writes) = $0.write { writes } else { [] }
+        }
+        var refusals: ArraySlice<CellRefusal?> = await server.host.restore(
+            writes.flatMap(\.self), for: client)[...]
+        var failure: AdminFailure?
+        for (step, own) in zip(steps, writes) {
+            let refusal: CellRefusal? = refusals.prefix(own.count).compactMap(\.self).first
+            refusals = refusals.dropFirst(own.count)
+            switch refusal?.kind {
+            case nil: report.count(step)
+            case .unavailable?:
+                failure = .unavailable(
+                    "the leader is not the Chubby master yet, or does not serve the Chubby API")
+            case .overLimit?: failure = .conflict(refusal?.description ?? "")
+            default: report.skip(step.key, because: refusal?.description ?? "")
+            }
+        }
+        if let failure { throw failure }
+    }
+
+    private func outcome<Outcome: SpaceOutcome>(of command: Command) async throws -> Outcome {
+        let answer: ServiceAnswer = try await server.call(server.traffic.request(for: command, from: client))
+        guard case .outcome(let outcome as Outcome, _) = answer else {
+            throw AdminFailure(status: 500, "unexpected result of a write: \(answer)")
+        }
+        return outcome
+    }
+
+    private static func failure(_ refusal: LedgerRefusal) -> AdminFailure {
+        switch refusal {
+        case .noSpace: .conflict("the store is full, or a storage quota has been reached")
+        case .corrupt: AdminFailure(ServiceError.corrupt)
+        case .rulesChanged, .userMissing: .conflict("etcd's users or roles have changed meanwhile")
+        default: .conflict("the write was refused: \(refusal)")
+        }
+    }
+}

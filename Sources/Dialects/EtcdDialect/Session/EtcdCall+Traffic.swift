@@ -1,0 +1,72 @@
+import Coordination
+import Endpoints
+
+// Tells `ClientTraffic` and the audit log who makes a call.
+extension EtcdCall {
+    /// Throws if the call exceeds a rate limit.
+    final func admit(isWrite: Bool, key: @autoclosure () -> [UInt8] = []) throws(EtcdFault) {
+        guard endpoint.server.authorizer.traffic.admits(on: .etcd, isWrite: isWrite, key: key(), from: client)
+        else {
+            throw .tooManyRequests
+        }
+    }
+
+    /// The request for a command of this call, with its user and, if it can change keys, its origin.
+    final func request(for command: Command) throws(EtcdFault) -> ServiceRequest {
+        let user: AccessBook.User? = credential == nil ? nil : try endpoint.user(with: credential)
+        let signed: Command = user.map { ActingCommand(command, by: $0.acting).encoded } ?? command
+        guard method.changesKeys else { return .command(signed) }
+        return endpoint.server.authorizer.traffic.request(for: signed, from: client(as: user))
+    }
+
+    final func auditIfDenied(_ fault: EtcdFault) {
+        guard fault.code == .permissionDenied || fault == .userNameEmpty || fault == .tokenInvalid else {
+            return
+        }
+        endpoint.server.authorizer.audit.denied(
+            AuditEvent(
+                api: EtcdAdministrators.name, action: MethodTable.all[method.rawValue].name, by: client),
+            because: fault.message)
+    }
+
+    private var client: ClientLabel {
+        client(as: credential == nil ? nil : try? endpoint.user(with: credential))
+    }
+
+    /// Without etcd's authentication, a verified certificate still names the client.
+    private func client(as user: AccessBook.User?) -> ClientLabel {
+        if let user { return origin.label.naming(user.acting.name) }
+        guard case .certificate(let name)? = credential else { return origin.label }
+        return origin.label.naming(name.utf8)
+    }
+}
+
+extension EtcdMethod {
+    var changesKeys: Bool {
+        switch self {
+        case .put, .deleteRange, .txn, .leaseRevoke, .lock, .unlock, .campaign, .proclaim, .resign: true
+        default: false
+        }
+    }
+
+    /// Whether the rate limits apply to each message. The KV service asks them itself, once it knows the key.
+    var isRateLimitedByMessage: Bool {
+        switch self {
+        case .leaseGrant, .leaseLeases, .lock, .campaign, .proclaim, .electionLeader, .observe: true
+        default: false
+        }
+    }
+}
+
+extension KeyValueTransaction {
+    /// Stands for the transaction in `synod admin top`.
+    var firstKey: [UInt8] {
+        if let compare: Compare = compares.first { return compare.range.key }
+        switch success.first {
+        case .range(let query)?: return query.range.key
+        case .put(let put)?: return put.key
+        case .delete(let delete)?: return delete.range.key
+        case .transaction?, nil: return []
+        }
+    }
+}

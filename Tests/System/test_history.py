@@ -1,0 +1,216 @@
+"""`synod admin history`, `undo` and `top`, and the audit log. SYNOD_TEST_TREE_SIZE sets the size of the deleted trees."""
+
+import datetime
+import json
+import os
+import shutil
+import signal
+import threading
+import time
+from pathlib import Path
+
+import pytest
+from harness.admin import admin, refusal, run
+from harness.cells import PlainSession, Refused, post
+from harness.consul import Client
+from harness.four_apis import APIS, Writers, client
+from harness.gateway import encode, successor
+from harness.secured import CONSUL_TOKEN, SUPERUSER, Mix, Secured
+from harness.servers import until
+from harness.session import Session
+
+TREE_SIZE = int(os.environ.get("SYNOD_TEST_TREE_SIZE", "300"))
+
+
+def now():
+    return datetime.datetime.now(datetime.UTC)
+
+
+def changes(member, *words):
+    return admin(member, "history", *words)["changes"]
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Secured(Mix(), size=3) as server:
+        yield server
+
+
+@pytest.mark.parametrize("api", APIS)
+def test_history_names_who_deleted_a_tree_under_load_and_undo_brings_it_back(cluster, api):
+    leader = cluster.leader()
+    follower = next(each for each in cluster.members if each is not leader)
+    user, values = client(api, leader, "ann" if api == "chubby" else ""), {f"k{n}": f"value {n}" for n in range(TREE_SIZE)}
+    tree = f"{api}-tree"
+    prefix = f"{user.root}{tree}/"
+    user.create(tree, values)
+    with Writers(leader) as load:
+        until(20, lambda: all(load.acknowledged.values()), "there is no load")
+        before = now()
+        until(20, lambda: now() - before > datetime.timedelta(milliseconds=2), "the clock stands still")
+        user.delete_tree(tree)
+        after = now()
+        assert user.read(tree) == {}
+
+        deletions = [each for each in changes(follower, f"--prefix={prefix}", "--limit=10000") if each["action"] == "delete"]
+        assert sum(each["count"] for each in deletions) == min(TREE_SIZE, TREE_SIZE if api in ("etcd", "consul") else 10_000)
+        assert {(each["api"], each["address"], each["principal"]) for each in deletions} == {
+            (api, "127.0.0.1", "ann" if api == "chubby" else None)}
+        assert all(before < datetime.datetime.fromisoformat(each["time"]) <= after for each in deletions)
+
+        undo = ["undo", f"--prefix={prefix}", f"--to={before.isoformat()}"]
+        assert "Add --yes" in refusal(follower, *undo, code=2)
+        assert "to create" in run(*undo, "--dry-run", f"--data-dir={follower.directory}").stdout
+        assert user.read(tree) == {}
+        result = next(each for each in admin(follower, *undo, "--yes")["apis"] if each["api"] == api)
+        assert (result["create"], result["skip"]) == (TREE_SIZE + (api in ("zookeeper", "chubby")), 0)
+    assert not load.errors
+    assert client(api, leader).read(tree) == values
+    assert [(each["action"], each["principal"]) for each in changes(follower, f"{prefix}k7", "--limit=1")] == [
+        ("put", f"admin:local user {os.geteuid()}")]
+    assert "nothing to undo" in run(*undo, f"--data-dir={follower.directory}").stdout
+
+
+def test_watchers_and_chubby_caches_see_an_undo(cluster):
+    leader = cluster.leader()
+    clients = {api: client(api, leader) for api in APIS}
+    for each in clients.values():
+        each.create("seen", {"key": "old"})
+    revision = admin(leader, "status")["revision"]
+    for each in clients.values():
+        each.put("seen", "key", "new")
+    consul, tree = Client(leader.ports["consul"]), Session(f"127.0.0.1:{leader.ports['zookeeper']}")
+    index = consul.ask("GET", "kv/seen/key")[2]
+    tree.ask("getData", "/seen/key", True)
+    cacher = PlainSession(f"127.0.0.1:{leader.ports['chubby']}")
+    cacher.call("GetContentsAndStat", handle=cacher.open("/ls/local/seen/key")["handle"], cache=True)
+
+    for api in "zookeeper", "consul":
+        admin(leader, "undo", f"--api={api}", f"--prefix={clients[api].root}seen/", f"--to={revision}", "--yes")
+    assert consul.ask("GET", f"kv/seen/key?raw&index={index}&wait=30s")[1] == "old"
+    assert tree.connection.receive().xid == -1
+
+    undo = threading.Thread(target=admin, args=(leader, "undo", "--prefix=/ls/local/seen/", f"--to={revision}", "--yes"))
+    undo.start()
+    update = {}
+    while not update.get("notices"):
+        update = post(cacher.address, "KeepAlive", {"caller": cacher.caller})
+    assert clients["chubby"].read("seen") == {"key": "new"}
+    post(cacher.address, "KeepAlive", {"caller": cacher.caller, "acknowledged": update["notices"][-1]["number"], "end": True})
+    undo.join()
+    assert clients["chubby"].read("seen") == {"key": "old"}
+
+
+def test_the_history_survives_a_defragmentation_a_restart_and_a_lost_disk():
+    with Secured(Mix(), size=3, flags=["--snapshot-count=20", "--snapshot-catchup-entries=5"]) as server:
+        leader = server.leader()
+        member = next(each for each in server.members if each is not leader)
+        with Writers(leader) as load:
+            admin(member, "defrag", member.name)
+            member.kill()
+            member.start()
+            server.wait_ready(members=[member])
+            assert admin(member, "history", "load/key")["completeAfterRevision"] == 1
+            member.kill()
+            shutil.rmtree(member.directory)
+            member.start()
+            server.wait_ready(members=[member])
+        assert not load.errors
+        assert changes(member, "--prefix=", "--limit=10000") == changes(leader, "--prefix=", "--limit=10000")
+        assert len(changes(member, "load/key", "--limit=10000")) == len(load.acknowledged["consul"]) + 1
+
+
+def test_principals_and_denied_requests_reach_the_history_and_the_audit_log_without_secrets(tmp_path):
+    path = tmp_path / "audit.jsonl"
+
+    def lines(kind, file=path):
+        return [each for each in map(json.loads, file.read_text().splitlines()) if each["type"] == kind]
+
+    with Secured(Mix(etcd="users", zookeeper="superuser", consul="deny"), flags=[f"--audit-log={path}"]) as server:
+        member = server.members[0]
+        server.enable_etcd_users(lambda route, body: server.ask("etcd", "POST", route, body, token=CONSUL_TOKEN))
+        put = {"key": encode("/key"), "value": encode("confidential")}
+        assert server.ask("etcd", "POST", "/v3/kv/put", put, token=server.etcd_token)[0] == 200
+        assert server.ask("etcd", "POST", "/v3/kv/put", put)[0] != 200
+        consul = Client(server.ports["consul"], CONSUL_TOKEN)
+        consul.put("kv/key", "confidential")
+        assert Client(server.ports["consul"]).ask("PUT", "kv/key", "confidential")[0] == 403
+        with Session(f"127.0.0.1:{server.ports['zookeeper']}") as tree:
+            tree.ask("auth", 0, "digest", b"ann:password")
+            tree.ask("create", "/key", b"confidential", [(31, ("auth", ""))], 0)
+        assert client("zookeeper", member).each("getData", [("/key", False)]) == ["NOAUTH"]
+        owner = PlainSession(f"127.0.0.1:{server.ports['chubby']}", principal="bob")
+        owner.open("/ls/local/acl/bob", contents=b"bob")
+        owner.open("/ls/local/key", contents=b"confidential", acl={"read": "bob"})
+        with pytest.raises(Refused):
+            PlainSession(owner.address, principal="eve").open("/ls/local/key")
+
+        expected = {"etcd": "root", "zookeeper": "digest:ann", "consul": consul.get("acl/token/self")["AccessorID"], "chubby": "bob"}
+        found = {each["api"]: each["principal"] for key in ("/key", "key", "/ls/local/key") for each in changes(member, key)}
+        assert found == expected
+        # With authentication on, an undo writes as root.
+        revision = admin(member, "status")["revision"]
+        server.ask("etcd", "POST", "/v3/kv/deleterange", {"key": encode("/"), "range_end": encode(successor("/"))}, token=server.etcd_token)
+        assert admin(member, "undo", "--api=etcd", "--prefix=/", f"--to={revision}", "--yes")["apis"][0]["create"] == 1
+        assert server.ask("admin", "POST", f"/admin/v1/undo?api=etcd&prefix=/&revision={revision}")[0] == 403
+        assert server.ask("admin", "GET", "/admin/v1/history?key=/key")[0] == 403
+
+        assert member.stop() == 0
+        assert {(each["api"], each["principal"]) for each in lines("change")} >= set(expected.items())
+        assert {each["api"] for each in lines("request") if each["outcome"] == "denied"} == set(APIS)
+        assert any(each["action"].startswith("undo") and each["outcome"] == "succeeded" for each in lines("request"))
+        for secret in "confidential", encode("confidential"), CONSUL_TOKEN, server.etcd_token, SUPERUSER, "password":
+            assert secret not in path.read_text()
+
+        # Neither a restart nor a rotation repeats or loses a change.
+        written = len(lines("change"))
+        member.start()
+        until(30, lambda: len(lines("start")) == 2, "the member does not start")
+        consul.put("kv/second", "")
+        until(10, lambda: len(lines("change")) > written, "the change is not logged")
+        rotated = path.rename(tmp_path / "rotated")
+        member.signal(signal.SIGHUP)
+        until(10, path.exists, "the file is not reopened")
+        consul.put("kv/third", "")
+        until(10, lambda: lines("change"), "the change is not logged")
+        keys = [each["key"] for each in lines("change", rotated)[written:] + lines("change") if each["kind"] == "key"]
+        assert keys == ["second", "third"]
+
+
+def test_an_undo_says_what_the_history_no_longer_has():
+    with Secured(Mix(), flags=["--history-max-bytes=20000"]) as server:
+        member = server.members[0]
+        consul = client("consul", member)
+        for number in range(40):
+            consul.put("a", "key", str(number) * 1000)
+        start = admin(member, "history", "a/key", "--limit=100")["completeAfterRevision"]
+        assert start > 2
+        assert f"starts at revision {start}" in refusal(member, "undo", "--api=consul", "--prefix=a/", "--to=2")
+        assert "cannot tell the revision" in refusal(member, "undo", "--prefix=a/", "--to=1h")
+        assert "in the future" in refusal(member, "undo", "--prefix=a/", "--to=9999")
+        assert "cannot be undone" in run("undo", "--prefix=a/", "--to=2", f"--data-dir={member.directory}", code=1).stdout
+        admin(member, "undo", "--prefix=a/", f"--to={start}", "--yes")
+
+        member.stop()
+        server.flags = ["--history-retention=0"]
+        member.start()
+        server.wait_ready()
+        consul.put("a", "key", "")
+        report = admin(member, "history", "a/key")
+        assert report["changes"] == [] and "records no history" in report["notes"][0]
+        assert "audit" not in Path(member.log).read_text().rsplit("starting", 1)[1]
+
+
+def test_top_adds_up_the_requests_of_all_members_and_survives_a_frozen_one():
+    with Secured(Mix(), size=3) as server:
+        leader = server.leader()
+        asked, frozen = (each for each in server.members if each is not leader)
+        with Writers(leader) as load:
+            frozen.signal(signal.SIGSTOP)
+            began = time.monotonic()
+            report = admin(asked, "top", "--seconds=2")
+        assert not load.errors and time.monotonic() - began < 20
+        keys = {(each["api"], each["key"]): each["writes"] for each in report["keys"]}
+        assert all(keys[api, f"{load.clients[api].root}load/key"] > 0 for api in APIS)
+        assert {(each["api"], each["address"]) for each in report["clients"]} == {(api, "127.0.0.1") for api in APIS}
+        assert frozen.name in report["notes"][0]

@@ -1,0 +1,142 @@
+"""`synod restore --to` recovers a destroyed cluster from its scheduled backups and its change archive.
+
+SYNOD_TEST_S3_ENDPOINT names an S3 server with an empty bucket `bucket` and the keys of `harness.s3`, in place of the built-in one."""
+
+import datetime
+import os
+import random
+import re
+import shutil
+import time
+
+import pytest
+from harness import s3
+from harness.admin import admin, findings
+from harness.four_apis import APIS, Writers, client
+from harness.secured import Mix, Secured
+from harness.servers import until
+from test_scheduled_backups import synod
+from test_store_repair import metric
+
+ARCHIVED = "synod_archive_last_success_timestamp_seconds"
+# The interval, and the time that an upload may take on a busy machine.
+MAX_LOSS_SECONDS = 1 + 1.5
+
+
+def restore(server, source, *flags, code=0):
+    """Gives every member of a stopped cluster the restored data, and returns what the last command printed."""
+    members = ",".join(f"{each.name}={each.peer_url}" for each in server.members)
+    for member in server.members:
+        shutil.rmtree(member.directory, ignore_errors=True)
+        done = synod("restore", source, *flags, f"--name={member.name}", f"--data-dir={member.directory}",
+                     f"--initial-cluster={members}", f"--initial-cluster-token={server.directory}")
+        assert done.returncode == code and os.path.exists(member.directory) == (code == 0), done
+    return done.stdout + done.stderr
+
+
+def counters(server):
+    leader = server.leader()
+    found = {api: int(client(api, leader).read("load")["key"]) for api in APIS if api != "chubby"}
+    return found | {"chubby": int(synod("chubby", "cat", f"--endpoints=127.0.0.1:{leader.ports['chubby']}", "/ls/local/load/key").stdout)}
+
+
+def wait_until_archived(member):
+    due = time.time() + 1
+    until(30, lambda: metric(member, ARCHIVED) >= due, "the changes are not archived")
+
+
+def test_a_destroyed_cluster_comes_back_from_s3_at_its_latest_state_and_at_any_revision(monkeypatch):
+    monkeypatch.setenv("AWS_ACCESS_KEY_ID", s3.ACCESS_KEY)
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", s3.SECRET_KEY)
+    with s3.Bucket(page_size=1000) as bucket:
+        source = ["s3://bucket/site", "--backup-s3-endpoint=" + os.environ.get("SYNOD_TEST_S3_ENDPOINT", bucket.url)]
+        flags = [f"--backup-to={source[0]}", source[1], "--backup-interval=3s", "--archive-interval=1s"]
+        with Secured(Mix(), size=3, flags=flags) as server:
+            with Writers(server.leader()) as load:
+                first = admin(server.members[0], "status")["revision"]
+                end = time.time() + 7
+                until(60, lambda: time.time() > end and all(len(each) > 100 for each in load.acknowledged.values()), "there is no load")
+                # The revision of each acknowledged write, by the cluster's own record.
+                revisions = {api: sorted(each["revision"] for each in admin(
+                    server.members[0], "history", f"--api={api}", f"{load.clients[api].root}load/key", "--limit=10000")["changes"])
+                    for api in APIS}
+                assert not load.errors
+                destroyed = time.time()
+                for member in server.members:
+                    member.kill()
+            server.flags = []
+            said = restore(server, *source, "--to=latest")
+            for member in server.members:
+                member.start()
+            server.wait_ready()
+            for api, number in counters(server).items():
+                lost = load.acknowledged[api][number + 1:]
+                print(f"{api}: lost the writes of the last {destroyed - lost[0] if lost else 0:.2f} s")
+                assert not lost or destroyed - lost[0] < MAX_LOSS_SECONDS
+            last = min(int(re.search(r"revision (\d+)", said)[1]), *(each[-1] for each in revisions.values()))
+
+        with Secured(Mix()) as single:
+            for revision in random.Random(57).sample(range(first, last), 10):
+                single.members[0].kill()
+                assert f"revision {revision}," in restore(single, *source, f"--to={revision}")
+                single.members[0].start()
+                single.wait_ready()
+                # The first write of each API stored -1.
+                assert counters(single) == {api: sum(each <= revision for each in revisions[api]) - 2 for api in APIS}
+
+
+def test_a_time_is_restored_and_a_torn_or_missing_segment_is_reported(tmp_path):
+    with Secured(Mix(), flags=[f"--backup-to={tmp_path}", "--archive-interval=1s"]) as server:
+        member, moments = server.members[0], []
+        for number in range(3):
+            wait_until_archived(member)
+            moments.append(datetime.datetime.now(datetime.UTC))
+            until(5, lambda: datetime.datetime.now(datetime.UTC) - moments[-1] > datetime.timedelta(milliseconds=2), "no time passes")
+            revision = member.gateway.put("key", str(number))
+        # A stop archives what is left.
+        assert member.stop() == 0
+        server.flags = []
+        assert f"revision {revision}," in restore(server, tmp_path, "--to=latest")
+        assert f"revision {revision - 1}," in restore(server, tmp_path, f"--to={moments[2].isoformat()}")
+        assert f"use --to={revision}" in restore(server, tmp_path, f"--to={revision + 1}", code=1)
+        assert "add --to=latest" in restore(server, tmp_path, code=2)
+
+        segment = next(each for each in sorted(tmp_path.glob("*.archive"))
+                       if f"up to revision {revision - 1} " in synod("backup", "verify", each).stdout)
+        segment.write_bytes(segment.read_bytes()[:-3])
+        assert synod("backup", "verify", segment).returncode == 1
+        assert f"{segment.name} is damaged" in restore(server, tmp_path, "--to=latest", code=1)
+        segment.unlink()
+        said = restore(server, tmp_path, "--to=latest", code=1)
+        assert "an archive segment is missing" in said and f"use --to={revision - 2}" in said
+
+
+def test_a_gap_in_the_archive_is_closed_by_a_backup_and_failures_are_reported(tmp_path):
+    folder = tmp_path / "backups"
+    flags = [f"--backup-to={folder}", "--archive-interval=1s"]
+    with Secured(Mix(), flags=flags) as server:
+        member = server.members[0]
+        wait_until_archived(member)
+        for settings in [], flags:
+            assert member.stop() == 0
+            server.flags = settings
+            member.start()
+            server.wait_ready()
+            revision = member.gateway.put("key", "value")
+        until(30, lambda: list(folder.glob(f"*-r{revision}.backup")), "no backup follows the gap")
+
+        moved = folder.rename(tmp_path / "moved")
+        revision = member.gateway.put("key", "later")
+        until(30, lambda: ("error", "archive") in findings(member), "doctor does not report the failure")
+        moved.rename(folder)
+        wait_until_archived(member)
+        assert "archive" not in [check for _, check in findings(member)]
+        member.kill()
+        assert f"revision {revision}," in restore(server, folder, "--to=latest")
+
+
+@pytest.mark.parametrize(("flags", "message"), [
+    (["--to=soon"], "expected a revision"), (["--to=5"], "has no scheduled backup"), (["--from-cluster=ff"], "no effect without --to"),
+])
+def test_a_restore_says_what_it_cannot_use(flags, message, tmp_path):
+    assert message in synod("restore", tmp_path, *flags, f"--data-dir={tmp_path / 'new'}").stderr
