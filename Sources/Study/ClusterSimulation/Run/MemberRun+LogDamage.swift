@@ -165,7 +165,10 @@ extension MemberRun {
         guard !members.contains(where: stores.awaited.contains) else { return false }
         let configuration: Configuration = witness.configuration
         let voting: [ProcessID] = configuration.voters.filter {
-            roster.present.contains($0) && cluster[$0]?.member?.replica.hasLostItsVote == false
+            // A member may not know yet that a chosen configuration has given it its vote back.
+            let isRestored: Bool = configuration.epoch > 1 && configuration.disk(of: $0) == disks.disk(of: $0)
+            return roster.present.contains($0)
+                && cluster[$0]?.member.map { isRestored || !$0.replica.hasLostItsVote } == true
         }
         let lost: [LostVotes] = voting.compactMap { cluster[$0]?.member?.replica.lostVotes }
         guard !lost.isEmpty, !configuration.isPhase1Quorum(voting.filter { !needsLogRepair($0) }) else {
