@@ -148,7 +148,7 @@ let floors: [Floor] = [
     // L5 hosts of protocols on sockets, and what all dialects have in common
     Floor(
         level: 5, name: "Endpoints", in: .dialects, uses: ["Coordination", "HTTP", "Listening", "CCrypto"],
-        external: [nio]),
+        external: [nio, nioHTTP1]),
     Floor(
         level: 5, name: "Hosting", in: .groups,
         uses: [
@@ -197,7 +197,10 @@ let floors: [Floor] = [
         external: [nio, nioHTTP1]),
     Floor(
         level: 6, name: "AdminAPI", in: .dialects,
-        uses: ["Automata", "ChubbyProtocol", "Coordination", "Endpoints", "HTTP", "Listening", "TextForms"],
+        uses: [
+            "Automata", "ChubbyProtocol", "Coordination", "Endpoints", "HTTP", "Listening", "TextForms",
+            "CConsoleFiles",
+        ],
         external: [nio, nioPosix, nioHTTP1]),
     // beside the house
     Floor(level: 0, name: "Simulation", in: .study, uses: ["Automata", "LogicalTime"], part: .core),
@@ -625,6 +628,7 @@ let systemLibraries: [Target] = [
     .systemLibrary(name: "CResolver", path: "Sources/System/CResolver"),
     .target(
         name: "CJemalloc", path: "Sources/System/CJemalloc", linkerSettings: [.linkedLibrary("jemalloc")]),
+    .target(name: "CConsoleFiles", path: "Sources/System/CConsoleFiles"),
     // The name of RE2's shared library changes with each Debian release, so a package could not depend on it.
     .target(name: "CRE2", path: "Sources/System/CRE2", linkerSettings: [.linkedLibrary(":libre2.a")]),
 ]

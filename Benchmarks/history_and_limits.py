@@ -3,15 +3,16 @@
 
     python3 Benchmarks/history_and_limits.py [--turns N] [--scale X] [--members N]
 
-History: in each turn, a new cluster with the history and a new one without it get the same etcd puts, in alternating order.
-The history is limited to 1 MiB, so the cost of trimming it is included. The result is the geometric mean of the ratios of
-their CPU times, with its 95% confidence interval.
+History: a cluster with the history and one without it get the same etcd puts in short, alternating turns. The history is
+limited to 4 MiB and is full from the start, so the cost of trimming it is included. The result is the ratio of their CPU
+times, with its 95% confidence interval.
 
 Limits: one client sends one put at a time, in turns alone and beside a client that sends ten times its limit of puts.
 """
 
 import argparse
 import http.client
+import itertools
 import json
 import math
 import multiprocessing
@@ -29,39 +30,49 @@ from load import generate
 
 ONLY_ETCD = ["--apis=etcd"]
 # Requests in flight, and the puts of one turn at --scale 1.
-LOADS = {1: 4_000, 256: 100_000}
+LOADS = {1: 256, 256: 10_000}
+WARM_UP_PUTS, HISTORY_BYTES = 150_000, 4 << 20
 KEYS, VALUE_BYTES = 50_000, 256
 LIMIT, FLOOD_ADDRESS = 200, "127.0.0.2"
 
 
 def put(port: int, count: int, in_flight: int, seed: int) -> Any:
     connections = min(in_flight, 16)
-    return generate(port, count, connections, in_flight // connections, keys=KEYS, key="bench/", value_bytes=VALUE_BYTES, seed=seed)
+    return generate(
+        port, count, connections, in_flight // connections, keys=KEYS, key="bench/", value_bytes=VALUE_BYTES, seed=seed
+    )
 
 
-def cpu_per_put(flag: str, options: argparse.Namespace, seed: int) -> dict[int, float]:
-    """In microseconds, by the number of requests in flight."""
-    figures = {}
-    with Cluster("synod", options.members, [*ONLY_ETCD, flag]) as cluster:
-        port = cluster.leader().client_port
-        put(port, max(256, int(KEYS * options.scale)), 256, seed)
-        for in_flight, full_count in LOADS.items():
-            count = max(256, int(full_count * options.scale))
-            before = sum(member.cpu_seconds() for member in cluster.members)
-            put(port, count, in_flight, seed + 1)
-            figures[in_flight] = (sum(member.cpu_seconds() for member in cluster.members) - before) * 1e6 / count
-    return figures
+def cpu_seconds(cluster: Any) -> float:
+    return float(sum(member.cpu_seconds() for member in cluster.members))
 
 
 def measure_history(options: argparse.Namespace) -> None:
-    flags = [f"--history-max-bytes={1 << 20}", "--history-retention=0"]
-    turns = [{flag: cpu_per_put(flag, options, turn) for flag in flags[::1 if turn % 2 else -1]} for turn in range(options.turns)]
-    for in_flight in LOADS:
-        with_history, without = ([turn[flag][in_flight] for turn in turns] for flag in flags)
-        logs = [math.log(first / second) for first, second in zip(with_history, without, strict=True)]
-        mean, error = statistics.mean(logs), 2 * statistics.stdev(logs) / math.sqrt(len(logs))
-        print(f"history, {in_flight} in flight: {statistics.median(with_history):.1f} µs with, {statistics.median(without):.1f} µs "
-              f"without, ratio {math.exp(mean):.3f} ({math.exp(mean - error):.3f} to {math.exp(mean + error):.3f})", flush=True)
+    with (
+        Cluster("synod", options.members, [*ONLY_ETCD, f"--history-max-bytes={HISTORY_BYTES}"]) as recording,
+        Cluster("synod", options.members, [*ONLY_ETCD, "--history-retention=0"]) as plain,
+    ):
+        clusters = [recording, plain]
+        ports = [each.leader().client_port for each in clusters]
+        for port in ports:
+            put(port, max(256, int(WARM_UP_PUTS * options.scale)), 256, 0)
+        for in_flight, full_count in LOADS.items():
+            count = max(256, int(full_count * options.scale))
+            # A server flushes during the other one's turn too, so the clocks are read after both have had theirs.
+            clocks = [[cpu_seconds(each) for each in clusters]]
+            for turn in range(options.turns):
+                for port in ports[:: 1 if turn % 2 else -1]:
+                    put(port, count, in_flight, turn + 1)
+                clocks.append([cpu_seconds(each) for each in clusters])
+            turns = [(after[0] - before[0], after[1] - before[1]) for before, after in itertools.pairwise(clocks)]
+            with_history, without = (statistics.mean(each) for each in zip(*turns, strict=True))
+            ratio = with_history / without
+            error = 2 * statistics.stdev(first - ratio * second for first, second in turns) / math.sqrt(len(turns)) / without
+            print(
+                f"history, {in_flight} in flight: {with_history * 1e6 / count:.1f} µs with, {without * 1e6 / count:.1f} µs without, "
+                f"ratio {ratio:.3f} ({ratio - error:.3f} to {ratio + error:.3f})",
+                flush=True,
+            )
 
 
 def flood(port: int, is_on: Any, counts: Any) -> None:
@@ -97,13 +108,15 @@ def measure_limits(options: argparse.Namespace) -> None:
             flooded_seconds += is_flooded * (time.monotonic() - start)
         flooder.kill()
     alone, beside = (statistics.quantiles(times[each], n=100)[98] / 1000 for each in (False, True))
-    print(f"limits: p99 {alone:.2f} ms alone, {beside:.2f} ms beside {sum(counts) / flooded_seconds:.0f} puts a second of which "
-          f"{counts[1] / flooded_seconds:.0f} are refused, ratio {beside / alone:.2f}")
+    print(
+        f"limits: p99 {alone:.2f} ms alone, {beside:.2f} ms beside {sum(counts) / flooded_seconds:.0f} puts a second of which "
+        f"{counts[1] / flooded_seconds:.0f} are refused, ratio {beside / alone:.2f}"
+    )
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--turns", type=int, default=20, choices=range(2, 1000), metavar="N")
+    parser.add_argument("--turns", type=int, default=50, choices=range(2, 1000), metavar="N")
     parser.add_argument("--scale", type=float, default=1.0, help="times the number of requests")
     parser.add_argument("--members", type=int, default=1, choices=(1, 3))
     options = parser.parse_args()

@@ -200,6 +200,13 @@ def test_history_and_limits(load):
         assert min(numbers(pattern, output)) > 0
 
 
+@runs("console.py")
+def test_console(load):
+    output = script("console.py", "--scale", 0.002)
+    for pattern in "keys zookeeper /wide/: # bytes", "services : # bytes":
+        assert min(numbers(pattern, output)) > 0
+
+
 @runs("generators.py")
 def test_generators(load, h2load):
     output = script("generators.py", "--rounds", 1, "--scale", 0.001)

@@ -84,6 +84,6 @@ def test_keys_without_effect_are_reported_for_the_role(tmp_path):
 def test_the_help_sorts_flags_by_what_they_do():
     sections = re.split(r"(?m)^(?:Ignored|Refused) Options", consul("agent", "-h").stdout)
     used, ignored, refused = (set(re.findall(r"(?m)^  -([\w-]+)", section)) for section in sections)
-    assert {"allow-write-http-from", "bootstrap", "node-id"} <= used
-    assert {"log-rotate-bytes", "retry-max", "ui"} <= ignored
+    assert {"allow-write-http-from", "bootstrap", "node-id", "ui"} <= used
+    assert {"log-rotate-bytes", "retry-max"} <= ignored
     assert refused == {"serf-lan-allowed-cidrs", "serf-wan-allowed-cidrs"}

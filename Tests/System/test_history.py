@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import threading
 import time
 from pathlib import Path
@@ -17,7 +18,7 @@ from harness.four_apis import APIS, Writers, client
 from harness.gateway import encode, successor
 from harness.secured import CONSUL_TOKEN, SUPERUSER, Mix, Secured
 from harness.servers import until
-from harness.session import Session
+from harness.session import ANYONE, Session
 
 TREE_SIZE = int(os.environ.get("SYNOD_TEST_TREE_SIZE", "300"))
 
@@ -55,7 +56,8 @@ def test_history_names_who_deleted_a_tree_under_load_and_undo_brings_it_back(clu
         deletions = [each for each in changes(follower, f"--prefix={prefix}", "--limit=10000") if each["action"] == "delete"]
         assert sum(each["count"] for each in deletions) == min(TREE_SIZE, TREE_SIZE if api in ("etcd", "consul") else 10_000)
         assert {(each["api"], each["address"], each["principal"]) for each in deletions} == {
-            (api, "127.0.0.1", "ann" if api == "chubby" else None)}
+            (api, "127.0.0.1", "ann" if api == "chubby" else None)
+        }
         assert all(before < datetime.datetime.fromisoformat(each["time"]) <= after for each in deletions)
 
         undo = ["undo", f"--prefix={prefix}", f"--to={before.isoformat()}"]
@@ -67,7 +69,8 @@ def test_history_names_who_deleted_a_tree_under_load_and_undo_brings_it_back(clu
     assert not load.errors
     assert client(api, leader).read(tree) == values
     assert [(each["action"], each["principal"]) for each in changes(follower, f"{prefix}k7", "--limit=1")] == [
-        ("put", f"admin:local user {os.geteuid()}")]
+        ("put", f"admin:local user {os.geteuid()}")
+    ]
     assert "nothing to undo" in run(*undo, f"--data-dir={follower.directory}").stdout
 
 
@@ -96,7 +99,9 @@ def test_watchers_and_chubby_caches_see_an_undo(cluster):
     while not update.get("notices"):
         update = post(cacher.address, "KeepAlive", {"caller": cacher.caller})
     assert clients["chubby"].read("seen") == {"key": "new"}
-    post(cacher.address, "KeepAlive", {"caller": cacher.caller, "acknowledged": update["notices"][-1]["number"], "end": True})
+    post(
+        cacher.address, "KeepAlive", {"caller": cacher.caller, "acknowledged": update["notices"][-1]["number"], "end": True}
+    )
     undo.join()
     assert clients["chubby"].read("seen") == {"key": "old"}
 
@@ -145,12 +150,23 @@ def test_principals_and_denied_requests_reach_the_history_and_the_audit_log_with
         with pytest.raises(Refused):
             PlainSession(owner.address, principal="eve").open("/ls/local/key")
 
-        expected = {"etcd": "root", "zookeeper": "digest:ann", "consul": consul.get("acl/token/self")["AccessorID"], "chubby": "bob"}
+        expected = {
+            "etcd": "root",
+            "zookeeper": "digest:ann",
+            "consul": consul.get("acl/token/self")["AccessorID"],
+            "chubby": "bob",
+        }
         found = {each["api"]: each["principal"] for key in ("/key", "key", "/ls/local/key") for each in changes(member, key)}
         assert found == expected
         # With authentication on, an undo writes as root.
         revision = admin(member, "status")["revision"]
-        server.ask("etcd", "POST", "/v3/kv/deleterange", {"key": encode("/"), "range_end": encode(successor("/"))}, token=server.etcd_token)
+        server.ask(
+            "etcd",
+            "POST",
+            "/v3/kv/deleterange",
+            {"key": encode("/"), "range_end": encode(successor("/"))},
+            token=server.etcd_token,
+        )
         assert admin(member, "undo", "--api=etcd", "--prefix=/", f"--to={revision}", "--yes")["apis"][0]["create"] == 1
         assert server.ask("admin", "POST", f"/admin/v1/undo?api=etcd&prefix=/&revision={revision}")[0] == 403
         assert server.ask("admin", "GET", "/admin/v1/history?key=/key")[0] == 403
@@ -214,3 +230,30 @@ def test_top_adds_up_the_requests_of_all_members_and_survives_a_frozen_one():
         assert all(keys[api, f"{load.clients[api].root}load/key"] > 0 for api in APIS)
         assert {(each["api"], each["address"]) for each in report["clients"]} == {(api, "127.0.0.1") for api in APIS}
         assert frozen.name in report["notes"][0]
+
+
+def test_an_undo_ends_with_its_client_and_warns_of_mistakes():
+    with Secured(Mix(), flags=["--history-max-bytes=4000000"]) as server:
+        member, count = server.members[0], 20_000
+        consul = client("consul", member)
+        consul.create("a", {f"k{number}": "x" * 150 for number in range(count)})
+        assert "before the cluster's start" in refusal(member, "undo", "--prefix=a/", "--to=2001-01-01T00:00:00Z")
+        assert (
+            "may be unable to take it back"
+            in run("undo", "--prefix=a/", "--to=1", "--dry-run", f"--data-dir={member.directory}").stdout
+        )
+        # The request and the end of its connection arrive together.
+        with socket.create_connection(("127.0.0.1", member.ports["admin"])) as link:
+            link.sendall(b"POST /admin/v1/undo?api=consul&prefix=a/&revision=1 HTTP/1.1\r\nHost: a\r\n\r\n")
+        until(30, lambda: "the client has disconnected" in server.log(), "the undo goes on")
+        assert len(consul.read("a")) > count / 2
+
+
+def test_a_digest_without_a_name_is_not_recorded():
+    with Secured(Mix()) as server:
+        user = client("zookeeper", server.members[0])
+        user.session.ask("auth", 0, "digest", b"only-a-password")
+        user.create("a", {})
+        user.session.ask("setACL", "/a", ANYONE, -1)
+        assert {each["principal"] for each in changes(server.members[0], "/a")} == {"digest:?"}
+        assert "only-a-password" not in server.log()

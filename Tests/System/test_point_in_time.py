@@ -28,8 +28,15 @@ def restore(server, source, *flags, code=0):
     members = ",".join(f"{each.name}={each.peer_url}" for each in server.members)
     for member in server.members:
         shutil.rmtree(member.directory, ignore_errors=True)
-        done = synod("restore", source, *flags, f"--name={member.name}", f"--data-dir={member.directory}",
-                     f"--initial-cluster={members}", f"--initial-cluster-token={server.directory}")
+        done = synod(
+            "restore",
+            source,
+            *flags,
+            f"--name={member.name}",
+            f"--data-dir={member.directory}",
+            f"--initial-cluster={members}",
+            f"--initial-cluster-token={server.directory}",
+        )
         assert done.returncode == code and os.path.exists(member.directory) == (code == 0), done
     return done.stdout + done.stderr
 
@@ -37,7 +44,9 @@ def restore(server, source, *flags, code=0):
 def counters(server):
     leader = server.leader()
     found = {api: int(client(api, leader).read("load")["key"]) for api in APIS if api != "chubby"}
-    return found | {"chubby": int(synod("chubby", "cat", f"--endpoints=127.0.0.1:{leader.ports['chubby']}", "/ls/local/load/key").stdout)}
+    return found | {
+        "chubby": int(synod("chubby", "cat", f"--endpoints=127.0.0.1:{leader.ports['chubby']}", "/ls/local/load/key").stdout)
+    }
 
 
 def wait_until_archived(member):
@@ -55,11 +64,25 @@ def test_a_destroyed_cluster_comes_back_from_s3_at_its_latest_state_and_at_any_r
             with Writers(server.leader()) as load:
                 first = admin(server.members[0], "status")["revision"]
                 end = time.time() + 7
-                until(60, lambda: time.time() > end and all(len(each) > 100 for each in load.acknowledged.values()), "there is no load")
+                until(
+                    60,
+                    lambda: time.time() > end and all(len(each) > 100 for each in load.acknowledged.values()),
+                    "there is no load",
+                )
                 # The revision of each acknowledged write, by the cluster's own record.
-                revisions = {api: sorted(each["revision"] for each in admin(
-                    server.members[0], "history", f"--api={api}", f"{load.clients[api].root}load/key", "--limit=10000")["changes"])
-                    for api in APIS}
+                revisions = {
+                    api: sorted(
+                        each["revision"]
+                        for each in admin(
+                            server.members[0],
+                            "history",
+                            f"--api={api}",
+                            f"{load.clients[api].root}load/key",
+                            "--limit=10000",
+                        )["changes"]
+                    )
+                    for api in APIS
+                }
                 assert not load.errors
                 destroyed = time.time()
                 for member in server.members:
@@ -70,7 +93,7 @@ def test_a_destroyed_cluster_comes_back_from_s3_at_its_latest_state_and_at_any_r
                 member.start()
             server.wait_ready()
             for api, number in counters(server).items():
-                lost = load.acknowledged[api][number + 1:]
+                lost = load.acknowledged[api][number + 1 :]
                 print(f"{api}: lost the writes of the last {destroyed - lost[0] if lost else 0:.2f} s")
                 assert not lost or destroyed - lost[0] < MAX_LOSS_SECONDS
             last = min(int(re.search(r"revision (\d+)", said)[1]), *(each[-1] for each in revisions.values()))
@@ -91,7 +114,11 @@ def test_a_time_is_restored_and_a_torn_or_missing_segment_is_reported(tmp_path):
         for number in range(3):
             wait_until_archived(member)
             moments.append(datetime.datetime.now(datetime.UTC))
-            until(5, lambda: datetime.datetime.now(datetime.UTC) - moments[-1] > datetime.timedelta(milliseconds=2), "no time passes")
+            until(
+                5,
+                lambda: datetime.datetime.now(datetime.UTC) - moments[-1] > datetime.timedelta(milliseconds=2),
+                "no time passes",
+            )
             revision = member.gateway.put("key", str(number))
         # A stop archives what is left.
         assert member.stop() == 0
@@ -101,8 +128,11 @@ def test_a_time_is_restored_and_a_torn_or_missing_segment_is_reported(tmp_path):
         assert f"use --to={revision}" in restore(server, tmp_path, f"--to={revision + 1}", code=1)
         assert "add --to=latest" in restore(server, tmp_path, code=2)
 
-        segment = next(each for each in sorted(tmp_path.glob("*.archive"))
-                       if f"up to revision {revision - 1} " in synod("backup", "verify", each).stdout)
+        segment = next(
+            each
+            for each in sorted(tmp_path.glob("*.archive"))
+            if f"up to revision {revision - 1} " in synod("backup", "verify", each).stdout
+        )
         segment.write_bytes(segment.read_bytes()[:-3])
         assert synod("backup", "verify", segment).returncode == 1
         assert f"{segment.name} is damaged" in restore(server, tmp_path, "--to=latest", code=1)
@@ -135,8 +165,20 @@ def test_a_gap_in_the_archive_is_closed_by_a_backup_and_failures_are_reported(tm
         assert f"revision {revision}," in restore(server, folder, "--to=latest")
 
 
-@pytest.mark.parametrize(("flags", "message"), [
-    (["--to=soon"], "expected a revision"), (["--to=5"], "has no scheduled backup"), (["--from-cluster=ff"], "no effect without --to"),
-])
+def test_an_emptied_destination_gets_a_new_backup(tmp_path):
+    with Secured(Mix(), flags=[f"--backup-to={tmp_path}", "--archive-interval=0"]):
+        for _ in range(2):
+            until(30, lambda: list(tmp_path.glob("*.backup")), "there is no backup")
+            next(tmp_path.glob("*.backup")).unlink()
+
+
+@pytest.mark.parametrize(
+    ("flags", "message"),
+    [
+        (["--to=soon"], "expected a revision"),
+        (["--to=5"], "has no scheduled backup"),
+        (["--from-cluster=ff"], "no effect without --to"),
+    ],
+)
 def test_a_restore_says_what_it_cannot_use(flags, message, tmp_path):
     assert message in synod("restore", tmp_path, *flags, f"--data-dir={tmp_path / 'new'}").stderr

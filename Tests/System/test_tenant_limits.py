@@ -51,7 +51,7 @@ def test_a_full_prefix_refuses_only_its_own_writes_until_its_data_is_deleted(api
         user.create("team", {"k5": value})
 
 
-def test_each_api_refuses_a_fast_client_with_its_own_error_and_still_renews_its_sessions():
+def test_each_api_refuses_a_fast_client_with_its_own_error_and_still_renews_its_sessions_and_releases_its_locks():
     def refusals(attempt):
         return [each for each in (attempt() for _ in range(100)) if each]
 
@@ -69,7 +69,8 @@ def test_each_api_refuses_a_fast_client_with_its_own_error_and_still_renews_its_
         session = consul.client.put("session/create", {"TTL": "60s"})["ID"]
 
         assert {(each.code, each.message) for each in refusals(lambda: failure(lambda: etcd.read("a"), GatewayError))} == {
-            (8, "etcdserver: too many requests")}
+            (8, "etcdserver: too many requests")
+        }
         assert THROTTLED in tree.each("exists", [("/", False)] * 100)
         assert set(refusals(lambda: consul.client.ask("GET", "kv/a")[0] == 429)) == {True}
         assert {each.status for each in refusals(lambda: failure(lambda: cell.open("acl"), Refused))} == {429}
@@ -78,6 +79,8 @@ def test_each_api_refuses_a_fast_client_with_its_own_error_and_still_renews_its_
             tree.each("exists", [("/", False)] * 20)
             assert etcd.gateway.call("/v3/lease/keepalive", {"ID": lease})["result"]["TTL"] == "60"
             tree.session.ask("ping")
+            etcd.gateway.delete(f"lock/{int(lease):016x}")
+            assert tree.each("delete", [("/lock-0000000001", -1)]) == ["NONODE"]
             consul.client.put(f"session/renew/{session}")
             post(cell.session.address, "KeepAlive", {"caller": cell.session.caller, "number": number + 1})
         assert all(metric(member, f'synod_rate_limited_requests_total{{api="{api}"}}') > 0 for api in APIS)
@@ -95,8 +98,18 @@ def test_a_limit_for_one_principal_leaves_the_others_alone():
 
 
 def test_a_full_zookeeper_cluster_takes_new_sessions_and_clears_its_alarm_by_itself():
-    cluster = Cluster("synod", 3, ["--quota-backend-bytes=20000000", "--zookeeper-4lw-whitelist=*", "--listen-consul=",
-                                   "--listen-consul-dns=", "--listen-chubby=", "--auto-disarm-nospace"])
+    cluster = Cluster(
+        "synod",
+        3,
+        [
+            "--quota-backend-bytes=20000000",
+            "--zookeeper-4lw-whitelist=*",
+            "--listen-consul=",
+            "--listen-consul-dns=",
+            "--listen-chubby=",
+            "--auto-disarm-nospace",
+        ],
+    )
     for member in cluster.members:
         member.ports = {"zookeeper": free_port()}
         member.flags = [f"--listen-zookeeper=127.0.0.1:{member.ports['zookeeper']}"]
@@ -118,19 +131,25 @@ def test_a_full_zookeeper_cluster_takes_new_sessions_and_clears_its_alarm_by_its
             tree.create("/more")
 
 
-@pytest.mark.parametrize(("flag", "message"), [
-    ("--prefix-quota-bytes=/a=1", "expected API:PREFIX=BYTES"),
-    ("--prefix-quota-bytes=etcd:/a=1G", "with a whole number"),
-    ("--prefix-quota-bytes=redis:/a=1", "the API must be"),
-    ("--prefix-quota-bytes=consul:/a=1", "does not start with a slash"),
-    ("--prefix-quota-bytes=chubby:/a=1", "starts with /ls/local/"),
-    ("--prefix-quota-bytes=etcd:a=1,etcd:a=2", "listed twice"),
-    ("--client-rate-limits=address:example.org=5", "expected an IP address"),
-    ("--client-rate-limits=user:ann=5", "expected address:CIDR or principal:NAME"),
-    ("--history-max-bytes=2000000000", "at most half"),
-    ("--archive-interval=1s", "no effect without --backup-to"),
-    ("--audit-log=missing/audit", "cannot open the audit log"),
-])
+@pytest.mark.parametrize(
+    ("flag", "message"),
+    [
+        ("--prefix-quota-bytes=/a=1", "expected API:PREFIX=BYTES"),
+        ("--prefix-quota-bytes=etcd:/a=1G", "with a whole number"),
+        ("--prefix-quota-bytes=redis:/a=1", "the API must be"),
+        ("--prefix-quota-bytes=consul:/a=1", "does not start with a slash"),
+        ("--prefix-quota-bytes=chubby:/a=1", "starts with /ls/local/"),
+        ("--prefix-quota-bytes=etcd:a=1,etcd:a=2", "listed twice"),
+        ("--client-rate-limits=address:example.org=5", "expected an IP address"),
+        ("--client-rate-limits=user:ann=5", "expected address:CIDR or principal:NAME"),
+        ("--prefix-quota-bytes=etcd:/a/*=1", "leave out the *"),
+        ("--client-rate-limits=principal:*bob=5", "only stand at the end"),
+        ("--client-rate-limits=principal:*=5,principal:root=0", "an earlier item matches first"),
+        ("--history-max-bytes=2000000000", "at most half"),
+        ("--archive-interval=1s", "no effect without --backup-to"),
+        ("--audit-log=missing/audit", "cannot open the audit log"),
+    ],
+)
 def test_a_limit_that_cannot_take_effect_stops_the_start(flag, message, tmp_path):
     done = subprocess.run([places.synod(), "serve", flag], cwd=tmp_path, env={}, capture_output=True, text=True, timeout=60)
     assert done.returncode == 1 and message in done.stderr

@@ -122,7 +122,7 @@ def storage(flags: Flags) -> list[Limit]:
             "Audit log lines for refusals, for failed logins and for ACL changes, each per second",
             count(constant("Dialects/Endpoints/Administration/AuditLog.swift", "entriesPerSecond")),
         ),
-        Limit("Keys and values of one undo", size(constant(COORDINATION + "Undo/UndoPlan.swift", "maxBytes"))),
+        Limit("Keys and values of one undo", size(constant(COORDINATION + "Journal/UndoPlan.swift", "maxBytes"))),
         Limit(
             "Principal that the change history records",
             size(constant(COORDINATION + "Journal/ChangeOrigin.swift", "maxPrincipalBytes")),

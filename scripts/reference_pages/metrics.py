@@ -95,6 +95,7 @@ def scrape(authority: Authority) -> dict[str, Metrics]:
         zookeeper, consul = free_port(), free_port()
         member.flags += [f"--zookeeper-metrics-address=127.0.0.1:{zookeeper}", f"--listen-consul=127.0.0.1:{consul}"]
         member.flags += [f"--listen-{name}=127.0.0.1:{free_port()}" for name in ("zookeeper", "consul-dns", "chubby")]
+        member.flags += ["--prefix-quota-bytes=etcd:/tenant/=1000000"]
         ports += [("etcd", member.client_port), ("zookeeper", zookeeper), ("consul", consul)]
     with cluster:
         deadline = time.monotonic() + WAIT_SECONDS

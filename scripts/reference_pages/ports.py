@@ -66,6 +66,12 @@ SERVER = [
         "HTTP",
         "An administrator of a secured API. TLS: `--admin-cert-file` and `--admin-key-file`. mTLS: `--admin-ca-file`",
     ),
+    Listener(
+        "listen-console",
+        "Web console",
+        "HTTP",
+        "A login to a secured API. TLS: `--console-cert-file` and `--console-key-file`. mTLS: `--console-ca-file`",
+    ),
 ]
 # The server knows this flag of etcd only in order to refuse it.
 REFUSED = "listen-client-http-urls"

@@ -73,6 +73,11 @@ extension AdminInvocation {
             return failures.isEmpty ? 0 : 1
         }
         try confirm("Write these changes?")
+        let wayBack: String =
+            "To take this undo back, run it again with --to=\(preview["previewed"].cell)"
+            + (isSet("deleted-only") ? " and without --deleted-only." : ".")
+        // It comes first, because the command may be interrupted.
+        if !wantsJSON { writeAll(wayBack + "\n", to: 1) }
         let results: [AdminJSON] = try pending.map { (planned: AdminJSON) in
             let api: String = planned["api"].cell
             progress("undoing the changes in \(api)")
@@ -92,9 +97,7 @@ extension AdminInvocation {
         let untouched: [AdminJSON] = preview["apis"].list.filter { $0["changes"].list.isEmpty }
         show([
             "revision": preview["revision"], "previewed": preview["previewed"], "apis": results + untouched,
-        ]) {
-            print("To take this undo back, run it again with --to=\(preview["previewed"].cell).")
-        }
+        ]) {}
         return failures.isEmpty ? 0 : 1
     }
 
@@ -114,7 +117,10 @@ extension AdminInvocation {
             printSkipped(api)
             for warning in api["warnings"].list { say("  warning: \(warning.cell)") }
         }
-        if isEmpty { say("nothing to undo") }
+        let isBlocked: Bool = preview["apis"].list.contains {
+            $0["error"].text != nil || $0["skip"].integer ?? 0 > 0
+        }
+        if isEmpty { say(isBlocked ? "nothing can be undone" : "nothing to undo") }
     }
 
     private static func printSkipped(_ api: AdminJSON) {
@@ -128,7 +134,9 @@ extension AdminInvocation {
 
     func top() throws -> Int32 {
         _ = try client.send(.GET, "status")
-        let period: Int64 = min(flags["seconds"].flatMap { Int64($0) } ?? 5, 300)
+        guard let period: Int64 = Int64(flags["seconds"] ?? "5"), (1...300).contains(period) else {
+            throw UsageError(message: "--seconds must be a number from 1 to 300")
+        }
         if !wantsJSON { progress("counting requests for \(period) s") }
         let response: AdminJSON = try client.send(
             .GET, "top", ["seconds": flags["seconds"], "limit": flags["limit"]], patienceSeconds: period + 30)

@@ -7,6 +7,7 @@ package final class BackupState: Sendable {
         var lastSuccess: Int = 0
         var failures: Int = 0
         var lastFailure: String?
+        var archiveStart: Int = 0
         var lastArchiveSuccess: Int = 0
         var archiveFailures: Int = 0
         var lastArchiveFailure: String?
@@ -20,6 +21,11 @@ package final class BackupState: Sendable {
     package init(intervalSeconds: Int = 0, archiveIntervalSeconds: Int = 0) {
         (self.intervalSeconds, self.archiveIntervalSeconds) = (intervalSeconds, archiveIntervalSeconds)
     }
+
+    /// 0 until the member begins to archive.
+    package var archiveStartUnixSeconds: Int { outcomes.withLock { $0.archiveStart } }
+
+    package func onArchiveStart(at unixSeconds: Int) { outcomes.withLock { $0.archiveStart = unixSeconds } }
 
     /// The archive has every command that the member applied before that time.
     package func onArchiveSuccess(at unixSeconds: Int) {

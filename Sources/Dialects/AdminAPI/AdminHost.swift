@@ -4,6 +4,8 @@ import Coordination
 /// What the admin API needs from the server process beside its `CoordinationService`. Called on any thread.
 package protocol AdminHost: Sendable {
     var configuration: MemberConfiguration { get }
+    /// The names of the client APIs that have a listener on this member.
+    var servedAPIs: [String] { get }
     /// Sends a request to `AdminServer.serveRelayed` on another member, and returns the response.
     func relay(_ request: [UInt8], to member: UInt64, timeoutSeconds: Int64) async throws -> [UInt8]
     /// The release that another member reported when it last connected.
@@ -32,10 +34,14 @@ package struct MemberConfiguration: Sendable {
     package var backupFailure: String?
     /// Why the latest attempt to archive changes failed; nil if it succeeded.
     package var archiveFailure: String?
+    /// When the member began to archive changes; 0 before that.
+    package var archiveStartUnixSeconds: Int = 0
     /// Whether the scheduled backups are saved inside the data directory.
     package var backsUpIntoDataDirectory: Bool = false
-    package var recordsHistory: Bool = true
+    package var historyBytes: Int = .max
     package var unixSeconds: Int = 0
 
     package init() {}
+
+    var recordsHistory: Bool { historyBytes > 0 }
 }

@@ -41,6 +41,8 @@ package final class AdminServer: Sendable {
     }
 
     var traffic: ClientTraffic { authorizer.traffic }
+    var audit: AuditLog { authorizer.audit }
+    var isAnyAPISecured: Bool { authorizer.isAnyAPISecured(service) }
 
     /// Adds the handlers to an accepted connection. Call it on the connection's event loop.
     package func configure(_ channel: any Channel, of listener: Listener) throws {
@@ -120,38 +122,58 @@ package final class AdminServer: Sendable {
         guard let bytes: [UInt8] = try? Base64.decode(encoded),
             let colon: Int = bytes.firstIndex(of: UInt8(ascii: ":"))
         else { throw AdminFailure.invalid("the Authorization header does not hold NAME:PASSWORD in base64") }
-        let pending: Int = pendingLogins.add(1, ordering: .relaxed).newValue
-        defer { pendingLogins.subtract(1, ordering: .relaxed) }
-        guard pending <= Self.maxPendingLogins else {
-            throw AdminFailure(status: 429, "too many logins are in progress; try again")
-        }
-        return try await run(in: logins) { [authorizer, service] in
+        return try await checkPassword { [authorizer, service] in
             authorizer.authorize(
                 operation, name: String(decoding: bytes[..<colon], as: UTF8.self),
                 password: String(decoding: bytes[(colon + 1)...], as: UTF8.self), from: origin, service)
         }
     }
 
+    func checkPassword<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value
+    {
+        let pending: Int = pendingLogins.add(1, ordering: .relaxed).newValue
+        defer { pendingLogins.subtract(1, ordering: .relaxed) }
+        guard pending <= Self.maxPendingLogins else {
+            throw AdminFailure(status: 429, "too many logins are in progress; try again")
+        }
+        return try await run(in: logins, body)
+    }
+
     // MARK: The service
 
     @discardableResult
     func call(_ request: ServiceRequest) async throws -> ServiceAnswer {
-        let (answers, continuation) = AsyncStream.makeStream(of: Result<ServiceAnswer, ServiceError>.self)
+        try await call(all: [request])[0].get()
+    }
+
+    /// Submits the requests together, and returns their results in the same order.
+    func call(all requests: [ServiceRequest]) async -> [Result<ServiceAnswer, ServiceError>] {
+        guard !requests.isEmpty else { return [] }
+        let (answers, continuation) = AsyncStream.makeStream(
+            of: (Int, Result<ServiceAnswer, ServiceError>).self)
         let port: any ServicePort = service.openPort { (deliveries: [ServiceDelivery]) in
-            for case .answer(_, let result) in deliveries { continuation.yield(result) }
+            for case .answer(let token, let result) in deliveries {
+                continuation.yield((Int(token) - 1, result))
+            }
         }
         defer { port.close() }
-        port.submit(request, token: 1)
+        for (index, request) in requests.enumerated() { port.submit(request, token: UInt64(index + 1)) }
         port.flush()
-        for await answer in answers { return try answer.get() }
-        throw ServiceError.stopped
+        // A task of its own, so that a cancelled caller still learns whether its writes have taken effect.
+        return await Task {
+            var results: [Result<ServiceAnswer, ServiceError>] = requests.map { _ in .failure(.stopped) }
+            for await (index, result) in answers.prefix(requests.count) { results[index] = result }
+            return results
+        }.value
     }
 
     /// Runs a long read of this member's store on a thread of its own.
-    func scan<Value: Sendable>(_ body: @escaping @Sendable (any OrderedReader) throws -> Value) async throws
+    func scan<Value: Sendable>(
+        in pool: ReadPool? = nil, _ body: @escaping @Sendable (any OrderedReader) throws -> Value
+    ) async throws
         -> Value
     {
-        try await run(in: scans) { [service] in
+        try await run(in: pool ?? scans) { [service] in
             do {
                 let view: any OrderedView = try service.openView()
                 defer { view.close() }

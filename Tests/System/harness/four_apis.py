@@ -13,7 +13,7 @@ APIS = ("etcd", "zookeeper", "consul", "chubby")
 
 
 def pieces(items, size):
-    return [items[start:start + size] for start in range(0, len(items), size)]
+    return [items[start : start + size] for start in range(0, len(items), size)]
 
 
 class Etcd:
@@ -24,8 +24,15 @@ class Etcd:
 
     def create(self, directory, values):
         for some in pieces(list(values.items()), 128):
-            self.gateway.call("/v3/kv/txn", {"success": [
-                {"request_put": {"key": encode(f"/{directory}/{name}"), "value": encode(value)}} for name, value in some]})
+            self.gateway.call(
+                "/v3/kv/txn",
+                {
+                    "success": [
+                        {"request_put": {"key": encode(f"/{directory}/{name}"), "value": encode(value)}}
+                        for name, value in some
+                    ]
+                },
+            )
 
     def put(self, directory, name, value):
         self.gateway.put(f"/{directory}/{name}", value)
@@ -50,7 +57,10 @@ class Consul:
 
     def create(self, directory, values):
         for some in pieces(list(values.items()), 64):
-            self.client.put("txn", [{"KV": {"Verb": "set", "Key": f"{directory}/{name}", "Value": encode(value)}} for name, value in some])
+            self.client.put(
+                "txn",
+                [{"KV": {"Verb": "set", "Key": f"{directory}/{name}", "Value": encode(value)}} for name, value in some],
+            )
 
     def put(self, directory, name, value):
         self.client.put(f"kv/{directory}/{name}", value)
@@ -80,8 +90,11 @@ class ZooKeeper:
         return results
 
     def create(self, directory, values):
-        results = self.each("create", [(f"/{directory}", b"", ANYONE, 0)] + [
-            (f"/{directory}/{name}", value.encode(), ANYONE, 0) for name, value in values.items()])
+        results = self.each(
+            "create",
+            [(f"/{directory}", b"", ANYONE, 0)]
+            + [(f"/{directory}/{name}", value.encode(), ANYONE, 0) for name, value in values.items()],
+        )
         assert all(isinstance(each, dict) or each == "NODEEXISTS" for each in results), results[:3]
 
     def put(self, directory, name, value):
@@ -97,8 +110,12 @@ class ZooKeeper:
 
     def read(self, directory):
         names = self.names(directory)
-        return {name: each["data"].decode() for name, each in zip(
-            names, self.each("getData", [(f"/{directory}/{name}", False) for name in names]), strict=True)}
+        return {
+            name: each["data"].decode()
+            for name, each in zip(
+                names, self.each("getData", [(f"/{directory}/{name}", False) for name in names]), strict=True
+            )
+        }
 
 
 class Chubby:
@@ -142,8 +159,10 @@ class Chubby:
             self.use(path, "Delete")
 
     def read(self, directory):
-        return {name: base64.b64decode(self.use(f"{directory}/{name}", "GetContentsAndStat").get("contents", "")).decode()
-                for name in self.names(directory)}
+        return {
+            name: base64.b64decode(self.use(f"{directory}/{name}", "GetContentsAndStat").get("contents", "")).decode()
+            for name in self.names(directory)
+        }
 
 
 def client(api, member, token=""):

@@ -167,6 +167,8 @@ WAITING = Group(
         Entry("store-comparison", "System/test_store_comparison.py", "storage cluster"),
         Entry("lost-routes", "System/lost_routes.py", "cluster"),
         Entry("costly-requests", "System/test_costly_requests.py", "limits"),
+        Entry("console", "System/test_console.py", "operations"),
+        Entry("console-access", "System/test_console_access.py", "operations"),
         Entry("history", "System/test_history.py", "operations cluster"),
         Entry("point-in-time", "System/test_point_in_time.py", "operations storage"),
         Entry("tenant-limits", "System/test_tenant_limits.py", "operations"),

@@ -34,7 +34,8 @@ public struct CheckpointWriter {
         self.reader = reader
         self.isBare = isBare
         includesLineage = receiver != nil
-        includesJournal = receiver?.understands(version: FullStoreSession.currentVersion, of: .ledger) == true
+        includesJournal =
+            receiver?.understands(version: QuotaExemptCommand.currentVersion, of: .ledger) == true
         self.pieceBytes = pieceBytes
         tables = StoreTable.allCases.filter { !isBare || $0 != .family }[...]
     }

@@ -78,7 +78,7 @@ package enum CellOutcome: SpaceOutcome, Hashable {
             refusal == .noSpace
                 ? CellRefusal(
                     .overLimit,
-                    "the cluster's store is full, or the Chubby API has reached its storage quota (--api-quota-bytes)"
+                    "the cluster's store is full, or the write exceeds a storage quota (--api-quota-bytes, --prefix-quota-bytes)"
                 )
                 : CellRefusal(.unavailable, "the cluster refuses commands: \(refusal)"))
     }

@@ -18,4 +18,9 @@ extension CatalogReader {
             return true
         }
     }
+
+    /// Calls `body` for each key that is not before `start`, in order, until it returns false.
+    package func visitKeys(atOrAfter start: [UInt8], _ body: (_ key: [UInt8]) throws -> Bool) throws {
+        try CatalogTable.keys.visit(atOrAfter: start, in: reader) { key, _ in try body([UInt8](key)) }
+    }
 }

@@ -23,12 +23,14 @@ package struct JournalReader {
         return coverage
     }
 
-    /// Calls `body` for each change, newest first, until it returns false.
-    package func visitNewestFirst(_ body: (JournalEntry) throws -> Bool) throws {
+    /// Calls `body` for each change below the revision, newest first, until it returns false.
+    package func visitNewestFirst(before revision: Int64 = .max, _ body: (JournalEntry) throws -> Bool) throws
+    {
         var entries: [JournalEntry] = []
         _ = try walkBack { (row: JournalRow) in
+            guard row.after < revision else { return true }
             entries.removeAll(keepingCapacity: true)
-            try row.visit { entries.append($0) }
+            try row.visit { if $0.revision < revision { entries.append($0) } }
             return try entries.reversed().allSatisfy(body)
         }
     }

@@ -79,6 +79,7 @@ package struct JournalEntry {
     let previous: Previous
     let encodedOrigin: UnsafeRawBufferPointer
 
+    package var isCreation: Bool { if case .absent = previous { true } else { false } }
     package var origin: ChangeOrigin { ChangeOrigin(decoding: encodedOrigin) }
     package var unixMilliseconds: Int64 { ChangeOrigin.time(of: encodedOrigin) }
 }

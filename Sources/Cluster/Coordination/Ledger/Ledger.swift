@@ -74,8 +74,9 @@ public struct Ledger: Sendable {
         let outcome: any SpaceOutcome
         if LedgerCommand.isEncoded(in: payload, version: version, of: space) {
             outcome = try apply(try LedgerCommand(decoding: payload, version: version), in: &turn)
-        } else if space == .ledger, version == FullStoreSession.currentVersion {
-            outcome = try open(try FullStoreSession(decoding: payload, version: version), in: &turn)
+        } else if space == .ledger, version == QuotaExemptCommand.currentVersion {
+            outcome = try applyIgnoringQuota(
+                try QuotaExemptCommand(decoding: payload, version: version), in: &turn)
         } else if space == .ledger {
             outcome = try applyYounger(payload, version: version, in: &turn)
         } else {
@@ -178,14 +179,16 @@ public struct Ledger: Sendable {
         return .done(revision: turn.revision)
     }
 
-    private mutating func open(_ session: FullStoreSession, in turn: inout Turn) throws -> any SpaceOutcome {
-        let (opening, alarms): (Command, [Alarm]) = (session.opening, turn.state.alarms)
-        let index: Int = try index(of: opening.space, opening.version)
+    private mutating func applyIgnoringQuota(_ exempt: QuotaExemptCommand, in turn: inout Turn) throws
+        -> any SpaceOutcome
+    {
+        let (inner, alarms): (Command, [Alarm]) = (exempt.inner, turn.state.alarms)
+        let index: Int = try index(of: inner.space, inner.version)
         turn.state.alarms.removeAll { $0.kind == .noSpace }
         defer { turn.state.alarms = alarms }
-        applied[index] = max(applied[index], opening.version)
-        return try opening.payload.withUnsafeBytes {
-            try spaces[index].execute($0, version: opening.version, in: &turn)
+        applied[index] = max(applied[index], inner.version)
+        return try inner.payload.withUnsafeBytes {
+            try spaces[index].execute($0, version: inner.version, in: &turn)
         }
     }
 

@@ -9,7 +9,7 @@ import Synchronization
 package final class AdminRelay: Sendable {
     package typealias Handler = @Sendable (_ request: [UInt8]) async -> [UInt8]
 
-    static let requestBytesLimit: Int = 64 << 10
+    static let requestBytesLimit: Int = 512 << 10
     static let responseBytesLimit: Int = 32 << 20
 
     private let handler: Mutex<Handler?> = Mutex(nil)

@@ -10,8 +10,18 @@ extension AgentKeys {
     }
 
     private static let webUI: [AgentKey] = feature(
-        "there is no web UI",
-        [(.bool, ["ui"]), (.text, ["ui_content_path", "ui_dir"]), (.block, ["ui_config"])])
+        "the web console is at /ui/ and has no such setting",
+        [
+            (
+                .text,
+                ["ui_content_path", "ui_dir"]
+                    + AgentKey.inBlock(
+                        "ui_config", "dir", "content_path", "metrics_provider",
+                        "metrics_provider_options_json")
+            ),
+            (.textList, ["ui_config.metrics_provider_files"]),
+            (.block, AgentKey.inBlock("ui_config", "metrics_proxy", "dashboard_url_templates")),
+        ])
 
     private static let mesh: [AgentKey] = feature(
         "there is no service mesh",

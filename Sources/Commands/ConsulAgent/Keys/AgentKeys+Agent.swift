@@ -113,6 +113,11 @@ extension AgentKeys {
             ["log_level"], .choice("trace", "debug", "info", "warn", "err", "error", ignoresCase: true),
             .obeyed,
             "The log level, in any letter case. `trace` is the same as `debug`."),
+        .init(
+            ["ui", "ui_config.enabled"], .bool, .obeyed,
+            onClient: .noEffect(reason: "a client agent relays /ui/ to the servers; enable it there"),
+            "Serves the web console below `/ui/`. `-dev` turns it on, and `http_config.block_endpoints` turns it off."
+        ),
         .init(["log_json"], .bool, .obeyed, "Writes the log as JSON."),
         .init(
             ["log_file"], .text, .obeyed,

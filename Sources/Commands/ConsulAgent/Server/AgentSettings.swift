@@ -37,6 +37,7 @@ package struct AgentSettings {
         let isForTrying = configuration.isTrue("dev")
         try takeDirectory(isForTrying, surroundings)
         try takeClients()
+        takeUI()
         try takeAccess()
         try takeMembers(surroundings)
         try takeLimits()
@@ -62,6 +63,19 @@ package struct AgentSettings {
         flags["log-outputs"] = configuration.logFile.map { "stderr,\($0)" }
         if configuration.isTrue("log_json") { flags["log-format"] = "json" }
         flags["log-level"] = configuration.logLevel
+    }
+
+    private mutating func takeUI() {
+        guard
+            configuration.text("ui_config.enabled") ?? configuration.text("ui") ?? configuration.text("dev")
+                == "true"
+        else { return }
+        // The console does not use Consul's routes, so it would show what they block.
+        guard configuration.texts("http_config.block_endpoints").isEmpty else {
+            return notices.append(
+                "the web console is not served at /ui/, because http_config.block_endpoints is set")
+        }
+        flags["consul-ui"] = "true"
     }
 
     private mutating func takeClients() throws(UsageError) {

@@ -54,11 +54,15 @@ final class AdminListeners: Sendable {
             servesData: false)
     }
 
-    func open(_ host: ServerAdminHost, on loops: any EventLoopGroup, notice: (String) -> Void) async throws {
+    func open(
+        _ host: ServerAdminHost, with console: ConsoleListener, on loops: any EventLoopGroup,
+        notice: (String) -> Void
+    ) async throws {
         let server: AdminServer = AdminServer(service: host.server, host: host, authorizer: authorizer)
         admin.open(server)
         host.server.adminRelay.serve { await server.serveRelayed($0) }
         try await network?.accept()
+        try await console.open(server, isSecured: authorizer.isAnyAPISecured(host.server), on: loops)
         guard let socket: Int32 = AdminSocket(directory: host.server.options.dataDirectory)?.bind() else {
             return notice(
                 "cannot open the local socket of the admin API: \(String(cString: strerror(errno))); synod admin needs "

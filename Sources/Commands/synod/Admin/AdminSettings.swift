@@ -43,18 +43,25 @@ struct AdminSettings: Sendable {
         if addresses.isEmpty, let flag: ServerFlag = adminFlags.first(where: { !values[$0.name].isEmpty }) {
             throw UsageError(message: "--\(flag.name) has no effect without an address in --listen-admin")
         }
-        let caFile: String = values["admin-ca-file"]
-        guard let identity = try EncryptionFlags.identity("admin-cert-file", "admin-key-file", values) else {
+        encryption = try Self.encryption(of: "admin", values)
+    }
+
+    /// Reads `--NAME-cert-file`, `--NAME-key-file` and `--NAME-ca-file`.
+    static func encryption(of name: String, _ values: FlagValues) throws(UsageError) -> TLSSettings? {
+        let caFile: String = values["\(name)-ca-file"]
+        guard let identity = try EncryptionFlags.identity("\(name)-cert-file", "\(name)-key-file", values)
+        else {
             guard caFile.isEmpty else {
-                throw UsageError(message: "--admin-ca-file needs --admin-cert-file and --admin-key-file")
+                throw UsageError(
+                    message: "--\(name)-ca-file needs --\(name)-cert-file and --\(name)-key-file")
             }
-            return
+            return nil
         }
         var settings: TLSSettings = TLSSettings(
             identity: identity, authorities: caFile.isEmpty ? nil : .init(path: caFile))
         settings.clientCertificates = caFile.isEmpty ? .none : .need
         settings.protocols = ["http/1.1"]
         try EncryptionFlags.applyVersionsAndCipherSuites(values, to: &settings)
-        encryption = settings
+        return settings
     }
 }

@@ -32,13 +32,16 @@ struct ServerAdminHost: AdminHost {
         }
         configuration.backupFailure = backups.failure
         configuration.archiveFailure = backups.archiveFailure
+        configuration.archiveStartUnixSeconds = backups.archiveStartUnixSeconds
         configuration.backsUpIntoDataDirectory =
             backupDirectory.map { (Self.absolute($0) + "/").hasPrefix(configuration.dataDirectory + "/") }
             ?? false
-        configuration.recordsHistory = options.historyRetention != .off
+        configuration.historyBytes = options.historyRetention?.bytes ?? 0
         configuration.unixSeconds = time(nil)
         return configuration
     }
+
+    var servedAPIs: [String] { doors.summaries(of: server).map(\.name) }
 
     private static func absolute(_ path: String) -> String {
         guard let resolved: UnsafeMutablePointer<CChar> = realpath(path, nil) else { return path }

@@ -40,14 +40,20 @@ final class BackupScheduler: Sendable {
                 isBackupWanted.store(true, ordering: .relaxed)
             }
             archiver.withLock { $0 = started }
+            state.onArchiveStart(at: time(nil))
             started.start()
         }
         Task {
             var wait: Int = await attempt(secondsUntilDue)
             while true {
-                for _ in 0..<wait {
+                for second in 0..<wait {
                     try await Task.sleep(for: .seconds(1))
                     if isBackupWanted.exchange(false, ordering: .relaxed) { break }
+                    if (second + 1).isMultiple(of: checkSeconds),
+                        (try? await thread.runIfActive(hasLostItsBackups)) == true
+                    {
+                        break
+                    }
                 }
                 guard !isStopped.load(ordering: .relaxed) else { return }
                 wait = await attempt(takeBackup)
@@ -59,7 +65,7 @@ final class BackupScheduler: Sendable {
     func stop() { isStopped.store(true, ordering: .relaxed) }
 
     /// Archives the last changes. Call it when the member has stopped.
-    func finishArchive() { archiver.withLock { $0.take() }?.stop() }
+    func finishArchive() async { await archiver.withLock { $0.take() }?.stop() }
 
     /// Runs a step, and returns the seconds until the next backup.
     private func attempt(_ step: @escaping @Sendable () throws -> Int) async -> Int {
@@ -75,6 +81,19 @@ final class BackupScheduler: Sendable {
                     + "\(reason, as: "error"); trying again in \(retry) s")
             return retry
         }
+    }
+
+    /// How often the destination is listed between backups.
+    private var checkSeconds: Int { schedule.directory == nil ? 60 : 5 }
+
+    /// Somebody has emptied the destination, or mounted another volume there.
+    @Sendable private func hasLostItsBackups() throws -> Bool {
+        guard state.failure == nil, try series.entries().isEmpty else { return false }
+        log(
+            .warning,
+            "\(schedule.destination.description, as: "destination") no longer has a backup of this member; taking one now"
+        )
+        return true
     }
 
     @Sendable private func secondsUntilDue() throws -> Int {

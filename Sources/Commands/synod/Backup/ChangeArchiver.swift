@@ -1,5 +1,4 @@
 import CommandSupport
-import Glibc
 import NIOPosix
 import Runtime
 import ScheduledBackups
@@ -59,10 +58,12 @@ final class ChangeArchiver: Sendable {
     }
 
     /// Stores what is left, unless the destination takes too long. Call it when the member applies no more commands.
-    func stop() {
+    func stop() async {
         isStopping.store(true, ordering: .relaxed)
         let deadline: ContinuousClock.Instant = .now + Self.stopPatience
-        while isRunning.load(ordering: .relaxed), .now < deadline { usleep(10_000) }
+        while isRunning.load(ordering: .relaxed), .now < deadline {
+            try? await Task.sleep(for: .milliseconds(10))
+        }
     }
 
     @Sendable private func attempt() -> Bool {

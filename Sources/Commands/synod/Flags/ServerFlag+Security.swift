@@ -4,7 +4,8 @@ extension ServerFlag {
     /// A flag whose name contains one of these words controls who can connect or what a client may do.
     /// Matching words covers a new flag without a further list to maintain.
     private static let securityWords: Set<Substring> = [
-        "acl", "admin", "administrator", "apis", "auth", "ca", "cert", "cipher", "connections", "key",
+        "acl", "admin", "administrator", "apis", "auth", "ca", "cert", "cipher", "connections", "console",
+        "key",
         "listen",
         "login", "mirror", "password", "reconfig", "schemes", "script", "super", "tls", "trust",
         "unification",

@@ -14,6 +14,7 @@ let later = "not supported yet"
 let serverFlags: [ServerFlag] =
     [
         memberFlags, [apisFlag], clusterFlags, securityFlags, allFrontends.flatMap { $0.flags },
-        adminFlags, historyFlags, backupScheduleFlags, tenantFlags, observationFlags, limitFlags,
+        adminFlags, consoleFlags, historyFlags, backupScheduleFlags, tenantFlags, observationFlags,
+        limitFlags,
         featureFlags,
     ].flatMap { $0 }

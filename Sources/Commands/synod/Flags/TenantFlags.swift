@@ -27,16 +27,21 @@ enum TenantLimits {
     private static let maxItems: Int = 256
 
     static func prefixQuotas(_ values: FlagValues) throws(UsageError) -> [PrefixQuota] {
-        let accounts: [SpaceID] = StorageUsage.accounts(of: Ledger.families)
         var quotas: [PrefixQuota] = []
         for (kind, name, bytes) in try items("prefix-quota-bytes", form: "API:PREFIX=BYTES", values) {
             func wrong(_ reason: String) -> UsageError {
                 UsageError(message: "--prefix-quota-bytes: \(kind):\(name): \(reason)")
             }
-            guard let space: SpaceID = accounts.first(where: { StorageUsage.apiName(of: $0) == kind }) else {
+            guard
+                let family: any PrefixQuotaSpace.Type = Ledger.families.compactMap({
+                    $0 as? any PrefixQuotaSpace.Type
+                }).first(where: { $0.apiName == kind })
+            else {
                 throw wrong("the API must be etcd, zookeeper, consul or chubby")
             }
             guard bytes > 0 else { throw wrong("the quota must be at least 1 byte") }
+            guard !name.hasSuffix("*") else { throw wrong("a prefix is plain text; leave out the *") }
+            let space: SpaceID = family.id
             var prefix: Substring = name[...]
             if space == .cell {
                 guard
@@ -54,7 +59,7 @@ enum TenantLimits {
                 throw wrong("a Consul key does not start with a slash")
             }
             quotas.append(
-                PrefixQuota(space: space, prefix: Array(prefix.utf8), bytes: bytes, label: "\(kind):\(name)"))
+                PrefixQuota(of: family, prefix: Array(prefix.utf8), bytes: bytes, label: "\(kind):\(name)"))
         }
         return quotas
     }
@@ -81,6 +86,10 @@ enum TenantLimits {
                     name.hasSuffix("*")
                     ? .principals(startingWith: String(name.dropLast())) : .principal(name)
             default: throw wrong("expected address:CIDR or principal:NAME")
+            }
+            guard !name.dropLast().contains("*") else { throw wrong("a * can only stand at the end") }
+            guard !limits.contains(where: { $0.subject.covers(subject) }) else {
+                throw wrong("an earlier item matches first; put this one before it")
             }
             limits.append(RateLimit(subject, perSecond: UInt64(rate)))
         }

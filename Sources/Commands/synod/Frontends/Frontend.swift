@@ -34,6 +34,12 @@ protocol Frontend: Sendable {
     /// Recognizes the API's administrators. Nil if nothing can secure the API with these settings.
     var administrators: (any AdministratorCheck)? { get }
 
+    /// Checks the API's credentials for the web console. Nil if the API has no passwords or tokens.
+    var accounts: (any AccountProvider)? { get }
+
+    /// Receives the web console before `listen`, for an API that serves it on its own port.
+    mutating func offer(_ console: any WebApplication)
+
     /// Receives the rule for cluster-wide operations and the audit log, before `listen`.
     mutating func use(_ authorizer: ClusterAuthorizer)
 
@@ -60,6 +66,8 @@ protocol Frontend: Sendable {
 extension Frontend {
     static var api: APIFlags? { nil }
     var administrators: (any AdministratorCheck)? { nil }
+    var accounts: (any AccountProvider)? { nil }
+    mutating func offer(_ console: any WebApplication) {}
     mutating func use(_ authorizer: ClusterAuthorizer) {}
     mutating func logEvents(to info: @escaping @Sendable (String) -> Void) {}
     var reloadConfiguration: (@Sendable () -> Void)? { nil }

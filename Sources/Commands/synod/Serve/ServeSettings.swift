@@ -24,6 +24,7 @@ struct ServeSettings: Sendable {
     var logForm: LogForm
     var resourceLimits: ResourceLimits.Settings = ResourceLimits.Settings()
     var admin: AdminSettings = AdminSettings()
+    var console: ConsoleSettings = ConsoleSettings()
     var backups: BackupSchedule?
     var history: HistorySettings = HistorySettings()
     var rateLimits: [RateLimit] = []
@@ -82,6 +83,7 @@ struct ServeSettings: Sendable {
         try takeLimits(values)
         resourceLimits = try ResourceLimits.Settings(flags: { values[$0] })
         admin = try AdminSettings(values)
+        console = try ConsoleSettings(values, personality: personality)
         backups = try BackupSchedule(values)
         history = try HistorySettings(values, quotaBytes: server.limits.quotaBytes)
         server.historyRetention = history.retention

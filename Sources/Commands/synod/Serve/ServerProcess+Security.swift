@@ -16,10 +16,11 @@ extension ServerProcess {
             traffic: ClientTraffic(recordsOrigins: settings.history.isRecording, limits: settings.rateLimits))
     }
 
-    func frontends(securedBy authorizer: ClusterAuthorizer) -> [any Frontend] {
+    func frontends(securedBy authorizer: ClusterAuthorizer, console: any WebApplication) -> [any Frontend] {
         settings.frontends.map { frontend in
             var frontend = frontend
             frontend.use(authorizer)
+            frontend.offer(console)
             frontend.logEvents(to: { [log] (event: String) in log(.info, LogLine(event)) })
             return frontend
         }

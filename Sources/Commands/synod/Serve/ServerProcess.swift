@@ -101,13 +101,20 @@ struct ServerProcess: Sendable {
         }
         let doors: FrontDoors
         let admin: AdminListeners
+        let console: ConsoleListener
         do {
+            console = try wait { [settings, log] in
+                try await ConsoleListener(settings.console, for: settings.frontends, on: loops) {
+                    log(.warning, LogLine($0))
+                }
+            }
             admin = try wait { [settings, log] in
                 try await AdminListeners(settings.admin, authorizer: authorizer, on: loops) {
                     log(.warning, LogLine($0))
                 }
             }
-            doors = try wait { [frontends = frontends(securedBy: authorizer), log] in
+            doors = try wait {
+                [frontends = frontends(securedBy: authorizer, console: console.console), log] in
                 try await FrontDoors.listen(frontends, on: loops) { log(.warning, LogLine($0)) }
             }
         } catch {
@@ -140,6 +147,7 @@ struct ServerProcess: Sendable {
         }
         let listeners: @Sendable () -> [ListenerSummary] = {
             doors.summaries(of: server) + admin.summaries(of: server)
+                + console.summaries(isSecured: authorizer.isAnyAPISecured(server))
         }
         let host: ServerAdminHost = ServerAdminHost(
             server: server, doors: doors, backups: backups, backupDirectory: settings.backups?.directory
@@ -153,7 +161,7 @@ struct ServerProcess: Sendable {
             do {
                 try wait {
                     if !waitingForCluster {
-                        try await admin.open(host, on: loops) { log(.warning, LogLine($0)) }
+                        try await admin.open(host, with: console, on: loops) { log(.warning, LogLine($0)) }
                     }
                     try await doors.open(waitingForCluster: waitingForCluster, server, on: loops.any())
                 }
@@ -169,7 +177,7 @@ struct ServerProcess: Sendable {
         if signal == nil {
             guard open(waitingForCluster: true) else { return 1 }
             logListeners(listeners())
-            announce(doors.welcomes)
+            announce(doors.welcomes + [console.welcome].compactMap(\.self))
             signal = waitUntilPublished(server, signals, for: nil)
         }
         if signal == nil {
@@ -205,13 +213,14 @@ struct ServerProcess: Sendable {
             }
         }
         try? wait {
+            await console.close()
             await admin.close()
             await doors.close()
         }
         server.adminRelay.serve(nil)
         if signal != failure { auditFile?.stop() }
         server.stop()
-        scheduler?.finishArchive()
+        if let scheduler { try? wait { await scheduler.finishArchive() } }
         try? loops.syncShutdownGracefully()
         if restarts { return restartToRepairStore(startedAt: start, signals) }
         return signal == failure ? 1 : 0

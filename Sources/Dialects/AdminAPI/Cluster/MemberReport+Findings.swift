@@ -128,7 +128,9 @@ extension MemberReport {
         let (interval, last): (Int, Int) = (
             number("archive_interval_seconds"), number("archive_last_success_timestamp_seconds")
         )
-        let isStalled: Bool = interval > 0 && last > 0 && configuration.unixSeconds - last > 3 * interval + 30
+        let since: Int = max(last, configuration.archiveStartUnixSeconds)
+        let isStalled: Bool =
+            interval > 0 && since > 0 && configuration.unixSeconds - since > 3 * interval + 30
         guard
             let reason: String = configuration.archiveFailure
                 ?? (isStalled ? "the destination does not respond" : nil)

@@ -10,6 +10,7 @@ enum MemberRequest: Equatable, Sendable {
     case setLogLevel(String)
     case tally(seconds: Int, limit: Int)
     case undo(UndoRequest)
+    case cellWrites(CellWrites)
 
     var json: AdminJSON {
         switch self {
@@ -20,6 +21,7 @@ enum MemberRequest: Equatable, Sendable {
         case .setLogLevel(let level): ["request": "log-level", "argument": level]
         case .tally(let seconds, let limit): ["request": "tally", "seconds": seconds, "limit": limit]
         case .undo(let request): ["request": "undo", "argument": request.json]
+        case .cellWrites(let writes): ["request": "cell-writes", "argument": writes.json]
         }
     }
 
@@ -41,6 +43,9 @@ enum MemberRequest: Equatable, Sendable {
         case "undo":
             guard let request: UndoRequest = UndoRequest(json["argument"]) else { return nil }
             self = .undo(request)
+        case "cell-writes":
+            guard let writes: CellWrites = CellWrites(json["argument"]) else { return nil }
+            self = .cellWrites(writes)
         default: return nil
         }
     }
@@ -48,7 +53,7 @@ enum MemberRequest: Equatable, Sendable {
     var timeoutSeconds: Int64 {
         switch self {
         case .report, .cellWaits, .setLogLevel: 3
-        case .transferLeadership: 30
+        case .transferLeadership, .cellWrites: 30
         case .tally(let seconds, _): Int64(seconds) + 3
         case .defragment, .undo: 3600
         }
@@ -117,6 +122,7 @@ extension AdminServer {
         case .cellWaits: return try await cellWaitsHere()
         case .tally(let seconds, let limit): return try await tallyHere(seconds: seconds, limit: limit)
         case .undo(let request): return try await undoHere(request)
+        case .cellWrites(let writes): return try await writes.perform(on: host)
         case .defragment:
             let before: Int = service.status.storeBytes
             try await call(.defragment)

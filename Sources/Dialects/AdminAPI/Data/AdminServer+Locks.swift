@@ -21,16 +21,8 @@ extension AdminServer {
         }
         let waits: AdminJSON = fetched
         let found: (locks: [AdminJSON], isTruncated: Bool) = try await scan { (view: any OrderedReader) in
-            var table: LockTable = LockTable(
-                prefixes: Dictionary(
-                    uniqueKeysWithValues: try apis.map { ($0, try $0.canonical(prefix, in: view)) }))
-            for api in apis { try table.read(api, from: view) }
-            for waiter in waits["waiters"].list {
-                let contender: LockTable.Contender = LockTable.Contender(
-                    owner: waiter["owner"].text ?? "", isShared: waiter["shared"].isTrue, isHolder: false)
-                try table.add(contender, to: Array((waiter["name"].text ?? "").utf8), of: .chubby)
-            }
-            return table.json(limit: limit)
+            try LockTable(of: apis, prefix: prefix, chubbyWaiters: waits["waiters"].list, in: view).json(
+                limit: limit)
         }
         return [
             "locks": found.locks, "truncated": found.isTruncated, "chubbyBlockers": waits["blockers"].list,
@@ -57,7 +49,10 @@ extension AdminServer {
                     "waitedMilliseconds": Int($0.waited.nanoseconds / 1_000_000),
                 ]
             }
-            return ["waiters": waiters, "blockers": blockers]
+            let leases: [AdminJSON] = waits.leases.prefix(20_000).map {
+                ["session": "\($0.session)", "seconds": Int($0.left.wholeSeconds)]
+            }
+            return ["waiters": waiters, "blockers": blockers, "leases": leases]
         }
     }
 }

@@ -4,6 +4,19 @@ import Coordination
 extension LockTable {
     private static let slash: UInt8 = UInt8(ascii: "/")
 
+    /// - Parameter chubbyWaiters: as the leader reports them.
+    init(of apis: [DataAPI], prefix: [UInt8], chubbyWaiters: [AdminJSON], in view: any OrderedReader) throws {
+        self.init(
+            prefixes: Dictionary(
+                uniqueKeysWithValues: try apis.map { ($0, try $0.canonical(prefix, in: view)) }))
+        for api in apis { try read(api, from: view) }
+        for waiter in chubbyWaiters {
+            let contender: Contender = Contender(
+                owner: waiter["owner"].text ?? "", isShared: waiter["shared"].isTrue, isHolder: false)
+            try add(contender, to: Array((waiter["name"].text ?? "").utf8), of: .chubby)
+        }
+    }
+
     mutating func read(_ api: DataAPI, from view: any OrderedReader) throws {
         switch api {
         case .etcd: try readEtcd(KeyValueReader(view))
@@ -22,7 +35,8 @@ extension LockTable {
                 let created: Int64 = try reader.createRevision(of: key)
             else { return }
             try add(
-                Contender(owner: "lease \(id)", token: Int(created), order: Int(created)),
+                Contender(
+                    owner: "lease \(id)", token: Int(created), order: Int(created), session: .etcd(lease)),
                 to: key.dropLast(suffix.count), of: .etcd)
         }
     }
@@ -35,7 +49,7 @@ extension LockTable {
             let contender: Contender = Contender(
                 owner: "session \(owner.hexadecimal)", isShared: recipe.isShared,
                 token: Int(node.stat.createRevision),
-                order: recipe.sequence)
+                order: recipe.sequence, session: .zookeeper(owner))
             try add(contender, to: TreePath.parent(of: path), of: .zookeeper)
         }
     }
@@ -58,7 +72,9 @@ extension LockTable {
                 let session: CatalogSession = try reader.session(id)
             else { return }
             try add(
-                Contender(owner: "session \(id) on \(session.node)", token: Int(clamping: entry.lockIndex)),
+                Contender(
+                    owner: "session \(id) on \(session.node)", token: Int(clamping: entry.lockIndex),
+                    session: .consul(id)),
                 to: key,
                 of: .consul)
         }
@@ -69,7 +85,7 @@ extension LockTable {
         try reader.visitHolders { (path: CellPath, session: UInt64, isShared: Bool) in
             let contender: Contender = Contender(
                 owner: try reader.owner(of: session), isShared: isShared,
-                token: try reader.stat(of: path).map { Int($0.lockGeneration) })
+                token: try reader.stat(of: path).map { Int($0.lockGeneration) }, session: .chubby(session))
             try add(contender, to: Array(path.name(in: cell).utf8), of: .chubby)
         }
     }

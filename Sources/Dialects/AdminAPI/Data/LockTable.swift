@@ -12,6 +12,13 @@ struct LockTable: Sendable {
         /// Its place in the queue. Nil where the API records the holders itself.
         var order: Int?
         var isHolder: Bool = true
+        var session: ClientSession?
+    }
+
+    struct Lock: Sendable {
+        let name: Name
+        let holders: [Contender]
+        let waiters: [Contender]
     }
 
     struct Name: Hashable, Sendable {
@@ -40,16 +47,21 @@ struct LockTable: Sendable {
     }
 
     /// The locks with most waiters come first.
-    func json(limit: Int) -> (locks: [AdminJSON], isTruncated: Bool) {
-        let resolved: [(name: Name, holders: [Contender], waiters: [Contender])] = locks.map {
+    var ranked: [Lock] {
+        let resolved: [Lock] = locks.map {
             let queue: [Contender] = Self.resolve($0.value)
-            return ($0.key, queue.filter(\.isHolder), queue.filter { !$0.isHolder })
+            return Lock(
+                name: $0.key, holders: queue.filter(\.isHolder), waiters: queue.filter { !$0.isHolder })
         }
-        let listed: [AdminJSON] = resolved.sorted {
+        return resolved.sorted {
             if $0.waiters.count != $1.waiters.count { return $0.waiters.count > $1.waiters.count }
             if $0.name.api != $1.name.api { return $0.name.api.rawValue < $1.name.api.rawValue }
             return $0.name.path.lexicographicallyPrecedes($1.name.path)
-        }.prefix(limit).map {
+        }
+    }
+
+    func json(limit: Int) -> (locks: [AdminJSON], isTruncated: Bool) {
+        let listed: [AdminJSON] = ranked.prefix(limit).map {
             [
                 "api": $0.name.api.rawValue, "name": AdminJSON(key: $0.name.path),
                 "holderCount": $0.holders.count,
@@ -57,7 +69,7 @@ struct LockTable: Sendable {
                 "holders": Self.json($0.holders), "waiters": Self.json($0.waiters),
             ]
         }
-        return (listed, resolved.count > limit)
+        return (listed, locks.count > limit)
     }
 
     private static func json(_ contenders: [Contender]) -> [AdminJSON] {

@@ -43,9 +43,9 @@ struct HistorySearch: Sendable {
         }
         var rows: [(change: RecordedChange, count: Int)] = []
         var isTruncated: Bool = false
-        try journal.visitNewestFirst { (entry: JournalEntry) in
+        try journal.visitNewestFirst(before: before) { (entry: JournalEntry) in
             let stored: UnsafeRawBufferPointer = RecordedChange.storedName(of: entry)
-            guard entry.revision < before,
+            guard
                 names.contains(where: {
                     $0.space == entry.space && (isPrefix || $0.name.count == stored.count)
                         && stored.starts(with: $0.name)

@@ -79,12 +79,18 @@ extension AdminServer {
     func previewUndo(_ arguments: AdminArguments) async throws -> AdminJSON {
         let requests: [UndoRequest] = try await undoRequests(
             arguments, for: try DataAPI.selected(by: arguments))
+        let historyBytes: Int = host.configuration.historyBytes
         return try await scan { (view: any OrderedReader) in
             let results: [AdminJSON] = try requests.map { (request: UndoRequest) in
                 do {
                     let plan: UndoPlan? = try request.plan(in: view)
                     var report: UndoReport = try UndoReport(request, plan, in: view)
                     for step in plan?.steps ?? [] { report.count(step) }
+                    if let replaced: Int = plan?.replacedBytes, replaced > historyBytes / 2 {
+                        report.warnings.append(
+                            "It replaces \(byteSize(replaced)) of values, and the change history holds \(byteSize(historyBytes)), so you may be unable to take it back. Take a backup first."
+                        )
+                    }
                     return report.json
                 } catch let failure as AdminFailure where requests.count > 1 && failure.status == 409 {
                     return ["api": request.api.rawValue, "error": failure.message]
@@ -103,11 +109,7 @@ extension AdminServer {
             arguments, for: try DataAPI.selected(by: arguments))[0]
         guard request.api == .chubby else { return try await undoHere(request) }
         // Only the master can invalidate the caches of Chubby's clients.
-        let status: ServiceStatus = service.status
-        guard let leader: ServiceMember = status.members.first(where: { $0.id == status.leaderID }) else {
-            throw ServiceError.noLeader
-        }
-        return try await perform(.undo(request), on: leader)
+        return try await perform(.undo(request), on: try leader())
     }
 
     func undoHere(_ request: UndoRequest) async throws -> AdminJSON {
@@ -156,6 +158,13 @@ extension AdminServer {
             return try await scan { (view: any OrderedReader) in
                 let journal: JournalReader = JournalReader(view)
                 if let revision: Int64 = try journal.revision(atUnixMilliseconds: Int64(time)) {
+                    // A mistyped year would delete everything below the prefix.
+                    if revision == 1, let first: Int64 = try journal.coverage().unixMilliseconds, time < first
+                    {
+                        throw AdminFailure.conflict(
+                            "\(utcTime(Int64(time))) is before the cluster's start at \(utcTime(first)); to return to the empty store, name revision 1"
+                        )
+                    }
                     return revision
                 }
                 let coverage: JournalReader.Coverage = try journal.coverage()

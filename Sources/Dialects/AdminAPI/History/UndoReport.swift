@@ -6,7 +6,7 @@ struct UndoReport: Sendable {
     private let limit: Int
     /// What precedes the keys of the plan in their full names.
     private let root: [UInt8]
-    private let warnings: [String]
+    var warnings: [String]
     private var counts: [UndoPlan.Action: Int] = [:]
     private var changes: [AdminJSON] = []
     private var skipped: [AdminJSON] = []

@@ -24,9 +24,10 @@ struct UndoRun {
     mutating func apply(_ steps: [UndoPlan.Step]) async throws {
         var rest: Steps = steps[...]
         while !rest.isEmpty {
+            guard !Task.isCancelled else { throw AdminFailure.conflict("the client has disconnected") }
             let group: Steps = Self.nextGroup(of: rest)
             rest = rest.dropFirst(group.count)
-            if case .cell? = group.first?.write {
+            if group.first?.write is CellUndoWrite {
                 try await applyToCell(group)
             } else {
                 try await applyOrSplit(group)
@@ -42,7 +43,7 @@ struct UndoRun {
     private static func nextGroup(of steps: Steps) -> Steps {
         var bytes: Int = 0
         func level(_ step: UndoPlan.Step) -> [Int] {
-            guard case .cell = step.write else { return [] }
+            guard step.write is CellUndoWrite else { return [] }
             return [
                 step.action == .delete ? 0 : 1, step.key.count { $0 == UInt8(ascii: "/") },
                 step.key.starts(with: "/acl/".utf8) ? 0 : 1,
@@ -73,18 +74,19 @@ struct UndoRun {
         var (treeOperations, consulOperations): ([TreeOperation], [TransactionOperation]) = ([], [])
         for step in steps {
             switch step.write {
-            case .keyValue(let compare, let operation):
-                transaction.compares.append(compare)
-                transaction.success.append(operation)
-            case .tree(let operations): treeOperations += operations
-            case .catalog(let operation): consulOperations.append(.key(operation))
-            case .cell: preconditionFailure("Chubby's writes go through its master")
+            case let write as KeyValueUndoWrite:
+                transaction.compares.append(write.condition)
+                transaction.success.append(write.operation)
+            case let write as TreeUndoWrite: treeOperations += write.operations
+            case let operation as KeyOperation: consulOperations.append(.key(operation))
+            default:
+                throw AdminFailure(status: 500, "\(type(of: step.write)) does not fit into a transaction")
             }
         }
         if !treeOperations.isEmpty { return try await refusal(of: treeOperations) }
         guard !consulOperations.isEmpty else { return try await refusal(of: transaction) }
         switch try await outcome(of: CatalogCommand.transaction(consulOperations).command) as CatalogOutcome {
-        case .refused(let refusal, _): throw Self.failure(refusal)
+        case .refused(let refusal, _): throw AdminFailure(refusal: refusal)
         case .failedTransaction: return Self.conflict
         default: return nil
         }
@@ -102,7 +104,7 @@ struct UndoRun {
         }
         switch try await outcome(of: command) as KeyValueOutcome {
         case .transaction(let result, _): return result.succeeded ? nil : Self.conflict
-        case .refused(.ledger(let refusal), _): throw Self.failure(refusal)
+        case .refused(.ledger(let refusal), _): throw AdminFailure(refusal: refusal)
         case let other: throw AdminFailure(status: 500, "unexpected result of a transaction: \(other)")
         }
     }
@@ -115,7 +117,7 @@ struct UndoRun {
                 as TreeOutcome
         else { return nil }
         switch refusal {
-        case .ledger(let refusal): throw Self.failure(refusal)
+        case .ledger(let refusal): throw AdminFailure(refusal: refusal)
         case .sessionExpired, .sessionMoved, .outOfOrder:
             throw AdminFailure.unavailable("its ZooKeeper session has expired")
         case .notEmpty: return "it has children that stay"
@@ -132,25 +134,16 @@ struct UndoRun {
             try await server.call(.renewLeases([superuser.session.lease(over: superuser.attachment)]))
             return superuser
         }
-        let password: [UInt8] = (0..<16).map { _ in .random(in: 0 ... .max) }
-        switch try await outcome(
-            of: TreeCommand.openSession(milliseconds: Self.sessionMilliseconds, password: password).command)
-            as TreeOutcome
-        {
-        case .attached(let session, let attachment, _, _):
-            var actor: TreeActor = TreeActor(session: session, attachment: attachment)
-            actor.isSuperuser = true
-            superuser = actor
-            return actor
-        case .refused(.ledger(let refusal), _, _): throw Self.failure(refusal)
-        case let other: throw AdminFailure(status: 500, "cannot open a ZooKeeper session: \(other)")
-        }
+        let session: (id: SessionID, attachment: Int64) = try await server.openTreeSession(
+            milliseconds: Self.sessionMilliseconds)
+        var actor: TreeActor = TreeActor(session: session.id, attachment: session.attachment)
+        actor.isSuperuser = true
+        superuser = actor
+        return actor
     }
 
     private mutating func applyToCell(_ steps: Steps) async throws {
-        let writes: [[CellRestoration]] = steps.map {
-            if case .cell(let writes) = $0.write { writes } else { [] }
-        }
+        let writes: [[CellRestoration]] = steps.map { ($0.write as? CellUndoWrite)?.restorations ?? [] }
         var refusals: ArraySlice<CellRefusal?> = await server.host.restore(
             writes.flatMap(\.self), for: client)[...]
         var failure: AdminFailure?
@@ -170,19 +163,6 @@ struct UndoRun {
     }
 
     private func outcome<Outcome: SpaceOutcome>(of command: Command) async throws -> Outcome {
-        let answer: ServiceAnswer = try await server.call(server.traffic.request(for: command, from: client))
-        guard case .outcome(let outcome as Outcome, _) = answer else {
-            throw AdminFailure(status: 500, "unexpected result of a write: \(answer)")
-        }
-        return outcome
-    }
-
-    private static func failure(_ refusal: LedgerRefusal) -> AdminFailure {
-        switch refusal {
-        case .noSpace: .conflict("the store is full, or a storage quota has been reached")
-        case .corrupt: AdminFailure(ServiceError.corrupt)
-        case .rulesChanged, .userMissing: .conflict("etcd's users or roles have changed meanwhile")
-        default: .conflict("the write was refused: \(refusal)")
-        }
+        try await server.outcome(of: command, from: client)
     }
 }

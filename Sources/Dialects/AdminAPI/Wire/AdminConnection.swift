@@ -10,6 +10,8 @@ final class AdminConnection: HTTPRequests {
     private let client: AdminClient
     private let eventLoop: any EventLoop
     private var download: BackupDownload?
+    /// Unlike other operations, it stops when its client has gone.
+    private var undo: Task<AdminJSON?, any Error>?
 
     init(
         _ server: AdminServer, _ connection: HTTPConnection, _ client: AdminClient,
@@ -28,7 +30,11 @@ final class AdminConnection: HTTPRequests {
     }
 
     func onEnd(of head: HTTPRequestHead) {
-        eventLoop.makeFutureWithTask { [server, client] in try await server.serve(head, from: client) }
+        let work: Task<AdminJSON?, any Error> = Task { [server, client] in
+            try await server.serve(head, from: client)
+        }
+        if (try? AdminRoute.find(head))?.operation == .undo { undo = work }
+        eventLoop.makeFutureWithTask { try await work.value }
             .assumeIsolated().whenComplete { [self] (result: Result<AdminJSON?, any Error>) in
                 switch result {
                 case .success(let response?): respond(200, response)
@@ -41,7 +47,11 @@ final class AdminConnection: HTTPRequests {
     }
 
     func onRoom() { download?.drained() }
-    func onAbandon() { download?.abandon() }
+
+    func onAbandon() {
+        download?.abandon()
+        undo?.cancel()
+    }
 
     private func beginBackup() {
         guard connection.channel?.isActive == true else { return }

@@ -64,6 +64,13 @@ final class ConsulRequests: HTTPRequests {
         if path == "/" || path == "/ui" { return connection.respondMoved(to: "/ui/") }
         // Checks ask for it as well as people.
         if path.hasPrefix("/ui/") {
+            if let console: any WebApplication = endpoint.server.settings.console {
+                let origin: ClientOrigin = ClientOrigin(of: connection.channel, isEncrypted: false)
+                return connection.serve(
+                    WebRequest(
+                        head, path: String(path.dropFirst("/ui/".count)), body: body.take(), from: origin),
+                    with: console)
+            }
             return connection.respond(.ok, Self.frontPage, type: "text/html; charset=utf-8")
         }
         guard let route = ConsulRoute(path: path) else { return connection.respond(.notFound, []) }
@@ -87,6 +94,7 @@ final class ConsulRequests: HTTPRequests {
         <!doctype html>
         <html lang="en"><meta charset="utf-8"><title>Synod</title>
         <h1>Synod serves Consul's clients here</h1>
+        <p>To serve the web console at this address, set <code>ui_config { enabled = true }</code> or <code>--consul-ui</code>.
         <ul>
         <li><a href="/v1/catalog/services?pretty">services</a>
         <li><a href="/v1/catalog/nodes?pretty">nodes</a>

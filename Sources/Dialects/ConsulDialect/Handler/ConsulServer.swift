@@ -15,6 +15,8 @@ public struct ConsulSettings: Sendable {
     /// Whether every HTTP listener demands a client certificate, which secures the API without ACLs.
     public var requiresCertificates: Bool = false
     public var authorizer: ClusterAuthorizer = ClusterAuthorizer()
+    /// What is served below `/ui/`.
+    package var console: (any WebApplication)?
     /// Which checks may run programs, with the rights of this process.
     public enum Scripts: Sendable { case none, fromFiles, all }
     public var scripts = Scripts.none

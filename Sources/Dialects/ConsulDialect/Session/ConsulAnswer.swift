@@ -80,8 +80,9 @@ struct ConsulFault: Error {
         switch refusal {
         case .noSpace:
             self.init(
-                "no space is left for this write: the store is full (alarm NOSPACE) or the Consul API has reached "
-                    + "its storage quota (--api-quota-bytes); delete data or raise the quota")
+                "no space is left for this write: the store is full (alarm NOSPACE) or the write exceeds a "
+                    + "storage quota (--api-quota-bytes, --prefix-quota-bytes); delete data or raise the quota"
+            )
         case .corrupt: self.init(ServiceError.corrupt)
         case .leaseNotFound: self.init("the session's lease does not exist")
         case .leaseExists: self.init("the session's lease already exists")

@@ -7,7 +7,11 @@ extension ConsulCall {
 
     /// The principal is the accessor ID of the token, once the request has been authorized with it.
     private var client: ClientLabel {
-        accessor.isEmpty ? anonymousClient : anonymousClient.naming(accessor.utf8)
+        guard !isOwn else {
+            return ClientLabel(
+                address: "agent \(endpoint.server.settings.nodeName)", principal: accessor.utf8)
+        }
+        return accessor.isEmpty ? anonymousClient : anonymousClient.naming(accessor.utf8)
     }
 
     private func identifiedClient() -> ClientLabel {

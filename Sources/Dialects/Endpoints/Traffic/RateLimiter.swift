@@ -8,6 +8,17 @@ package struct RateLimit: Hashable, Sendable {
         case principals(startingWith: String)
         case addresses(AddressBlock)
         case everyAddress
+
+        /// Whether a wildcard matches every client that the other subject matches.
+        package func covers(_ other: Subject) -> Bool {
+            switch (self, other) {
+            case (.everyAddress, .addresses): true
+            case (.principals(let prefix), .principal(let name)),
+                (.principals(let prefix), .principals(let name)):
+                name.utf8.starts(with: prefix.utf8)
+            default: false
+            }
+        }
     }
 
     package let subject: Subject

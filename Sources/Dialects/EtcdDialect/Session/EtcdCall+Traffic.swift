@@ -70,3 +70,15 @@ extension KeyValueTransaction {
         }
     }
 }
+
+extension DeleteOperation {
+    /// Clients release a lock by deleting its key, which ends with a slash and a lease ID in hexadecimal.
+    var mayReleaseLock: Bool {
+        guard range.end == nil, let slash: Int = range.key.lastIndex(of: UInt8(ascii: "/")) else {
+            return false
+        }
+        let name: ArraySlice<UInt8> = range.key[(slash + 1)...]
+        return (12...16).contains(name.count)
+            && UInt64(String(decoding: name, as: UTF8.self), radix: 16) != nil
+    }
+}

@@ -39,7 +39,7 @@ extension UnaryCall {
 
     private func onDeleteRange(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         let operation = try KeyValueRequestDecoder.delete(message)
-        try admit(isWrite: true, key: operation.range.key)
+        if !operation.mayReleaseLock { try admit(isWrite: true, key: operation.range.key) }
         try checkSize(message)
         submit(.delete(operation))
     }

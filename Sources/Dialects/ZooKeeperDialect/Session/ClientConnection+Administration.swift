@@ -43,7 +43,7 @@ extension ClientConnection {
     }
 
     private func event(_ action: String) -> AuditEvent {
-        let names = shownIdentities.filter { !$0.id.isEmpty && $0.scheme != Array("ip".utf8) }.prefix(3)
+        let names = loggedIdentities.filter { !$0.id.isEmpty && $0.scheme != Array("ip".utf8) }.prefix(3)
             .map { AuditEvent.quoted(bytes: $0.scheme + [UInt8(ascii: ":")] + $0.id) }
         return AuditEvent(
             api: ZooKeeperAdministrators.name, action: action,

@@ -52,7 +52,9 @@ extension ClientConnection {
         guard case .outcome(let outcome as TreeOutcome, _) = answer else { return end() }
         if case .refused(.ledger(.noSpace), _, _) = outcome, request.session == nil {
             let timeout = endpoint.settings.sessionTimeout(wanted: request.timeout)
-            let command = FullStoreSession(milliseconds: timeout, password: password).command
+            let command = QuotaExemptCommand(
+                TreeCommand.openSession(milliseconds: timeout, password: password).command
+            ).command
             return endpoint.submit(.command(command), for: self, Self.attachment)
         }
         guard case .attached(let session, let attachment, let timeout, let revision) = outcome else {

@@ -20,6 +20,7 @@ extension ClientConnection {
             let id = Array(user) + [UInt8(ascii: ":")] + Base64.encode(SHA1.hash(credentials))
             let held = actor.identities.reduce(id.count) { $0 + $1.id.count }
             guard held <= Self.identityBytes else { break }
+            if user.count == credentials.count { hasNamelessDigest = true }
             if id == endpoint.settings.superDigest {
                 becomeSuperuser()
             } else if endpoint.settings.superDigest?.starts(with: id.prefix(user.count + 1)) == true {

@@ -3,10 +3,20 @@ import Endpoints
 
 // Tells `ClientTraffic` and the audit log who makes a request.
 extension ClientConnection {
-    /// The first identity that the client has added, as `SCHEME:ID`.
+    /// As `shownIdentities`. A digest without a colon has no name, and what stands in its place may be the password.
+    var loggedIdentities: [ClientIdentity] {
+        guard hasNamelessDigest else { return shownIdentities }
+        return shownIdentities.map {
+            $0.scheme.elementsEqual("digest".utf8) ? ClientIdentity("digest", "?") : $0
+        }
+    }
+
+    /// The first identity that the client has added, or the superuser's, as `SCHEME:ID`.
     var client: ClientLabel {
         guard actor.identities.count > 1 else { return anonymousClient }
-        let identity: ClientIdentity = shownIdentities[1]
+        let identity: ClientIdentity =
+            actor.isSuperuser && !hasCertificate && actor.identities[1].scheme != ClientIdentity.sasl
+            ? ClientIdentity("super", "") : loggedIdentities[1]
         return anonymousClient.naming(
             identity.id.isEmpty ? identity.scheme : identity.scheme + [UInt8(ascii: ":")] + identity.id)
     }
@@ -46,9 +56,10 @@ extension ZooKeeperReply {
 
 extension ZooKeeperRequest {
     /// The first path of the request. Nil for a request that the rate limits leave alone, because it keeps the session
-    /// and its watches or ends them.
+    /// and its watches, ends them, or may release a lock.
     fileprivate var target: (path: [UInt8], isWrite: Bool)? {
         switch self {
+        case .change(let change) where change.operation.mayReleaseLock: nil
         case .change(let change): (change.operation.targetPath, true)
         case .multi(let changes): (changes.first?.operation.targetPath ?? [], true)
         case .exists(let path, _), .getData(let path, _), .getChildren(let path, _, _), .getACL(let path),
@@ -64,6 +75,12 @@ extension ZooKeeperRequest {
 }
 
 extension TreeOperation {
+    /// Clients release a lock by deleting a sequential znode.
+    fileprivate var mayReleaseLock: Bool {
+        guard case .delete(let path, _) = self else { return false }
+        return path.count > 10 && path.suffix(10).allSatisfy { (0x30...0x39).contains($0) }
+    }
+
     fileprivate var targetPath: [UInt8] {
         switch self {
         case .create(let create): create.path

@@ -39,6 +39,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
     var exchange = DigestExchange()
     /// Before anything else is heard of it.
     var mustProveIdentity: Bool
+    var hasNamelessDigest: Bool = false
     /// With which the session may go on over another connection.
     var password: [UInt8] = []
     var watches = ClientWatches()

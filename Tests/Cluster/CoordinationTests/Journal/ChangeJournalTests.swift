@@ -143,7 +143,7 @@ import Testing
     func fullStore() throws {
         let store = try JournaledStore()
         try store.apply(LedgerCommand.setAlarm(Alarm(member: 1, kind: .noSpace), raised: true))
-        let opening = FullStoreSession(milliseconds: 100, password: [1])
+        let opening = QuotaExemptCommand(TreeCommand.openSession(milliseconds: 100, password: [1]).command)
         #expect(
             try store.apply(opening) as? TreeOutcome
                 == .attached(SessionID(1), attachment: 1, milliseconds: 100, revision: 0))

@@ -65,6 +65,9 @@ import Testing
                     _ = try change(path, .delete)
                     return
                 }
+                // The master checks this before it proposes a write.
+                guard try store.store.read({ try CellReader($0).stat(of: path.parent!)?.isDirectory }) == true
+                else { return }
                 let isDirectory = value.count < 2 && key.count < 6
                 if try change(
                     path,
@@ -107,21 +110,23 @@ import Testing
         @discardableResult func run(_ plan: UndoPlan) throws -> Int {
             try plan.steps.count { step in
                 switch step.write {
-                case .keyValue(let compare, let operation):
+                case let write as KeyValueUndoWrite:
                     var transaction = KeyValueTransaction()
-                    (transaction.compares, transaction.success) = ([compare], [operation])
+                    (transaction.compares, transaction.success) = ([write.condition], [write.operation])
                     let before = store.revision
                     try store.apply(KeyValueCommand.transaction(transaction))
                     return store.revision == before
-                case .catalog(let operation):
+                case let operation as KeyOperation:
                     if case .transaction? = try store.apply(CatalogCommand.transaction([.key(operation)]))
                         as? CatalogOutcome
                     {
                         return false
                     }
                     return true
-                case .tree(let operations): return try !change(operations)
-                case .cell(let writes): return try !writes.allSatisfy { try change($0.path, $0.change) }
+                case let write as TreeUndoWrite: return try !change(write.operations)
+                default:
+                    let write = try #require(step.write as? CellUndoWrite)
+                    return try !write.restorations.allSatisfy { try change($0.path, $0.change) }
                 }
             }
         }

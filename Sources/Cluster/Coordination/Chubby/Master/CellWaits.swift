@@ -20,6 +20,8 @@ package struct CellWaits: Sendable {
     /// The waiters of one lock are in the order of their arrival.
     package var lockWaiters: [LockWaiter] = []
     package var blockers: [Blocker] = []
+    /// How long each session's lease still runs.
+    package var leases: [(session: UInt64, left: TimeSpan)] = []
 
     package init() {}
 }
@@ -29,6 +31,7 @@ extension Tenure {
         var waits: CellWaits = CellWaits()
         waits.lockWaiters = locks.waiters
         waits.blockers = table.blockers(at: now)
+        table.sessions.visit { id, session in waits.leases.append((id, max(session.end, now).since(now))) }
         return waits
     }
 }

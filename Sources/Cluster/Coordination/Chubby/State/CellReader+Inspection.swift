@@ -37,4 +37,23 @@ extension CellReader {
             return true
         }
     }
+
+    /// The paths of the first `limit` children whose names are not before `start`.
+    package func children(of path: CellPath, atOrAfter start: [UInt8], limit: Int) throws -> [CellPath] {
+        let prefix: [UInt8] = path.bytes + [0]
+        var children: [CellPath] = []
+        try CellTable.nodes.visit(atOrAfter: prefix + start, keysBeginningWith: prefix, in: reader) {
+            key, _ in
+            children.append(path.child(named: String(decoding: key[prefix.count...], as: UTF8.self)))
+            return children.count < limit
+        }
+        return children
+    }
+
+    /// Whether a client without a principal passes the ACL of that name.
+    package static func isOpenToAll(acl name: String) -> Bool { name.isEmpty }
+
+    package func sessionPrincipals() throws -> [(id: UInt64, principal: String)] {
+        try sessions().map { ($0.id, $0.record.principal) }
+    }
 }

@@ -37,4 +37,25 @@ extension KeyValueReader {
     package func createRevision(of key: [UInt8]) throws -> Int64? {
         try version(of: key, at: .max).flatMap { $0.isTombstone ? nil : $0.createRevision }
     }
+
+    /// Calls `body` for each existing key that is not before `start`, in order, until it returns false.
+    package func visitKeys(atOrAfter start: [UInt8], _ body: (_ key: [UInt8]) throws -> Bool) throws {
+        let cursor: any OrderedCursor = try reader.cursor(in: .index)
+        var previous: [UInt8]?
+        var hasRow: Bool = try cursor.seek(atOrAfter: IndexKey.prefix(of: start))
+        while hasRow {
+            let key: [UInt8] = IndexKey.userKey(ofPrefix: IndexKey.prefix(of: cursor.key))
+            guard key != previous else {
+                // Skips the older revisions of the key.
+                hasRow = try cursor.seek(atOrAfter: IndexKey.prefix(of: key + [0]))
+                continue
+            }
+            if try !Version(indexKey: cursor.key, value: cursor.value).isTombstone, try !body(key) { return }
+            previous = key
+            hasRow = try cursor.next()
+        }
+    }
+
+    /// Nil if the key does not exist.
+    package func current(_ key: [UInt8]) throws -> KeyValue? { try previous(of: key, before: .max) }
 }

@@ -17,4 +17,21 @@ extension TreeReader {
             return true
         }
     }
+
+    /// The paths of the first `limit` children whose names are not before `start`.
+    package func children(of path: [UInt8], atOrAfter start: [UInt8], limit: Int) throws -> [[UInt8]] {
+        let prefix: [UInt8] = TreePath.childPrefix(of: path)
+        var names: [[UInt8]] = []
+        try TreeTable.nodes.visit(atOrAfter: prefix + start, keysBeginningWith: prefix, in: reader) {
+            key, _ in
+            if key.count > prefix.count { names.append([UInt8](key[prefix.count...])) }
+            return names.count < limit
+        }
+        for name in BuiltInNodes.children(of: path).map(Array.init)
+        where compareBytes(name, start) >= 0 && !names.contains(name) {
+            names.insert(name, at: names.firstIndex { compareBytes($0, name) > 0 } ?? names.count)
+        }
+        let directory: [UInt8] = path == TreePath.root ? path : path + TreePath.root
+        return names.prefix(limit).map { directory + $0 }
+    }
 }

@@ -77,6 +77,11 @@ let consulFlags: [ServerFlag] = [
         name: "consul-acl-key-lists", section: .consul, kind: .bool, standard: "false",
         help: "Require the list permission to list Consul keys, like Consul's enable_key_list_policy."),
     ServerFlag(
+        name: "consul-ui", section: .consul, kind: .bool, standard: "false",
+        help:
+            "Serve the web console below /ui/ on Consul's HTTP and HTTPS ports, like Consul's ui_config.enabled."
+    ),
+    ServerFlag(
         name: "consul-max-body-bytes", section: .consul, kind: .unsigned, standard: "524288",
         help:
             "Maximum size of a Consul request body, such as a KV value or a transaction, from 4096 to 8388608 bytes. "

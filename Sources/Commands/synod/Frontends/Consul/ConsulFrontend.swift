@@ -24,6 +24,7 @@ struct ConsulFrontend: Frontend {
     /// For questions about names.
     var names: [ServerURL] = []
     let needsNames: Bool
+    let servesConsole: Bool
     var server = ConsulSettings()
     var restrictions: HTTPRestrictions = HTTPRestrictions()
     /// Nil unless the server was started from Consul's configuration.
@@ -41,6 +42,7 @@ struct ConsulFrontend: Frontend {
         if needsAddresses || context.personality == .synod {
             addresses = try ServerURL.httpAddresses(values.list("listen-consul"), "--listen-consul")
         }
+        servesConsole = values.isTrue("consul-ui")
         needsNames = values.isGiven("listen-consul-dns")
         if needsNames || context.personality == .synod {
             names = try values.socketAddresses("listen-consul-dns")
@@ -135,6 +137,10 @@ struct ConsulFrontend: Frontend {
     var administrators: (any AdministratorCheck)? {
         server.access.isOn || server.requiresCertificates ? ConsulAdministrators(server) : nil
     }
+
+    var accounts: (any AccountProvider)? { ConsulAccounts(server) }
+
+    mutating func offer(_ console: any WebApplication) { if servesConsole { server.console = console } }
 
     mutating func use(_ authorizer: ClusterAuthorizer) { server.authorizer = authorizer }
 

@@ -6,6 +6,7 @@ import TextForms
 
 extension EtcdFrontend {
     var administrators: (any AdministratorCheck)? { EtcdAdministrators(access) }
+    var accounts: (any AccountProvider)? { EtcdAccounts() }
 
     mutating func use(_ authorizer: ClusterAuthorizer) { self.authorizer = authorizer }
 

@@ -6,6 +6,7 @@ import ZooKeeperDialect
 
 extension ZooKeeperFrontend {
     var administrators: (any AdministratorCheck)? { server.isSecured ? ZooKeeperAdministrators(server) : nil }
+    var accounts: (any AccountProvider)? { ZooKeeperAccounts(server) }
 
     /// Whether every client must prove an identity. The scheme `digest` proves none: it accepts any password.
     var requiresCredentials: Bool {

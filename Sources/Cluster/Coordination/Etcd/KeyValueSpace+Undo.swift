@@ -1,7 +1,17 @@
-// The plans for the two flat key spaces.
+package struct KeyValueUndoWrite: UndoWrite {
+    package let condition: Compare
+    package let operation: KeyValueTransaction.Operation
+}
+
+extension KeyValueSpace: UndoableSpace {
+    package static func addSteps(to plan: inout UndoPlan, in view: any OrderedReader) throws {
+        try plan.planKeys(in: view)
+    }
+}
+
 extension UndoPlan {
     /// etcd's earlier values come from its own history, so they reach back to the last compaction.
-    mutating func planKeys(in view: any OrderedReader) throws {
+    fileprivate mutating func planKeys(in view: any OrderedReader) throws {
         let reader: KeyValueReader = KeyValueReader(view)
         let mirror: [UInt8] = try TreeReader(view).mirror()
         var changed: [[UInt8]] = []
@@ -35,42 +45,8 @@ extension UndoPlan {
                 try add(
                     Self.action(wasThere: before != nil, isThere: now != nil), key,
                     valueBytes: before?.value.count ?? 0,
-                    .keyValue(isUnchanged, operation))
+                    KeyValueUndoWrite(condition: isUnchanged, operation: operation))
             }
         }
-    }
-
-    mutating func planConsulKeys(in view: any OrderedReader) throws {
-        let prefix: [UInt8] = [CatalogKind.key.rawValue] + request.prefix
-        for change in try changedKeys(of: .catalog, in: view, matching: { $0.starts(with: prefix) }) {
-            let key: [UInt8] = Array(change.key.dropFirst())
-            let now: CatalogKey? = try CatalogReader(view).key(key)
-            guard now == nil || !request.restoresOnlyDeleted else { continue }
-            var before: CatalogKey?
-            switch change.before {
-            case .absent: break
-            case .value(let row): before = try row.withUnsafeBytes { try CatalogKey(tableValue: $0) }
-            case .notKept:
-                try skip(key, .valueNotKept)
-                continue
-            }
-            guard before?.value != now?.value || before?.flags != now?.flags else { continue }
-            if before?.session != nil || now?.session != nil {
-                try skip(key, .lock)
-            } else if try mayWrite(key, lastChanged: change.lastChanged) {
-                let index: UInt64 = UInt64(now?.modified ?? 0)
-                let operation: KeyOperation =
-                    before.map { .put(key, value: $0.value, flags: $0.flags, .index(index)) }
-                    ?? .delete(key, index: index)
-                try add(
-                    Self.action(wasThere: before != nil, isThere: now != nil), key,
-                    valueBytes: before?.value.count ?? 0,
-                    .catalog(operation))
-            }
-        }
-    }
-
-    static func action(wasThere: Bool, isThere: Bool) -> Action {
-        !wasThere ? .delete : isThere ? .update : .create
     }
 }

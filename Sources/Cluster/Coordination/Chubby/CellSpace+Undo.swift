@@ -5,17 +5,40 @@ import ChubbyProtocol
 package struct CellRestoration: Hashable, Sendable {
     package let path: CellPath
     /// Of the node that is changed. A node is created in whichever directory has the parent's path.
-    let instance: Int64
-    let change: NodeWrite.Change
+    package let instance: Int64
+    package let change: NodeWrite.Change
+
+    package init(path: CellPath, instance: Int64, change: NodeWrite.Change) {
+        (self.path, self.instance, self.change) = (path, instance, change)
+    }
+}
+
+extension JournalEntry {
+    /// The Chubby node that the change has replaced; nil if there was none, or if it is not kept.
+    package func previousCellNode() throws -> (stat: CellStat, contents: [UInt8])? {
+        guard case .value(let saved) = previous else { return nil }
+        let node: UndoPlan.SavedNode = try UndoPlan.node(savedAs: [UInt8](saved))
+        return (node.stat, node.contents)
+    }
+}
+
+package struct CellUndoWrite: UndoWrite {
+    package let restorations: [CellRestoration]
+}
+
+extension CellSpace: UndoableSpace {
+    package static func addSteps(to plan: inout UndoPlan, in view: any OrderedReader) throws {
+        try plan.planCellNodes(in: view)
+    }
 }
 
 extension UndoPlan {
-    private struct SavedNode {
+    fileprivate struct SavedNode {
         let stat: CellStat
         let contents: [UInt8]
     }
 
-    mutating func planCellNodes(in view: any OrderedReader) throws {
+    fileprivate mutating func planCellNodes(in view: any OrderedReader) throws {
         let reader: CellReader = CellReader(view)
         let start: UndoPlan = self
         for change in try changedKeys(of: .cell, in: view, matching: { start.concerns(path: $0) }) {
@@ -41,11 +64,14 @@ extension UndoPlan {
             } else if try !reader.holds(of: path, limit: 1).isEmpty {
                 try skip(change.key, .lock)
             } else if try mayWrite(change.key, lastChanged: change.lastChanged) {
+                replacedBytes += Int(min(now?.length ?? 0, 1 << 32))
                 for (action, changes) in planned {
                     let writes: [CellRestoration] = changes.map {
                         CellRestoration(path: path, instance: now?.instance ?? 0, change: $0)
                     }
-                    try add(action, change.key, valueBytes: before?.contents.count ?? 0, .cell(writes))
+                    try add(
+                        action, change.key, valueBytes: before?.contents.count ?? 0,
+                        CellUndoWrite(restorations: writes))
                 }
             }
         }
@@ -81,7 +107,7 @@ extension UndoPlan {
         return changes.isEmpty ? [] : [(.update, changes)]
     }
 
-    private static func node(savedAs saved: [UInt8]) throws -> SavedNode {
+    fileprivate static func node(savedAs saved: [UInt8]) throws -> SavedNode {
         try StoreError.reading("a Chubby node in the change history") {
             try saved.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
                 var decoder: CommandDecoder = CommandDecoder(bytes)

@@ -1,5 +1,15 @@
+package struct TreeUndoWrite: UndoWrite {
+    package let operations: [TreeOperation]
+}
+
+extension TreeSpace: UndoableSpace {
+    package static func addSteps(to plan: inout UndoPlan, in view: any OrderedReader) throws {
+        try plan.planZnodes(in: view)
+    }
+}
+
 extension UndoPlan {
-    mutating func planZnodes(in view: any OrderedReader) throws {
+    fileprivate mutating func planZnodes(in view: any OrderedReader) throws {
         let reader: TreeReader = TreeReader(view)
         let start: UndoPlan = self
         for change in try changedKeys(of: .tree, in: view, matching: { start.concerns(path: $0) }) {
@@ -27,15 +37,16 @@ extension UndoPlan {
             } else if path == BuiltInNodes.configuration {
                 try skip(path, .managed)
             } else if try mayWrite(path, lastChanged: change.lastChanged) {
+                replacedBytes += now?.data?.count ?? 0
                 let aclBytes: Int = before?.access.reduce(0) { $0 + 16 + $1.identity.id.count } ?? 0
                 try add(
                     Self.action(wasThere: before != nil, isThere: now != nil), path,
-                    valueBytes: (before?.data?.count ?? 0) + aclBytes, .tree(operations))
+                    valueBytes: (before?.data?.count ?? 0) + aclBytes, TreeUndoWrite(operations: operations))
             }
         }
         // ZooKeeper never removes a container that has had no child.
         orderTreeSteps { (step: Step) in
-            guard case .tree(let operations) = step.write, case .create(let create)? = operations.first else {
+            guard case .create(let create)? = (step.write as? TreeUndoWrite)?.operations.first else {
                 return false
             }
             return create.kind == .container || !step.key.starts(with: start.request.prefix)
@@ -75,5 +86,15 @@ extension UndoPlan {
                     + "number when it is created again. New children can then sort before restored ones, or collide with them."
             )
         }
+    }
+}
+
+extension JournalEntry {
+    /// The znode that the change has replaced; nil if there was none, or if it is not kept.
+    package func previousZnode() throws -> (data: [UInt8], access: [AccessEntry])? {
+        guard case .value(let row) = previous else { return nil }
+        var record: NodeRecord = NodeRecord()
+        _ = try record.decode(row, withData: true)
+        return (record.data ?? [], record.access)
     }
 }

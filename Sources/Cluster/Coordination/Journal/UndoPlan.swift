@@ -1,3 +1,11 @@
+/// A state machine whose keys `synod admin undo` can restore.
+package protocol UndoableSpace: Space {
+    static func addSteps(to plan: inout UndoPlan, in view: any OrderedReader) throws
+}
+
+/// What a step of an `UndoPlan` writes. Each state machine has its own type.
+package protocol UndoWrite: Sendable {}
+
 /// The writes that take the keys below a prefix of one API back to an earlier revision.
 ///
 /// Every write is an ordinary command with a condition on what the plan saw, so watchers see it, members of older releases
@@ -18,17 +26,10 @@ package struct UndoPlan: Sendable {
 
     package enum Action: String, CaseIterable, Sendable { case create, update, delete }
 
-    package enum Write: Sendable {
-        case keyValue(Compare, KeyValueTransaction.Operation)
-        case tree([TreeOperation])
-        case catalog(KeyOperation)
-        case cell([CellRestoration])
-    }
-
     package struct Step: Sendable {
         package let key: [UInt8]
         package let action: Action
-        package let write: Write
+        package let write: any UndoWrite
         package let bytes: Int
     }
 
@@ -53,6 +54,8 @@ package struct UndoPlan: Sendable {
     package internal(set) var steps: [Step] = []
     package private(set) var skipped: [(key: [UInt8], reason: SkipReason)] = []
     package internal(set) var warnings: [String] = []
+    /// The size of the values that the steps overwrite or delete, where only the change journal would keep them.
+    package internal(set) var replacedBytes: Int = 0
     private var bytes: Int = 0
 
     /// Throws `Failure`, and what the store throws. It reads in proportion to the data, so it must not run on an event loop.
@@ -60,12 +63,12 @@ package struct UndoPlan: Sendable {
         self.request = request
         let current: Int64 = try LedgerReader(view).revision()
         guard request.revision <= current else { throw Failure.futureRevision(current: current) }
-        switch space {
-        case .keyValue: try planKeys(in: view)
-        case .tree: try planZnodes(in: view)
-        case .catalog: try planConsulKeys(in: view)
-        default: try planCellNodes(in: view)
-        }
+        try (Ledger.families.first { $0.id == space } as? any UndoableSpace.Type)?.addSteps(
+            to: &self, in: view)
+    }
+
+    static func action(wasThere: Bool, isThere: Bool) -> Action {
+        !wasThere ? .delete : isThere ? .update : .create
     }
 
     mutating func skip(_ key: [UInt8], _ reason: SkipReason) throws {
@@ -73,7 +76,7 @@ package struct UndoPlan: Sendable {
         skipped.append((key, reason))
     }
 
-    mutating func add(_ action: Action, _ key: [UInt8], valueBytes: Int = 0, _ write: Write) throws {
+    mutating func add(_ action: Action, _ key: [UInt8], valueBytes: Int = 0, _ write: any UndoWrite) throws {
         try charge(2 * key.count + valueBytes)
         steps.append(Step(key: key, action: action, write: write, bytes: 2 * key.count + valueBytes))
     }
@@ -147,7 +150,8 @@ extension UndoPlan {
         for step in steps.reversed() where step.action != .delete {
             if step.action == .create {
                 guard !isOptional(step) || parents[OrderedBytes(bytes: step.key)] != nil else { continue }
-                parents[OrderedBytes(bytes: TreePath.parent(of: step.key))] = true
+                let end: Int = step.key.lastIndex(of: UInt8(ascii: "/")) ?? 0
+                parents[OrderedBytes(bytes: Array(step.key[..<end]))] = true
             }
             writes.append(step)
         }

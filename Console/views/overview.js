@@ -1,0 +1,74 @@
+import {get} from '../api.js';
+import {Chart} from '../chart.js';
+import {badge, card, empty, h, heading, live, table, text} from '../dom.js';
+import {API_NAMES, duration, number, plural, size} from '../format.js';
+
+const SAMPLE_MILLISECONDS = 2000;
+
+/** @param {any} status */
+function healthLine(status) {
+  const voters = `${status.healthyVoters} of ${plural(status.voters, 'voter')} up`;
+  const [kind, title] = {healthy: ['passing', 'Healthy'], degraded: ['warning', 'Degraded']}[String(status.health)] || ['critical', 'No quorum'];
+  const facts = kind === 'critical' ? [voters, 'writes fail']
+    : [`leader ${status.leader}`, voters, `survives ${plural(status.failureTolerance, 'more failure')}`];
+  const alarms = status.alarms.map((/** @type {any} */ alarm) => `${alarm.alarm} alarm on ${alarm.member}`);
+  return h('p', {class: 'health ' + kind}, h('strong', {}, title), h('span', {}, text([...alarms, ...facts].join(' · '))),
+    h('span', {class: 'muted'}, `revision ${number(status.revision)}`));
+}
+
+/** @param {any} status */
+function members(status) {
+  return card('Members', null, table(['Member', 'Role', 'State', 'Lag', 'Store in use', 'Last backup', 'Release'],
+    status.members.map((/** @type {any} */ member) => [
+      [h('strong', {}, text(member.name || member.id)), member.name === status.member && h('span', {class: 'muted'}, ' (this one)')],
+      member.role === 'leader' && member.reachable ? badge('accent', 'leader') : member.reachable ? member.role : '–',
+      member.reachable ? badge('passing', 'up') : badge('critical', 'unreachable'),
+      member.lag === null ? '–' : plural(member.lag, 'entry', 'entries'),
+      size(member.storeBytesInUse) + (member.quotaBytes ? ` of ${size(member.quotaBytes)}` : ''),
+      member.lastBackupUnixSeconds ? duration(Date.now() / 1000 - member.lastBackupUnixSeconds) + ' ago' : member.reachable ? 'none' : '–',
+      text(member.release || '–'),
+    ])));
+}
+
+/** @param {any[]} findings */
+function doctor(findings) {
+  return card('Findings', null, findings.length === 0 ? empty('Nothing is wrong or risky') : h('ul', {class: 'findings'}, findings.map(finding =>
+    h('li', {}, badge(finding.severity === 'error' ? 'critical' : 'warning', finding.severity),
+      h('div', {}, text(finding.problem), h('p', {class: 'muted'}, text(finding.remedy)))))));
+}
+
+/**
+ * The charts are about the member that serves the console.
+ * @param {import('../router.js').Context} context
+ */
+function charts(context) {
+  const apis = Object.fromEntries(context.session.apis.map(api => [api, API_NAMES[api]]));
+  /** @param {number} value */
+  const milliseconds = value => number(value) + ' ms';
+  const requests = new Chart('Requests', value => number(value) + '/s', apis);
+  const latency = new Chart('Read latency', milliseconds, {accent: 'One linearizable read every 2 s'});
+  const syncs = new Chart('WAL sync time', milliseconds, {accent: 'Mean of each 2 s with writes'});
+  const space = new Chart('Space by API', size, apis);
+  /** @type {any} */
+  let previous = null;
+  context.poll(async () => {
+    const now = await get('metrics', {}, 10).catch(() => null);
+    const last = now && previous && now.walSyncs.count >= previous.walSyncs.count ? previous : null;
+    previous = now;
+    /** @param {string} api */
+    const rate = api => Math.max(0, now.requests[api] - last.requests[api]) * 1000 / Math.max(1, now.unixMilliseconds - last.unixMilliseconds);
+    const synced = last ? now.walSyncs.count - last.walSyncs.count : 0;
+    requests.add(last && Object.fromEntries(Object.keys(apis).map(api => [api, rate(api)])));
+    latency.add(now && now.readMicroseconds !== null ? {accent: now.readMicroseconds / 1000} : null);
+    syncs.add(synced ? {accent: (now.walSyncs.microseconds - last.walSyncs.microseconds) / synced / 1000} : null);
+    space.add(now && now.usageBytes);
+  }, SAMPLE_MILLISECONDS);
+  return h('div', {class: 'charts'}, [requests, latency, syncs, space].map(chart => chart.element));
+}
+
+/** @param {import('../router.js').Context} context */
+export function overviewView(context) {
+  const figures = charts(context);
+  return [heading('Overview'), live(context, SAMPLE_MILLISECONDS, () => get('overview', {}, 10),
+    status => [healthLine(status), figures, members(status), doctor(status.findings)])];
+}

@@ -1,0 +1,133 @@
+// Deletes, exports and imports whole trees. The files have the format of `consul kv export`, with two optional fields more.
+
+import {get, post, RequestError} from '../api.js';
+import {fromText, toLabel, toText} from '../bytes.js';
+import {openDialog} from '../dialog.js';
+import {bytes, failure, field, fill, h} from '../dom.js';
+import {API_NAMES, number, plural} from '../format.js';
+import {address, fullName} from '../router.js';
+
+const MAX_FILE_BYTES = 64 << 20;
+const PARALLEL_WRITES = 4;
+
+/** @typedef {import('./data.js').Place} Place */
+/** @typedef {{key: string, value: string, flags: string, isDirectory: boolean}} ImportedEntry */
+
+/** @param {Place} place */
+export function confirmTreeDeletion({context, api, directory}) {
+  const parameters = {api, directory: btoa(directory)};
+  const summary = h('div', {role: 'status'}, 'Counting…');
+  let count = 0;
+  async function recount() {
+    count = (await get('count', parameters)).count;
+    fill(summary, h('p', {}, 'This deletes ', h('strong', {}, plural(count, 'entry', 'entries')), '.'));
+    confirm.disabled = false;
+  }
+  async function submit() {
+    try {
+      await post('delete-tree', {...parameters, count});
+    } catch (error) {
+      await recount();
+      throw error;
+    }
+    location.hash = address('data', {api, dir: directory.replace(/[^/]*\/$/, '')});
+    return true;
+  }
+  const {confirm} = openDialog('Delete this tree?', [h('p', {class: 'path'}, bytes(fullName(context.session, api, directory))), summary],
+    {label: 'Delete', kind: 'danger', submit});
+  confirm.disabled = true;
+  recount().catch(error => fill(summary, failure(error)));
+}
+
+/**
+ * The flags are written as they are, because they can exceed JavaScript's integers.
+ * @param {any} entry
+ */
+function exported(entry) {
+  const key = toText(atob(entry.key));
+  const name = key === null ? `"keyBase64": "${entry.key}"` : `"key": ${JSON.stringify(key)}`;
+  return `  {${name}, "flags": ${entry.flags}, "value": "${entry.value}"${entry.isDirectory ? ', "directory": true' : ''}}`;
+}
+
+/** @param {Place} place */
+export function exportTree({context, api, directory}) {
+  const summary = h('p', {role: 'status'}, 'The file will hold the keys and values as they are, including secrets. It holds no ACLs, leases or sessions.');
+  async function submit() {
+    const tree = await get('export', {api, directory: btoa(directory)}, 300);
+    const href = URL.createObjectURL(new Blob([`[\n${tree.entries.map(exported).join(',\n')}\n]\n`], {type: 'application/json'}));
+    h('a', {href, download: `${api}-${directory}`.replace(/\W+/g, '-').replace(/-$/, '') + '.json'}).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60000);
+    fill(summary, `Exported ${plural(tree.entries.length, 'entry', 'entries')}. You may not read ${number(tree.unreadable)} more.`);
+    return tree.unreadable === 0;
+  }
+  openDialog('Export this tree', [h('p', {class: 'path'}, bytes(fullName(context.session, api, directory) || 'All keys')), summary], {label: 'Download', submit});
+}
+
+/**
+ * Checks the whole file before anything is written.
+ * @param {string} text
+ * @returns {ImportedEntry[]}
+ */
+function parseFile(text) {
+  let items;
+  try {
+    items = JSON.parse(text.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\d{16,}/g, (token, string) => string || `"${token}"`));
+  } catch (error) {
+    throw new Error('The file is not JSON.');
+  }
+  if (!Array.isArray(items)) throw new Error('The file must hold a JSON array, as an export does.');
+  return items.map((item, index) => {
+    try {
+      const key = item.keyBase64 ? atob(item.keyBase64) : typeof item.key === 'string' ? fromText(item.key) : '';
+      const flags = String(item.flags || 0);
+      if (key && /^\d+$/.test(flags)) return {key, value: atob(item.value || ''), flags, isDirectory: item.directory === true};
+    } catch (error) { /* The next line reports it. */ }
+    throw new Error(`Entry ${index + 1} needs a key, and a value in base64.`);
+  });
+}
+
+/** @param {string} api @param {ImportedEntry} entry @param {boolean} overwrites @returns {Promise<boolean>} whether it was written */
+async function importEntry(api, entry, overwrites) {
+  const key = btoa(entry.key);
+  const version = overwrites && !entry.isDirectory ? (await get('key', {api, key})).version : 0;
+  try {
+    await post('put', {api, key, version, flags: entry.flags, 'is-directory': entry.isDirectory}, entry.value);
+    return true;
+  } catch (error) {
+    if (error instanceof RequestError && error.status === 412 && version === 0) return false;
+    throw new Error(`${toLabel(entry.key)}: ${error instanceof Error ? error.message : error}`);
+  }
+}
+
+/** @param {Place} place */
+export function openImport({context, api, isTree}) {
+  const file = h('input', {type: 'file', name: 'file', accept: '.json,application/json', required: true});
+  const overwrites = h('input', {type: 'checkbox', name: 'overwrite'});
+  const progress = h('p', {role: 'status'});
+  let isDone = false;
+  async function submit() {
+    if (isDone) return true;
+    const [chosen] = file.files || [];
+    if (chosen.size > MAX_FILE_BYTES) throw new Error('The file is larger than 64 MiB.');
+    /** @param {ImportedEntry} entry */
+    const depth = entry => isTree ? entry.key.split('/').length : 0;
+    const entries = parseFile(await chosen.text()).sort((first, second) => depth(first) - depth(second));
+    let written = 0;
+    for (let done = 0; done < entries.length && element.open;) {
+      // Parents are written before their children.
+      const batch = entries.slice(done, done + PARALLEL_WRITES).filter(entry => depth(entry) === depth(entries[done]));
+      written += (await Promise.all(batch.map(entry => importEntry(api, entry, overwrites.checked)))).filter(Boolean).length;
+      done += batch.length;
+      fill(progress, `${number(done)} of ${number(entries.length)}: ${number(written)} written, ${number(done - written)} existed.`);
+    }
+    isDone = true;
+    confirm.textContent = 'Done';
+    return false;
+  }
+  const {element, confirm} = openDialog(`Import into ${API_NAMES[api]}`, [
+    h('p', {}, 'Each entry is written at the full name that the file gives it.'), field('Exported file', file),
+    h('label', {class: 'choice'}, overwrites, 'Overwrite keys that exist'), progress,
+  ], {label: 'Import', submit});
+  const view = location.hash;
+  element.addEventListener('close', () => progress.textContent && location.hash === view && context.reload());
+}

@@ -1,0 +1,172 @@
+import Coordination
+
+extension ConsoleCall {
+    private static let historyPageSize: Int = 20
+    /// A page of a key's history ends once its values exceed this.
+    private static let historyPageBytes: Int = 2 << 20
+
+    /// The changes of one key, newest first, each with the value before and after it.
+    func history() async throws -> AdminJSON {
+        let (api, key): (DataAPI, [UInt8]) = (try api, try bytes("key"))
+        let before: Int64 = Int64(try arguments.integer("before", in: 1...Int.max) ?? .max)
+        return try await server.scan { (view: any OrderedReader) in
+            let (browser, journal): (any KeyBrowser, JournalReader) = (
+                try api.browser(for: viewer, in: view), JournalReader(view)
+            )
+            var later: PastValue = try browser.entry(key).map { .value($0.value) } ?? .absent
+            let coverage: JournalReader.Coverage = try journal.coverage()
+            let recorded: [UInt8] = api == .consul ? [CatalogKind.key.rawValue] + key : key
+            var (changes, bytes, hasMore): ([AdminJSON], Int, Bool) = ([], 0, false)
+            try journal.visitNewestFirst { (entry: JournalEntry) in
+                guard entry.revision > coverage.after else { return false }
+                guard entry.space == api.space, entry.key.elementsEqual(recorded) else { return true }
+                hasMore = changes.count >= Self.historyPageSize || bytes > Self.historyPageBytes
+                let earlier: PastValue = try browser.value(replacedBy: entry)
+                if entry.revision < before, !hasMore {
+                    changes.append(
+                        entry.consoleJSON(for: viewer).merging(["before": earlier.json, "after": later.json]))
+                    if case .value(let value) = earlier { bytes += 2 * value.count }
+                }
+                later = earlier
+                return !hasMore
+            }
+            return [
+                "changes": changes, "hasMore": hasMore, "since": coverage.unixMilliseconds.map(utcTime),
+                "isRecorded": server.host.configuration.recordsHistory,
+            ]
+        }
+    }
+
+    func timeline() async throws -> AdminJSON {
+        let page: TimelinePage = TimelinePage(
+            viewer: viewer, apis: try DataAPI.selected(by: arguments).filter(viewer.mayUse),
+            prefix: try bytes("prefix"), principal: arguments["principal"] ?? "",
+            after: Int64(try arguments.integer("after", in: 0...Int.max) ?? 0),
+            before: Int64(try arguments.integer("before", in: 1...Int.max) ?? .max))
+        return try await read(page.read)
+    }
+}
+
+/// The latest changes between two revisions that a viewer may know of. What one revision has done in one API makes one row.
+struct TimelinePage: Sendable {
+    private struct Row {
+        let revision: Int64
+        let api: DataAPI
+        let isDeletion: Bool
+        let kind: String
+        let origin: AdminJSON
+        /// The first of the keys, and the length of the prefix that all of them have.
+        var key: [UInt8]
+        var commonBytes: Int
+        var count: Int = 1
+
+        var json: AdminJSON {
+            origin.merging([
+                "api": api.rawValue, "kind": kind, "key": AdminJSON(base64: key), "commonBytes": commonBytes,
+                "count": count,
+            ])
+        }
+    }
+
+    static let maxRows: Int = 100
+    /// A page ends after so many changes, matching or not, which bounds the cost of a filter.
+    static let maxScanned: Int = 250_000
+    private static let maxKeyBytes: Int = 4096
+
+    let viewer: Viewer
+    let apis: [DataAPI]
+    let prefix: [UInt8]
+    let principal: String
+    let after: Int64
+    let before: Int64
+
+    /// `next` in the result is the `before` of the next older page, if there is one.
+    @Sendable func read(_ view: any OrderedReader) throws -> AdminJSON {
+        let sources: [(api: DataAPI, browser: any KeyBrowser, prefix: [UInt8])] = try apis.compactMap {
+            (api: DataAPI) in
+            try api.storedPrefix(prefix, in: view).map { (api, try api.browser(for: viewer, in: view), $0) }
+        }
+        var (rows, scanned, lastRevision): ([Row], Int, Int64) = ([], 0, 0)
+        var next: Int64?
+        try JournalReader(view).visitNewestFirst(before: before) { (entry: JournalEntry) in
+            guard entry.revision > after else { return false }
+            if entry.revision != lastRevision, rows.count >= Self.maxRows || scanned >= Self.maxScanned {
+                next = entry.revision + 1
+                return false
+            }
+            (scanned, lastRevision) = (scanned + 1, entry.revision)
+            let name: UnsafeRawBufferPointer = RecordedChange.storedName(of: entry)
+            guard let source = sources.first(where: { $0.api.space == entry.space }),
+                name.starts(with: source.prefix),
+                principal.isEmpty || entry.origin.client?.principal == principal
+            else { return true }
+            let kind: CatalogKind =
+                source.api == .consul ? entry.key.first.flatMap(CatalogKind.init) ?? .key : .key
+            if try mayKnow([UInt8](name), kind, source.browser) {
+                add(entry, of: source.api, kind, named: name, to: &rows)
+            }
+            return true
+        }
+        return [
+            "revision": Int(try LedgerReader(view).revision()), "changes": rows.map(\.json),
+            "next": next.map { Int($0) },
+        ]
+    }
+
+    private func mayKnow(_ name: [UInt8], _ kind: CatalogKind, _ browser: any KeyBrowser) throws -> Bool {
+        switch kind {
+        case .key:
+            guard let tree: any NodeBrowser = browser as? any NodeBrowser else {
+                return try browser.mayKnow(name)
+            }
+            return try viewer.isAdministrator || tree.mayKnow(name)
+                || tree.mayKnowAbsence(of: name) && !viewer.isClusterSecured
+        // The journal has these names in lowercase, and ACL rules match by case.
+        default: return viewer.mayAdminister
+        }
+    }
+
+    private func add(
+        _ entry: JournalEntry, of api: DataAPI, _ kind: CatalogKind, named name: UnsafeRawBufferPointer,
+        to rows: inout [Row]
+    ) {
+        let key: [UInt8] = Array(name.prefix(Self.maxKeyBytes))
+        let same: Int? = rows.indices.reversed().prefix { rows[$0].revision == entry.revision }.first {
+            rows[$0].api == api && rows[$0].isDeletion == entry.isDeletion && rows[$0].kind == "\(kind)"
+        }
+        guard let same else {
+            return rows.append(
+                Row(
+                    revision: entry.revision, api: api, isDeletion: entry.isDeletion, kind: "\(kind)",
+                    origin: entry.consoleJSON(for: viewer), key: key, commonBytes: key.count))
+        }
+        rows[same].commonBytes = zip(rows[same].key.prefix(rows[same].commonBytes), key).prefix { $0 == $1 }
+            .count { _ in true }
+        rows[same].key = key
+        rows[same].count += 1
+    }
+}
+
+extension JournalEntry {
+    /// Only administrators see the addresses of other clients.
+    fileprivate func consoleJSON(for viewer: Viewer) -> AdminJSON {
+        let client: ClientLabel? = origin.client
+        return [
+            "revision": Int(revision), "time": utcTime(unixMilliseconds),
+            "action": isDeletion ? "delete" : "put",
+            "principal": client.flatMap { $0.principal.isEmpty ? nil : $0.principal },
+            "hasClient": client != nil,
+            "address": viewer.mayAdminister ? client?.address : nil,
+        ]
+    }
+}
+
+extension PastValue {
+    var json: AdminJSON {
+        switch self {
+        case .absent: ["state": "absent"]
+        case .unavailable: ["state": "unavailable"]
+        case .value(let value): ["state": "present", "value": AdminJSON(base64: value)]
+        }
+    }
+}

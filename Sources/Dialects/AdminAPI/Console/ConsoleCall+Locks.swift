@@ -1,0 +1,132 @@
+import Coordination
+import TextForms
+
+extension ConsoleCall {
+    private static let listSize: Int = 50
+
+    func locks() async throws -> AdminJSON {
+        let apis: [DataAPI] = try DataAPI.selected(by: arguments).filter(viewer.mayUse)
+        let prefix: [UInt8] = try bytes("prefix")
+        let waits: AdminJSON = apis.contains(.chubby) ? await cellWaits() : .null
+        let found: (page: [LockTable.Lock], total: Int) = try await read { (view: any OrderedReader) in
+            let locks: [LockTable.Lock] = try LockTable(
+                of: apis, prefix: prefix, chubbyWaiters: waits["waiters"].list, in: view
+            ).ranked.filter {
+                let name: [UInt8] = try $0.name.api.storedPrefix($0.name.path, in: view) ?? []
+                let browser: any KeyBrowser = try $0.name.api.browser(for: viewer, in: view)
+                if let tree: any NodeBrowser = browser as? any NodeBrowser {
+                    return try tree.mayRead(name) == true
+                }
+                // The keys of an etcd lock are below its name.
+                return try $0.name.api == .etcd
+                    ? viewer.mayRead(KeyRange(key: name + [DataAPI.slash], end: name + [DataAPI.slash + 1]))
+                    : browser.mayKnow(name)
+            }
+            return (Array(locks.prefix(Self.listSize)), locks.count)
+        }
+        let left: [ClientSession: Int] = await secondsLeft(
+            of: found.page.flatMap { $0.holders.prefix(5).compactMap(\.session) }, waits)
+        func json(_ contender: LockTable.Contender) -> AdminJSON {
+            [
+                "owner": viewer.mayAdminister ? contender.owner : contender.session?.name,
+                "isShared": contender.isShared,
+                "fencingToken": contender.isHolder ? contender.token : nil,
+                "secondsLeft": contender.session.flatMap { left[$0] },
+            ]
+        }
+        let rows: [AdminJSON] = found.page.map {
+            [
+                "api": $0.name.api.rawValue, "name": AdminJSON(base64: $0.name.path),
+                "holderCount": $0.holders.count,
+                "waiterCount": $0.name.api == .consul ? nil : $0.waiters.count,
+                "holders": $0.holders.prefix(5).map(json), "waiters": $0.waiters.prefix(5).map(json),
+            ]
+        }
+        return [
+            "locks": rows, "total": found.total,
+            "blockers": viewer.isAdministrator || !viewer.isClusterSecured ? waits["blockers"].list : [],
+        ]
+    }
+
+    /// Consul's ACLs say who may see a session. Those of the other APIs are for administrators.
+    func clientSessions() async throws -> AdminJSON {
+        let apis: [DataAPI] = try DataAPI.selected(by: arguments).filter {
+            viewer.mayAdminister || $0 == .consul
+        }
+        let offset: Int = try arguments.integer("offset", in: 0...Int(Int32.max)) ?? 0
+        let found: (page: [(session: ClientSession, json: AdminJSON)], total: Int) = try await read {
+            (view: any OrderedReader) in
+            let all: [ClientSession] = try apis.flatMap { try sessions(of: $0, in: view) }
+            return (
+                try all.dropFirst(offset).prefix(Self.listSize).map { ($0, try $0.json(in: view)) }, all.count
+            )
+        }
+        let hasChubby: Bool = found.page.contains { $0.session.api == .chubby }
+        let left: [ClientSession: Int] = await secondsLeft(
+            of: found.page.map(\.session), hasChubby ? await cellWaits() : .null)
+        return [
+            "rows": found.page.map { $0.json.merging(["secondsLeft": left[$0.session]]) },
+            "total": found.total, "pageSize": Self.listSize,
+        ]
+    }
+
+    private func sessions(of api: DataAPI, in view: any OrderedReader) throws -> [ClientSession] {
+        switch api {
+        case .etcd: try KeyValueReader(view).leases().map { .etcd($0.id.rawValue) }
+        case .zookeeper: try TreeReader(view).sessions().map(ClientSession.zookeeper)
+        case .consul:
+            try CatalogReader(view).sessions().filter { each in
+                viewer.consulAllows { $0.mayRead(sessionsOf: each.session.node) }
+            }.map { .consul($0.id) }
+        case .chubby: try CellReader(view).sessionPrincipals().map { .chubby($0.id) }
+        }
+    }
+
+    /// Null if the leader cannot be asked.
+    private func cellWaits() async -> AdminJSON {
+        guard server.mayHaveQuorum else { return .null }
+        return (try? await server.perform(.cellWaits, on: server.leader())) ?? .null
+    }
+
+    /// Only the leader knows when a lease ends. Consul's sessions are left out, because their clock advances in steps.
+    private func secondsLeft(of sessions: [ClientSession], _ waits: AdminJSON) async -> [ClientSession: Int] {
+        var left: [ClientSession: Int] = [:]
+        for lease in waits["leases"].list {
+            if let id: UInt64 = lease["session"].text.flatMap({ UInt64($0) }) {
+                left[.chubby(id)] = lease["seconds"].integer
+            }
+        }
+        guard server.mayHaveQuorum else { return left }
+        let leases: [(session: ClientSession, id: LeaseID)] =
+            (try? server.service.read { (view: any OrderedReader) in
+                try sessions.compactMap { each in try each.lease(in: view).map { (each, $0) } }
+            }) ?? []
+        for (lease, answer) in zip(leases, await server.call(all: leases.map { .leaseTimeToLive($0.id) })) {
+            if case .success(.leaseTimeToLive(let remaining, _)) = answer, remaining >= 0 {
+                left[lease.session] = Int(remaining)
+            }
+        }
+        return left
+    }
+}
+
+extension ClientSession {
+    fileprivate func lease(in view: any OrderedReader) throws -> LeaseID? {
+        switch self {
+        case .etcd(let id): LeaseID(id)
+        case .zookeeper(let id): try TreeReader(view).session(id)?.lease
+        case .consul, .chubby: nil
+        }
+    }
+
+    fileprivate func json(in view: any OrderedReader) throws -> AdminJSON {
+        var seconds: Int? = try lease(in: view).flatMap(LedgerReader(view).span).map { Int($0.wholeSeconds) }
+        var client: String = ""
+        if case .chubby(let id) = self { client = try CellReader(view).principal(of: id) ?? "" }
+        if case .consul(let id) = self, let session: CatalogSession = try CatalogReader(view).session(id) {
+            client = session.name.isEmpty ? session.node : "\(session.name.prefix(200)) on \(session.node)"
+            seconds = GoDuration.nanoseconds(session.ttl).flatMap { $0 > 0 ? Int($0 / 1_000_000_000) : nil }
+        }
+        return ["api": api.rawValue, "name": name, "client": client, "timeoutSeconds": seconds]
+    }
+}

@@ -1,0 +1,51 @@
+import Endpoints
+import HTTP
+import NIOCore
+import NIOHTTP1
+
+/// Serves the requests of one connection to the console's own listener. Used on its event loop only.
+final class ConsoleConnection: HTTPRequests {
+    private let console: WebConsole
+    private let connection: HTTPConnection
+    private let client: AdminClient
+    private var body: [UInt8] = []
+
+    init(_ console: WebConsole, _ connection: HTTPConnection, _ client: AdminClient) {
+        (self.console, self.connection, self.client) = (console, connection, client)
+    }
+
+    func onHead(_ head: HTTPRequestHead) {
+        body = []
+        connection.askForBody()
+    }
+
+    func onBody(_ bytes: ByteBuffer) {
+        guard body.count + bytes.readableBytes <= WebConsole.maxValueBytes else {
+            return connection.refuse(
+                .payloadTooLarge, "the console writes values of up to \(WebConsole.maxValueBytes) bytes")
+        }
+        body += bytes.readableBytesView
+    }
+
+    func onEnd(of head: HTTPRequestHead) {
+        var request: WebRequest = WebRequest(
+            head, path: String(head.uri.dropFirst().prefix { $0 != "?" }), body: exchange(&body, with: []),
+            from: client.origin)
+        request.hasTrustedCertificate = client.hasTrustedCertificate
+        connection.serve(request, with: console)
+    }
+}
+
+extension WebConsole {
+    /// Adds the handlers to an accepted connection. Call it on the connection's event loop.
+    package func configure(_ channel: any Channel, requiresCertificates: Bool) throws {
+        let client: AdminClient = AdminClient(
+            origin: ClientOrigin(of: channel, isEncrypted: false), hasTrustedCertificate: requiresCertificates
+        )
+        try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
+        try channel.pipeline.syncOperations.addHandler(
+            HTTPConnection(HTTPConnection.Rules(patience: .seconds(60))) {
+                ConsoleConnection(self, $0, client)
+            })
+    }
+}

@@ -1,0 +1,160 @@
+import ChubbyProtocol
+import Coordination
+import TextForms
+
+/// Has the Chubby master make the writes, because only it can invalidate the caches of clients.
+struct CellWriter: KeyWriter {
+    private static let batch: Int = 128
+
+    let call: ConsoleCall
+
+    func put(_ entry: KeyEntry, at key: [UInt8]) async throws {
+        let path: CellPath = try Self.path(key)
+        guard entry.value.count <= (entry.isDirectory ? 0 : CellRequest.mostContentBytes) else {
+            throw AdminFailure(
+                status: 413,
+                "a Chubby file holds up to \(byteSize(CellRequest.mostContentBytes)), and a directory nothing"
+            )
+        }
+        guard entry.version == 0 else {
+            let stat: CellStat = try writable(path, at: entry.version)
+            return try await apply([
+                CellRestoration(
+                    path: path, instance: stat.instance,
+                    change: .setContents(entry.value, generation: stat.contentGeneration))
+            ])
+        }
+        guard try stat(of: path) == nil else { throw AdminFailure.keyChanged }
+        // A cell gets its root with its first use.
+        let parent: CellStat? = try path.parent.flatMap(stat)
+        guard parent?.isDirectory ?? (path.parent == .root) else {
+            throw AdminFailure.conflict("the parent is not a directory; create it first")
+        }
+        guard call.viewer.passes(chubbyACL: parent?.access.write ?? "") else { throw Self.denial }
+        try await apply([
+            CellRestoration(
+                path: path, instance: 0,
+                change: .create(
+                    isDirectory: entry.isDirectory, isEphemeral: false, contents: entry.value, access: nil))
+        ])
+    }
+
+    func delete(_ key: [UInt8], version: Int64) async throws {
+        let path: CellPath = try Self.path(key)
+        try await apply([
+            CellRestoration(path: path, instance: try writable(path, at: version).instance, change: .delete)
+        ])
+    }
+
+    func deleteTree(_ directory: [UInt8]) async throws {
+        let deletions: [CellRestoration] = try await call.server.scan {
+            [viewer = call.viewer] (view: any OrderedReader) in
+            let browser: CellBrowser = CellBrowser(reader: CellReader(view), viewer: viewer)
+            return try browser.pathsToDelete(directory).map(CellPath.init(bytes:)).map { (path: CellPath) in
+                guard let stat: CellStat = try browser.reader.stat(of: path),
+                    viewer.passes(chubbyACL: stat.access.write), viewer.passes(chubbyACL: stat.access.read)
+                else { throw Self.denial }
+                return CellRestoration(path: path, instance: stat.instance, change: .delete)
+            }
+        }
+        func depth(_ write: CellRestoration) -> Int { write.path.bytes.count { $0 == DataAPI.slash } }
+        var rest: ArraySlice<CellRestoration> = deletions[...]
+        while let first: CellRestoration = rest.first {
+            // The master takes the writes of one batch in any order.
+            let batch: [CellRestoration] = Array(rest.prefix(Self.batch).prefix { depth($0) == depth(first) })
+            do { try await apply(batch) } catch {
+                throw AdminFailure(error).afterDeleting(deletions.count - rest.count)
+            }
+            rest = rest.dropFirst(batch.count)
+        }
+    }
+
+    private static let denial: AdminFailure = .denied("the ACL does not allow this write")
+
+    private static func path(_ key: [UInt8]) throws(AdminFailure) -> CellPath {
+        guard let text: String = String(validating: key, as: UTF8.self), key.first == DataAPI.slash,
+            let path: CellPath = try? CellPath.split("/ls/local" + text).path, path != .root
+        else { throw .invalid("Chubby does not allow this path") }
+        return path
+    }
+
+    private func stat(of path: CellPath) throws -> CellStat? {
+        try call.server.service.read { try CellReader($0).stat(of: path) }
+    }
+
+    private func writable(_ path: CellPath, at version: Int64) throws -> CellStat {
+        guard let stat: CellStat = try stat(of: path) else { throw AdminFailure.keyChanged }
+        guard call.viewer.passes(chubbyACL: stat.access.write) else { throw Self.denial }
+        guard stat.consoleVersion == version else { throw AdminFailure.keyChanged }
+        return stat
+    }
+
+    private func apply(_ writes: [CellRestoration]) async throws {
+        _ = try await call.server.perform(
+            .cellWrites(CellWrites(writes: writes, client: call.viewer.label)), on: try call.server.leader())
+        // The page reads the result from this member.
+        try await call.server.call(.linearizableRead)
+    }
+}
+
+/// Writes of the console on their way to the leader. The member that sends them has checked the ACLs.
+struct CellWrites: Equatable, Sendable {
+    let writes: [CellRestoration]
+    let client: ClientLabel
+
+    var json: AdminJSON {
+        ["address": client.address, "principal": client.principal, "writes": writes.map(Self.json)]
+    }
+
+    private static func json(_ write: CellRestoration) -> AdminJSON {
+        let node: AdminJSON = ["path": write.path.description, "instance": Int(write.instance)]
+        return switch write.change {
+        case .create(let isDirectory, _, let contents, _):
+            node.merging([
+                "change": isDirectory ? "mkdir" : "create", "contents": AdminJSON(base64: contents),
+            ])
+        case .setContents(let contents, let generation):
+            node.merging([
+                "change": "set", "contents": AdminJSON(base64: contents), "generation": Int(generation),
+            ])
+        case .delete: node.merging(["change": "delete"])
+        case .setAccess, .acquire: node
+        }
+    }
+
+    func perform(on host: any AdminHost) async throws(AdminFailure) -> AdminJSON {
+        guard let refusal: CellRefusal = await host.restore(writes, for: client).compactMap(\.self).first
+        else { return [:] }
+        throw refusal.kind == .unavailable
+            ? .unavailable("the leader is not the Chubby master yet, or does not serve the Chubby API")
+            : .conflict(refusal.description)
+    }
+}
+
+extension CellWrites {
+    init?(_ json: AdminJSON) {
+        var writes: [CellRestoration] = []
+        for item in json["writes"].list {
+            guard let path: String = item["path"].text, let instance: Int = item["instance"].integer,
+                let contents: [UInt8] = try? Base64.decode(item["contents"].text ?? "")
+            else { return nil }
+            let change: NodeWrite.Change
+            switch item["change"].text {
+            case "mkdir", "create":
+                change = .create(
+                    isDirectory: item["change"].text == "mkdir", isEphemeral: false, contents: contents,
+                    access: nil)
+            case "set": change = .setContents(contents, generation: Int64(item["generation"].integer ?? 0))
+            case "delete": change = .delete
+            default: return nil
+            }
+            writes.append(
+                CellRestoration(
+                    path: CellPath(bytes: Array(path.utf8)), instance: Int64(instance), change: change))
+        }
+        self.init(
+            writes: writes,
+            client: ClientLabel(
+                address: json["address"].text ?? "", principal: (json["principal"].text ?? "").utf8))
+    }
+}

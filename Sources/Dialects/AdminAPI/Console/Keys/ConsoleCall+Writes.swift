@@ -1,0 +1,89 @@
+import Coordination
+import Endpoints
+
+/// Writes the keys of one API with the rights of a viewer. Every write fails with status 412 if the key's version differs.
+protocol KeyWriter {
+    /// Version 0 creates the key.
+    func put(_ entry: KeyEntry, at key: [UInt8]) async throws
+    func delete(_ key: [UInt8], version: Int64) async throws
+    func deleteTree(_ directory: [UInt8]) async throws
+}
+
+extension ConsoleCall {
+    /// The value is the body of the request.
+    func put() async throws -> AdminJSON {
+        let key: [UInt8] = try bytes("key")
+        guard let flags: UInt64 = UInt64(arguments["flags"] ?? "0") else {
+            throw AdminFailure.invalid("flags must be an unsigned number")
+        }
+        guard request.body.count <= WebConsole.maxValueBytes else {
+            throw AdminFailure(
+                status: 413, "the console writes values of up to \(byteSize(WebConsole.maxValueBytes))")
+        }
+        let entry: KeyEntry = KeyEntry(
+            value: request.body, version: try version(from: 0),
+            isDirectory: try arguments.flag("is-directory"), flags: flags)
+        try await writer(of: key).put(entry, at: key)
+        return [:]
+    }
+
+    func delete() async throws -> AdminJSON {
+        let key: [UInt8] = try bytes("key")
+        try await writer(of: key).delete(key, version: try version(from: 1))
+        return [:]
+    }
+
+    /// It deletes nothing unless the tree still has the number of entries that the viewer has confirmed.
+    func deleteTree() async throws -> AdminJSON {
+        let (api, directory): (DataAPI, [UInt8]) = (try api, try directory())
+        _ = try arguments.required("count")
+        let confirmed: Int? = try arguments.integer("count", in: 0...Int.max)
+        guard api == .etcd || api == .consul || directory.count > 1 else {
+            throw AdminFailure.invalid("the root cannot be deleted")
+        }
+        let writer: any KeyWriter = try await writer(of: directory)
+        let count: Int = try await server.scan { try api.count(in: directory, for: viewer, in: $0) }
+        guard count == confirmed else {
+            throw AdminFailure.conflict("the tree has changed and has \(count) entries now")
+        }
+        try await writer.deleteTree(directory)
+        return ["count": count]
+    }
+
+    private func version(from least: Int) throws(AdminFailure) -> Int64 {
+        _ = try arguments.required("version")
+        return Int64(try arguments.integer("version", in: least...Int.max) ?? 0)
+    }
+
+    /// Waits until this member's store is current, because the writers check rights and versions there.
+    private func writer(of key: [UInt8]) async throws -> any KeyWriter {
+        let api: DataAPI = try api
+        guard viewer.mayUse(api) else {
+            throw AdminFailure.denied("your login gives no access to \(api.rawValue)")
+        }
+        guard isServed(api.rawValue), let counted: ClientAPI = ClientAPI(rawValue: api.rawValue) else {
+            throw AdminFailure.invalid("this member does not serve \(api.rawValue)")
+        }
+        guard !key.isEmpty else { throw AdminFailure.invalid("the key must not be empty") }
+        guard !api.isManaged(key) else { throw AdminFailure.invalid("the server manages /zookeeper") }
+        guard server.traffic.admits(on: counted, isWrite: true, key: key, from: viewer.label) else {
+            throw AdminFailure(status: 429, "the rate limit of this client is exceeded; try again")
+        }
+        guard server.mayHaveQuorum else { throw ServiceError.noLeader }
+        try await server.call(.linearizableRead)
+        return switch api {
+        case .etcd: EtcdWriter(call: self)
+        case .consul: ConsulWriter(call: self)
+        case .zookeeper: ZnodeWriter(call: self)
+        case .chubby: CellWriter(call: self)
+        }
+    }
+
+    func outcome<Outcome: SpaceOutcome>(of command: Command) async throws -> Outcome {
+        try await server.outcome(of: command, from: viewer.label)
+    }
+}
+
+extension AdminFailure {
+    static let keyChanged: AdminFailure = AdminFailure(status: 412, "the key has changed since it was read")
+}
