@@ -1,0 +1,266 @@
+"""The web console in Chromium, against three members."""
+
+import base64
+import json
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from harness import console_demo
+from harness.console import Page, Routes, axe_source, b64, with_console
+from harness.console_demo import register
+from harness.consul import Client
+from harness.four_apis import APIS, client
+from harness.secured import CONSUL_TOKEN, Mix
+from harness.servers import until
+
+HOSTILE = "<img src=x onerror=alert(1)><script>window.ran=1</script>\"'&amp;"
+
+
+@pytest.fixture(scope="module")
+def browser():
+    if not shutil.which("chromium"):
+        pytest.skip("chromium is not installed")
+    browser = Page()
+    yield browser
+    browser.close()
+
+
+@pytest.fixture
+def page(browser):
+    yield browser
+    assert browser.errors() == []
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with with_console(size=3) as server:
+        yield server
+
+
+def test_the_scripts_pass_tsc_and_eslint():
+    if not (shutil.which("tsc") and shutil.which("eslint")):
+        pytest.skip("tsc or eslint is not installed")
+    done = subprocess.run([Path(__file__).parents[2] / "scripts/check-console"], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def follower(cluster):
+    leader = cluster.leader()
+    return next(each for each in cluster.members if each is not leader)
+
+
+def wait_for_key(member, api, key):
+    until(20, lambda: Routes(member).get("key", api=api, key=key)["exists"], "the member does not get the key")
+
+
+@pytest.mark.parametrize("api", APIS)
+def test_a_key_is_found_and_edited_and_a_conflict_is_shown_as_a_diff(page, cluster, api):
+    user, root = client(api, cluster.leader()), "" if api == "consul" else "/"
+    user.create("shop", {"other": "1", "color": "blue"})
+    wait_for_key(follower(cluster), api, f"{root}shop/color")
+    page.visit(follower(cluster), f"data?api={api}")
+    page.type("q", "COLO")
+    page.press("Enter")
+    page.click(f"{'/' if api == 'etcd' else ''}shop/color", ".keys")
+    page.see("blue", ".value")
+    page.click("Edit")
+    page.type("value", "grün")
+    page.click("Save")
+    page.see("grün", ".value")
+    assert user.read("shop")["color"] == "grün"
+    page.see("console from 127.0.0.1", ".change")
+
+    page.click("Edit")
+    user.put("shop", "color", "red")
+    page.type("value", "black")
+    page.click("Save")
+    page.see("Somebody has changed this key", "dialog")
+    assert (page.text("dialog .removed"), page.text("dialog .added")) == ("- red", "+ black")
+    assert user.read("shop")["color"] == "red"
+    page.click("Overwrite")
+    page.see("black", ".value")
+
+    page.click("Undo this change")
+    page.click("Restore")
+    page.see("red", ".value")
+    assert user.read("shop") == {"other": "1", "color": "red"}
+
+
+@pytest.mark.parametrize("api", APIS)
+def test_a_tree_is_exported_deleted_and_imported(page, cluster, api, tmp_path):
+    user, root = client(api, cluster.leader()), "" if api == "consul" else "/"
+    values = {f"k{number}": f"value {number}" for number in range(120)}
+    user.create("move", values)
+    wait_for_key(follower(cluster), api, f"{root}move/k119")
+    page.visit(follower(cluster), f"data?api={api}&dir={root}move/")
+    page.click("Next page")
+    page.wait("document.querySelectorAll('.keys li').length === 20")
+    page.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
+    page.click("Export")
+    page.click("Download")
+    file = tmp_path / f"{api}-move.json"
+    until(20, file.exists, "nothing is downloaded")
+    page.wait_for_no_dialog()
+    assert {"key": f"{root}move/k7", "flags": 0, "value": b64("value 7")} in json.loads(file.read_text())
+
+    count = 120 + (api in ("zookeeper", "chubby"))
+    page.click("Delete tree")
+    page.see(f"This deletes {count} entries", "dialog")
+    page.click("Delete")
+    page.wait_for_no_dialog()
+    assert client(api, cluster.leader()).read("move") == {}
+
+    page.click("Import")
+    field = page.call("Runtime.evaluate", expression="document.querySelector('[name=file]')")["result"]["objectId"]
+    page.call("DOM.setFileInputFiles", files=[str(file)], objectId=field)
+    page.click("Import")
+    page.see(f"{count} of {count}: {count} written", "dialog")
+    assert client(api, cluster.leader()).read("move") == values
+
+
+def test_a_service_fails_and_recovers_without_a_reload(page, cluster):
+    consul = Client(cluster.leader().ports["consul"])
+    for service in ("accounts", "web"):
+        register(consul, "n1", service)
+    page.visit(follower(cluster), "services")
+    page.see("web")
+    page.evaluate("window.isSamePage = true")
+    register(consul, "n1", "web", "critical", "connection refused")
+    page.see("1 critical", "tbody tr")
+    page.click("web", "tbody")
+    page.see("connection refused")
+    register(consul, "n1", "web")
+    page.see("1 passing")
+    assert "critical" not in page.text() and page.evaluate("window.isSamePage")
+
+
+def test_the_timeline_names_who_deleted_a_prefix_and_undoes_it(page):
+    with with_console(Mix(consul="allow"), size=3) as server:
+        consul = Client(server.leader().ports["consul"], CONSUL_TOKEN)
+        token = consul.put("acl/token", {"Description": "deployments"})
+        user, values = (
+            client("consul", server.leader(), token["SecretID"]),
+            {f"k{number}": str(number) for number in range(500)},
+        )
+        user.create("app", values)
+        page.visit(follower(server), "timeline?prefix=app/")
+        page.type("password", "wrong")
+        page.press("Enter")
+        page.see("The token is not valid")
+        page.type("password", CONSUL_TOKEN)
+        page.press("Enter")
+        page.see("below app/")
+        page.click("Pause")
+        user.delete_tree("app")
+        client("etcd", server.leader()).put("other", "key", "1")
+        assert "delete" not in page.text("tbody")
+        page.click("Resume")
+        page.see("500 keys below app/", "tbody tr")
+        assert f"token {token['AccessorID'][:8]}… from 127.0.0.1" in page.text("tbody tr") and "other" not in page.text(
+            "tbody"
+        )
+        page.click("Undo", "tbody tr:first-child")
+        page.see("500 to create", "dialog")
+        page.click("Undo")
+        page.see("500 created", "dialog")
+        assert user.read("app") == values
+
+
+def test_the_timeline_says_what_it_skips(page, cluster):
+    page.visit(cluster.leader(), "timeline?prefix=/burst/")
+    page.see("No changes match")
+    page.click("Pause")
+    etcd = client("etcd", cluster.leader())
+    for number in range(130):
+        etcd.put("burst", f"key-{number}.", "")
+    page.click("Resume")
+    page.see("Skipped revisions")
+    assert "key-30." in page.text() and "key-29." not in page.text()
+    page.click("Show them")
+    page.see("key-29.")
+    assert page.evaluate("document.querySelectorAll('tbody tr').length") == 30
+
+
+def test_users_text_is_shown_as_it_is_and_runs_nothing(page, cluster):
+    leader = cluster.leader()
+    key, value = b"/odd/" + HOSTILE.replace("/", "").encode() + b"\x00\x1b\xff\xe2\x80\xae", HOSTILE.encode() + b"\x07\xc3"
+    label = HOSTILE.replace("/", "") + r"\x00\x1b\xff\u{202e}"
+    leader.gateway.call("/v3/kv/put", {"key": b64(key), "value": b64(value)})
+    register(Client(leader.ports["consul"]), "odd" + HOSTILE, HOSTILE, "critical", HOSTILE + "\x1b[31m")
+    page.visit(leader, "data?api=etcd&dir=/odd/")
+    page.click(label, ".keys")
+    page.see("3c 69 6d 67", ".value")
+    page.click("Text")
+    assert page.text(".value") == HOSTILE + r"\x07\xc3"
+    page.click("Edit")
+    page.type("value", "00 ff")
+    page.click("Save")
+    page.see("00 ff", ".value")
+    assert base64.b64decode(leader.gateway.call("/v3/kv/range", {"key": b64(key)})["kvs"][0]["value"]) == b"\x00\xff"
+    page.click("Timeline")
+    page.see(label)
+    page.click("Services")
+    page.click(HOSTILE, "tbody")
+    page.see(HOSTILE + r"\x1b[31m")
+    page.click("odd" + HOSTILE)
+    page.see("Node odd" + HOSTILE, "h1")
+    assert page.evaluate("[window.ran, document.querySelectorAll('main img, main script').length]") == [None, 0]
+
+
+def test_every_view_passes_axe_in_both_themes_and_fits_a_phone(page):
+    source = axe_source()
+    if not source:
+        pytest.skip("axe-core cannot be downloaded")
+
+    def violations():
+        page.evaluate(f"window.axe || (() => {{ {source} }}).call(window), null")
+        found = []
+        for theme in ("light", "dark"):
+            page.set_theme(theme)
+            page.wait(f"document.documentElement.dataset.theme === '{theme}'")
+            found += page.evaluate("""axe.run({resultTypes: ['violations']}).then(result => result.violations
+                .filter(each => ['serious', 'critical'].includes(each.impact)).map(each => `${each.id}: ${each.nodes[0].html}`))""")
+        return found
+
+    with with_console(Mix(consul="allow")) as server:
+        member = server.members[0]
+        console_demo.fill(member)
+        page.visit(member, "")
+        page.type("password", CONSUL_TOKEN)
+        page.press("Enter")
+        page.see("Healthy")
+        for name, address in console_demo.VIEWS.items():
+            page.evaluate(f"new Promise(done => {{ onhashchange = () => done(); location.hash = '#/{address}'; }})")
+            page.settle()
+            assert violations() == [], name
+            page.resize(390, 844)
+            assert page.evaluate("document.documentElement.scrollWidth") <= 390, name
+            page.resize(1500, 760)
+        page.visit(member, console_demo.VIEWS["data"])
+        page.click("Edit")
+        assert violations() == []
+        page.visit(member, console_demo.VIEWS["data-secret"])
+        page.see("This may be a secret")
+        page.click("Consul ACLs")
+        page.see("Deployments of the shop")
+        assert CONSUL_TOKEN not in page.evaluate("document.documentElement.outerHTML")
+
+
+def test_the_overview_shows_the_leader_being_killed_and_then_the_loss_of_the_quorum(page):
+    with with_console(size=3, flags=["--consul-ui"]) as server:
+        leader, watched = server.leader(), follower(server)
+        page.visit(watched, "", port="consul", base="/ui/")
+        page.see(f"leader {leader.name} · 3 of 3 voters up · survives 1 more failure", ".health")
+        leader.kill()
+        page.see("Degraded", ".health")
+        page.see(f"{leader.name} does not respond", ".findings")
+        assert f"leader {leader.name}" not in page.text(".health") and "unreachable" in page.text("table")
+        next(each for each in server.members if each not in (leader, watched)).kill()
+        page.see("No quorum", ".health")
+        page.see("No quorum", "#banner")
+        assert Routes(watched).ask("POST", "put", "1", api="etcd", key="a", version=0)[0] == 503
+        assert Routes(watched).names(api="zookeeper", directory="/") == ["/zookeeper"]
+        watched.kill()
+        page.see("This member does not respond", "#banner")
