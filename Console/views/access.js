@@ -19,11 +19,12 @@ function secret(accessor) {
   return element;
 }
 
-/** @type {Record<string, {title: string, columns: string[], cells: (item: any) => import('../dom.js').Content[]}>} */
+/** @type {Record<string, {title: string, columns: string[], cells: (item: any, mayReveal: boolean) => import('../dom.js').Content[]}>} */
 const KINDS = {
   tokens: {
     title: 'Tokens', columns: ['Accessor ID', 'Description', 'Grants', 'Expires', 'Secret ID'],
-    cells: token => [h('span', {class: 'path'}, text(token.id)), text(token.description), grants(token), token.expires ? time(token.expires) : 'never', secret(token.id)],
+    cells: (token, mayReveal) => [h('span', {class: 'path'}, text(token.id)), text(token.description), grants(token),
+      token.expires ? time(token.expires) : 'never', mayReveal ? secret(token.id) : 'hidden'],
   },
   policies: {
     title: 'Policies', columns: ['Name', 'Description', 'Rules'],
@@ -33,14 +34,15 @@ const KINDS = {
 };
 
 /** @param {import('../router.js').Context} context */
-export function accessView({parameters}) {
+export function accessView({parameters, session}) {
   const kind = Object.keys(KINDS).includes(parameters.kind) ? parameters.kind : 'tokens';
   const offset = Number(parameters.offset) || 0;
   const {title, columns, cells} = KINDS[kind];
   return [
     heading('Consul ACLs', tabs('Kind', Object.keys(KINDS).map(each => [KINDS[each].title, address('access', {kind: each}), each === kind]))),
     h('section', {class: 'card', 'aria-label': title}, later(get('acl', {kind, offset}).then(page => [
-      page.rows.length ? table(columns, page.rows.map(cells)) : empty(`No ${kind}`, 'Turn ACLs on with --consul-acl, and manage them with consul acl.'),
+      page.rows.length ? table(columns, page.rows.map((/** @type {any} */ item) => cells(item, session.mayAdminister)))
+        : empty(`No ${kind}`, 'Turn ACLs on with --consul-acl, and manage them with consul acl.'),
       pager(page, offset, each => address('access', {kind, offset: each})),
     ]))),
   ];

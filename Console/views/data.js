@@ -8,6 +8,7 @@ import {address, fullName, keyAddress} from '../router.js';
 import {openEditor} from './editor.js';
 import {entryView} from './entry.js';
 import {confirmTreeDeletion, exportTree, openImport} from './transfer.js';
+import {openUndo} from './undo.js';
 
 /**
  * @typedef {object} Place
@@ -69,10 +70,32 @@ function searchForm({context, api, directory, isTree}) {
     h('button', {type: 'submit'}, 'Search'), button('Open', () => input.value && go(fromText(input.value))));
 }
 
+/** @param {Place} place */
+function undoOffer({context: {session, parameters}, api, isTree}) {
+  const name = fullName(session, api, isTree ? parameters.deleted.slice(0, -1) : parameters.deleted);
+  const prefix = toText(name);
+  return h('p', {class: 'notice accent', role: 'status'}, 'The tree ', bytes(name), ` was deleted after revision ${Number(parameters.since)}. `,
+    session.mayAdminister && prefix !== null && button('Undo…', () => openUndo(api, prefix, Number(parameters.since), true), 'small'));
+}
+
+/**
+ * Someone who chose a key with the keyboard goes on in its panel.
+ * @param {Place} place
+ * @param {string} key
+ */
+function keyPanel(place, key) {
+  const wasInList = place.context.parameters.key && document.activeElement && document.activeElement.closest('.keys');
+  const panel = later(entryView(place, key));
+  panel.tabIndex = -1;
+  if (wasInList) setTimeout(() => panel.focus({preventScroll: true}));
+  return panel;
+}
+
 /** @param {import('../router.js').Context} context */
 export function dataView(context) {
   const {session, parameters} = context;
-  const api = session.apis.includes(parameters.api) ? parameters.api : session.apis[0];
+  const api = parameters.api || session.apis[0];
+  if (!session.apis.includes(api)) return [heading('Data'), empty('This member does not serve that API, or your login does not reach it')];
   const isTree = api === 'zookeeper' || api === 'chubby';
   const directory = (parameters.dir || '').replace(/([^/])$/, '$1/') || (isTree ? '/' : '');
   const place = {context, api, directory, isTree};
@@ -81,6 +104,7 @@ export function dataView(context) {
   if (key) document.title = `${toLabel(key)} · Synod`;
   return [
     heading('Data', tabs('API', session.apis.map(each => [API_NAMES[each], address('data', {api: each}), each === api]))),
+    parameters.deleted && undoOffer(place),
     h('div', {class: 'toolbar'}, breadcrumbs(place), h('div', {class: 'actions'},
       !session.isReadOnly && button('New', () => openEditor(place, null), 'primary'),
       button('Export', () => exportTree(place)),
@@ -88,6 +112,6 @@ export function dataView(context) {
       !session.isReadOnly && !isRoot && button('Delete tree', () => confirmTreeDeletion(place), 'danger'))),
     h('div', {class: parameters.key ? 'browser has-key' : 'browser'},
       h('section', {class: 'card', 'aria-label': 'Keys'}, searchForm(place), later(listing(place))),
-      key ? later(entryView(place, key)) : h('div', {class: 'card'}, empty('Choose a key', 'You will see its value, and who has changed it.'))),
+      key ? keyPanel(place, key) : h('div', {class: 'card'}, empty('Choose a key', 'You will see its value, and who has changed it.'))),
   ];
 }

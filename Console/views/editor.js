@@ -17,7 +17,7 @@ function editable(value) {
   const hasCRLF = value.includes('\r\n') && !/\r(?!\n)|(^|[^\r])\n/.test(value);
   const isHex = text === null || value.includes('\0') || value.includes('\r') && !hasCRLF;
   return {
-    label: isHex ? 'Value, in hexadecimal' : 'Value',
+    label: isHex ? 'Value, in hexadecimal because it is binary or has mixed line ends' : 'Value',
     text: isHex ? toHex(value) : text || '',
     /** @param {string} edited */
     parse: edited => isHex ? fromHex(edited) : fromText(hasCRLF ? edited.replace(/\n/g, '\r\n') : edited),
@@ -25,7 +25,7 @@ function editable(value) {
 }
 
 /** @param {import('./data.js').Place} place @param {import('./entry.js').Entry | null} entry null for a new key */
-export function openEditor({context, api, directory}, entry) {
+export function openEditor({context, api, directory, isTree}, entry) {
   const encoding = editable(entry ? entry.value : '');
   const name = h('input', {name: 'name', required: true, spellcheck: 'false', autocapitalize: 'none'});
   const isDirectory = h('input', {type: 'checkbox', name: 'directory'});
@@ -34,8 +34,11 @@ export function openEditor({context, api, directory}, entry) {
   const conflict = h('div', {});
   let expected = {key: entry ? entry.key : '', version: entry ? entry.version : 0};
 
+  /** @param {string} typed a name, or for a node also its whole path */
+  const newKey = typed => isTree && typed[0] === '/' ? typed.replace(api === 'chubby' ? /^\/ls\/[^/]+/ : /^/, '') : directory + typed;
+
   async function submit() {
-    const key = entry ? entry.key : directory + fromText(name.value);
+    const key = entry ? entry.key : newKey(fromText(name.value));
     const value = encoding.parse(area.value);
     try {
       await post('put', {api, key: btoa(key), version: key === expected.key ? expected.version : 0, 'is-directory': isDirectory.checked}, value);
@@ -64,4 +67,6 @@ export function openEditor({context, api, directory}, entry) {
     !entry && api === 'chubby' && h('label', {class: 'choice'}, isDirectory, 'Create a directory'),
     field(encoding.label, area), conflict,
   ], {label: 'Save', submit});
+  const original = area.value;
+  dialog.element.addEventListener('cancel', event => area.value === original || window.confirm('Discard your changes?') || event.preventDefault());
 }

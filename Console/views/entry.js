@@ -3,13 +3,13 @@
 import {get, post} from '../api.js';
 import {openDialog} from '../dialog.js';
 import {diff} from '../diff.js';
-import {badge, button, bytes, card, empty, fill, h, later, principal, text} from '../dom.js';
+import {badge, button, bytes, card, empty, failure, fill, h, later, principal, text} from '../dom.js';
 import {number, size, time} from '../format.js';
 import {fullName} from '../router.js';
 import {unlessSecret, valueView} from '../value.js';
 import {openEditor} from './editor.js';
 
-/** @typedef {import('./data.js').Place} Place */
+/** @typedef {Pick<import('./data.js').Place, 'context' | 'api'>} Place */
 /** @typedef {{key: string, value: string, version: number}} Entry version 0 stands for a key that does not exist */
 
 /** @param {any} change @returns {import('../dom.js').Content} */
@@ -36,9 +36,23 @@ function confirmUndo(place, entry, before) {
   if (before.state === 'absent') return confirmDeletion(place, entry);
   const value = atob(before.value);
   const parameters = {api: place.api, key: btoa(entry.key), version: entry.version};
-  openDialog('Restore the value from before this change?', unlessSecret(entry.key, value + entry.value, () => diff(entry.value, value)), {
+  const name = h('p', {class: 'path'}, bytes(fullName(place.context.session, place.api, entry.key)));
+  openDialog('Restore the value from before this change?', [name, unlessSecret(entry.key, value + entry.value, () => diff(entry.value, value))], {
     label: 'Restore', submit: () => post('put', parameters, value).then(() => (place.context.reload(), true)),
   });
+}
+
+/** @param {import('../router.js').Context} context @param {string} api @param {string} key @param {number} revision of the change */
+export async function undoChange(context, api, key, revision) {
+  try {
+    const [found, page] = await Promise.all([get('key', {api, key: btoa(key)}), get('history', {api, key: btoa(key), before: revision + 1})]);
+    const before = page.changes.length && page.changes[0].revision === revision ? page.changes[0].before : {state: 'unavailable'};
+    if (before.state === 'unavailable') throw new Error('The value from before this change is compacted, or was not kept.');
+    if (before.state === 'absent' && !found.exists) throw new Error('This change created the key, which has been deleted since.');
+    confirmUndo({context, api}, {key, value: atob(found.value || ''), version: found.version}, before);
+  } catch (error) {
+    openDialog('This change cannot be undone', failure(error), {label: 'OK', submit: async () => true});
+  }
 }
 
 /** @param {Place} place @param {Entry} entry @param {any} change @param {boolean} isOpen */
@@ -69,7 +83,7 @@ async function history(place, entry, before) {
   return [page.changes.map((/** @type {any} */ change, /** @type {number} */ index) => changeView(place, entry, change, !before && index === 0)), more];
 }
 
-/** @param {Place} place @param {string} key */
+/** @param {import('./data.js').Place} place @param {string} key */
 export async function entryView(place, key) {
   const {session} = place.context;
   const found = await get('key', {api: place.api, key: btoa(key)});

@@ -21,9 +21,10 @@ const output = check => check.output && h('div', {class: 'code output', tabindex
 /** @param {any} instance */
 function checks(instance) {
   const failing = instance.checks.filter((/** @type {any} */ check) => check.status !== 'passing');
+  const others = instance.checkCount - failing.length;
   return [
     failing.map((/** @type {any} */ check) => h('div', {}, badge(check.status, check.status), ' ', text(check.name), output(check))),
-    h('span', {class: 'muted'}, failing.length ? instance.checkCount > failing.length && `and ${instance.checkCount - failing.length} more` : `${instance.checkCount} passing`),
+    h('span', {class: 'muted'}, others > 0 && (failing.length ? `and ${others} more` : `${others} passing`)),
   ];
 }
 

@@ -5,14 +5,15 @@ import {fromText, toText} from '../bytes.js';
 import {apiBadge, badge, button, bytes, empty, failure, fill, form, h, heading, loading, row, searchInput, table} from '../dom.js';
 import {API_NAMES, number, plural, time} from '../format.js';
 import {address, fullName, keyAddress} from '../router.js';
-import {author} from './entry.js';
+import {author, undoChange} from './entry.js';
 import {openUndo} from './undo.js';
 
 const MAX_ROWS = 500;
 const COLUMNS = ['Revision', 'Time', 'API', 'Change', 'By', 'Action'];
 
-/** @param {import('../router.js').Session} session @param {any} change */
-function changeRow(session, change) {
+/** @param {import('../router.js').Context} context @param {any} change */
+function changeRow(context, change) {
+  const {session} = context;
   const key = atob(change.key);
   const shared = key.slice(0, change.commonBytes);
   const isKey = change.kind === 'key';
@@ -21,12 +22,18 @@ function changeRow(session, change) {
     : change.count === 1 ? h('a', {class: 'path', href: keyAddress(change.api, key)}, bytes(fullName(session, change.api, key)))
       : [plural(change.count, 'key'), directory && ' below ',
         directory && h('a', {class: 'path', href: address('data', {api: change.api, dir: directory})}, bytes(fullName(session, change.api, directory)))];
-  const prefix = toText(fullName(session, change.api, change.count === 1 ? key : directory));
+  const isDeletion = change.action === 'delete';
+  const isTree = change.api === 'zookeeper' || change.api === 'chubby';
+  // The deleted root of a tree is the common prefix of its row. Other common prefixes end within a name.
+  const prefix = toText(fullName(session, change.api, change.count === 1 || isTree && key === shared || !directory ? shared : directory));
+  // A prefix would also match longer names. A deleted node needs it anyway, to get its parents and its ACL back.
+  const undo = () => change.count === 1 && !(isTree && isDeletion) ? undoChange(context, change.api, key, change.revision)
+    : openUndo(change.api, prefix || '', change.revision - 1, isDeletion);
   const canUndo = isKey && session.mayAdminister && !session.isReadOnly && prefix !== null;
   return row(COLUMNS, [
     number(change.revision), h('span', {title: change.time}, time(change.time)), apiBadge(change.api),
     [badge(change.action === 'delete' ? 'critical' : 'neutral', change.action), ' ', h('span', {}, subject)], author(change),
-    canUndo && button('Undo…', () => openUndo(change.api, prefix, change.revision - 1), 'small'),
+    canUndo && button('Undo…', undo, 'small'),
   ]);
 }
 
@@ -42,7 +49,7 @@ function filterForm({session, parameters}, extra) {
 
 /** @param {import('../router.js').Context} context */
 export function timelineView(context) {
-  const {session, parameters} = context;
+  const {parameters} = context;
   const filter = {api: parameters.api, prefix: btoa(parameters.prefix || ''), principal: toText(parameters.principal || '')};
   const [rows, problem, footer] = [h('tbody', {}), h('div', {}), h('div', {}, loading())];
   const isPast = Boolean(parameters.before);
@@ -62,7 +69,7 @@ export function timelineView(context) {
   /** @param {any} page */
   function rowsOf(page) {
     return page.changes.map((/** @type {any} */ change) => {
-      const element = changeRow(session, change);
+      const element = changeRow(context, change);
       element.dataset.revision = change.revision;
       return element;
     });

@@ -24,13 +24,14 @@ export function confirmTreeDeletion({context, api, directory}) {
     confirm.disabled = false;
   }
   async function submit() {
+    let result;
     try {
-      await post('delete-tree', {...parameters, count});
+      result = await post('delete-tree', {...parameters, count});
     } catch (error) {
       await recount();
       throw error;
     }
-    location.hash = address('data', {api, dir: directory.replace(/[^/]*\/$/, '')});
+    location.hash = address('data', {api, dir: directory.replace(/[^/]*\/$/, ''), deleted: directory, since: result.revisionBefore});
     return true;
   }
   const {confirm} = openDialog('Delete this tree?', [h('p', {class: 'path'}, bytes(fullName(context.session, api, directory))), summary],
@@ -87,7 +88,7 @@ function parseFile(text) {
 }
 
 /** @param {string} api @param {ImportedEntry} entry @param {boolean} overwrites @returns {Promise<boolean>} whether it was written */
-async function importEntry(api, entry, overwrites) {
+async function importEntry(api, entry, overwrites, mayCreateParent = true) {
   const key = btoa(entry.key);
   const version = overwrites && !entry.isDirectory ? (await get('key', {api, key})).version : 0;
   try {
@@ -95,6 +96,11 @@ async function importEntry(api, entry, overwrites) {
     return true;
   } catch (error) {
     if (error instanceof RequestError && error.status === 412 && version === 0) return false;
+    const parent = entry.key.slice(0, entry.key.lastIndexOf('/'));
+    if (error instanceof RequestError && error.message.endsWith('create it first') && parent && mayCreateParent) {
+      await importEntry(api, {key: parent, value: '', flags: '0', isDirectory: true}, false);
+      return importEntry(api, entry, overwrites, false);
+    }
     throw new Error(`${toLabel(entry.key)}: ${error instanceof Error ? error.message : error}`);
   }
 }

@@ -22,11 +22,16 @@ function reportView(report, isDone) {
   ];
 }
 
-/** @param {string} api @param {string} prefix text @param {number} revision the one to return to */
-export function openUndo(api, prefix, revision) {
+/**
+ * @param {string} api
+ * @param {string} prefix text
+ * @param {number} revision the one to return to
+ * @param {boolean} isDeletion then it starts with the choice that leaves all existing keys alone
+ */
+export function openUndo(api, prefix, revision, isDeletion) {
   const prefixInput = h('input', {name: 'prefix', value: prefix, spellcheck: 'false', input: preview});
   const revisionInput = h('input', {name: 'revision', type: 'number', min: 1, required: true, value: revision, input: preview});
-  const onlyDeleted = h('input', {type: 'checkbox', name: 'deleted-only', input: preview});
+  const onlyDeleted = h('input', {type: 'checkbox', name: 'deleted-only', checked: isDeletion, input: preview});
   const result = h('div', {role: 'status'});
   /** @type {import('../api.js').Parameters | null} what the shown preview is of */
   let previewed = null;
@@ -59,6 +64,8 @@ export function openUndo(api, prefix, revision) {
 
   const {confirm} = openDialog(`Undo in ${API_NAMES[api]}`, [
     h('p', {}, 'Every key that starts with the prefix returns to what it was at the revision. This takes later changes back too.'),
+    isDeletion && (api === 'zookeeper' || api === 'chubby') && h('p', {class: 'muted'},
+      'A tree is deleted over many revisions here. To get all of it back, name its path and a revision before the first deletion.'),
     field('Prefix', prefixInput), field('Revision to return to', revisionInput),
     h('label', {class: 'choice'}, onlyDeleted, 'Only bring deleted keys back'), result,
   ], {label: 'Undo', submit});

@@ -51,6 +51,13 @@ def follower(cluster):
     return next(each for each in cluster.members if each is not leader)
 
 
+def import_file(page, file):
+    page.click("Import")
+    field = page.call("Runtime.evaluate", expression="document.querySelector('[name=file]')")["result"]["objectId"]
+    page.call("DOM.setFileInputFiles", files=[str(file)], objectId=field)
+    page.click("Import")
+
+
 def wait_for_key(member, api, key):
     until(20, lambda: Routes(member).get("key", api=api, key=key)["exists"], "the member does not get the key")
 
@@ -111,11 +118,12 @@ def test_a_tree_is_exported_deleted_and_imported(page, cluster, api, tmp_path):
     page.click("Delete")
     page.wait_for_no_dialog()
     assert client(api, cluster.leader()).read("move") == {}
+    page.click("Undo")
+    page.see(f"{count} to create", "dialog")
+    page.click("Cancel")
+    page.wait_for_no_dialog()
 
-    page.click("Import")
-    field = page.call("Runtime.evaluate", expression="document.querySelector('[name=file]')")["result"]["objectId"]
-    page.call("DOM.setFileInputFiles", files=[str(file)], objectId=field)
-    page.click("Import")
+    import_file(page, file)
     page.see(f"{count} of {count}: {count} written", "dialog")
     assert client(api, cluster.leader()).read("move") == values
 
@@ -166,6 +174,37 @@ def test_the_timeline_names_who_deleted_a_prefix_and_undoes_it(page):
         page.click("Undo")
         page.see("500 created", "dialog")
         assert user.read("app") == values
+
+
+def test_the_undo_of_one_change_in_the_timeline_leaves_longer_names_alone(page, cluster):
+    etcd = client("etcd", cluster.leader())
+    for name, value in [("port", "1"), ("port", "2"), ("port_admin", "9")]:
+        etcd.put("one", name, value)
+    page.visit(cluster.leader(), "timeline?prefix=/one/")
+    page.click("Undo", "tbody tr:nth-child(2)")
+    page.click("Restore")
+    page.wait_for_no_dialog()
+    assert etcd.read("one") == {"port": "1", "port_admin": "9"}
+
+
+def test_the_keyboard_leads_from_a_bookmark_of_consuls_ui_to_the_editor(page, cluster):
+    client("consul", cluster.leader()).create("Two words", {f"k{number}": "1" for number in range(50)})
+    page.open(f"http://127.0.0.1:{cluster.leader().ports['console']}/dc1/kv/Two%20words/")
+    page.see("k0", ".keys")
+    page.evaluate("document.querySelector('.keys a').focus()")
+    page.press("Enter")
+    page.see("Two words/k0", ".entry")
+    page.press("Tab")
+    page.press("Enter")
+    page.see("Save", "dialog")
+
+
+def test_an_import_creates_missing_parents(page, cluster, tmp_path):
+    (tmp_path / "tree.json").write_text(json.dumps([{"key": f"/deep/er/{name}", "value": b64("1")} for name in "abc"]), "utf-8-sig")
+    page.visit(cluster.leader(), "data?api=zookeeper")
+    import_file(page, tmp_path / "tree.json")
+    page.see("3 of 3: 3 written", "dialog")
+    assert client("zookeeper", cluster.leader()).read("deep/er") == dict.fromkeys("abc", "1")
 
 
 def test_the_timeline_says_what_it_skips(page, cluster):

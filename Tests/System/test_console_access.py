@@ -254,7 +254,7 @@ def test_other_web_pages_cannot_use_or_frame_the_console(plain, port, base):
         ("localhost", 200),
     ]:
         assert routes.fetch("GET", "api/health", headers={"Host": host, "X-Synod-Console": "1"})[0] == expected, host
-    assert routes.fetch("GET", "dc1/services")[2]["Location"] == "./../"
+    assert routes.fetch("GET", "dc1/services")[2]["Location"] == "./../#/services?service="
 
 
 def test_the_binary_has_every_file_of_the_console(plain):
@@ -277,6 +277,7 @@ def test_bad_requests_are_refused_and_change_nothing(plain):
         ("zookeeper", "/no/parent", 409),
         ("chubby", b"/\xff", 400),
         ("chubby", "/", 400),
+        ("chubby", "/a/", 400),
         ("chubby", "/a/../b", 400),
         ("chubby", "/no/parent", 409),
         ("other", "a", 400),

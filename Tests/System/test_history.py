@@ -51,7 +51,7 @@ def test_history_names_who_deleted_a_tree_under_load_and_undo_brings_it_back(clu
         until(20, lambda: now() - before > datetime.timedelta(milliseconds=2), "the clock stands still")
         user.delete_tree(tree)
         after = now()
-        assert user.read(tree) == {}
+        assert client(api, leader).read(tree) == {}
 
         deletions = [each for each in changes(follower, f"--prefix={prefix}", "--limit=10000") if each["action"] == "delete"]
         assert sum(each["count"] for each in deletions) == min(TREE_SIZE, TREE_SIZE if api in ("etcd", "consul") else 10_000)
@@ -63,7 +63,7 @@ def test_history_names_who_deleted_a_tree_under_load_and_undo_brings_it_back(clu
         undo = ["undo", f"--prefix={prefix}", f"--to={before.isoformat()}"]
         assert "Add --yes" in refusal(follower, *undo, code=2)
         assert "to create" in run(*undo, "--dry-run", f"--data-dir={follower.directory}").stdout
-        assert user.read(tree) == {}
+        assert client(api, leader).read(tree) == {}
         result = next(each for each in admin(follower, *undo, "--yes")["apis"] if each["api"] == api)
         assert (result["create"], result["skip"]) == (TREE_SIZE + (api in ("zookeeper", "chubby")), 0)
     assert not load.errors

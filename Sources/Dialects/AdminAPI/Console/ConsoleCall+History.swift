@@ -55,7 +55,7 @@ struct TimelinePage: Sendable {
         let isDeletion: Bool
         let kind: String
         let origin: AdminJSON
-        /// The first of the keys, and the length of the prefix that all of them have.
+        /// The shortest of the keys, and the length of the prefix that all of them have.
         var key: [UInt8]
         var commonBytes: Int
         var count: Int = 1
@@ -142,7 +142,7 @@ struct TimelinePage: Sendable {
         }
         rows[same].commonBytes = zip(rows[same].key.prefix(rows[same].commonBytes), key).prefix { $0 == $1 }
             .count { _ in true }
-        rows[same].key = key
+        if key.count <= rows[same].key.count { rows[same].key = key }
         rows[same].count += 1
     }
 }

@@ -20,12 +20,38 @@ enum ConsoleFiles {
             return WebResponse(
                 status: 200, Array(UnsafeBufferPointer(start: bytes, count: count)), type: type)
         }
-        guard !name.contains(".") else {
+        let parts: [Substring] = name.split(separator: "/", omittingEmptySubsequences: false)
+        guard !name.contains(".") || parts.count > 2 else {
             return WebResponse(status: 404, Array("No such file.\n".utf8), type: "text/plain")
         }
-        // A bookmark of Consul's UI, such as `dc1/services`, leads to the first page. A proxy may have added a path prefix.
+        // The address is relative, because a proxy may have added a path prefix.
         var redirection: WebResponse = WebResponse(status: 302, [], type: "text/plain")
-        redirection.headers = [("Location", "./" + String(repeating: "../", count: name.count { $0 == "/" }))]
+        redirection.headers = [
+            (
+                "Location",
+                "./" + String(repeating: "../", count: parts.count - 1) + view(ofBookmark: parts.dropFirst())
+            )
+        ]
         return redirection
+    }
+
+    /// The view for an address of Consul's own UI, such as `kv/app/color/edit` or `services/web`, after its datacenter.
+    private static func view(ofBookmark parts: ArraySlice<Substring>) -> String {
+        func escaped(_ parts: ArraySlice<Substring>) -> String {
+            parts.joined(separator: "/").utf8.map { (byte: UInt8) in
+                (0x2D...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
+                    ? String(UnicodeScalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16)
+            }.joined()
+        }
+        let rest: ArraySlice<Substring> = parts.dropFirst()
+        return switch parts.first {
+        case "kv" where rest.last == "edit":
+            "#/data?api=consul&dir=\(escaped(rest.dropLast(2)))&key=\(escaped(rest.dropLast()))"
+        case "kv": "#/data?api=consul&dir=\(escaped(rest))"
+        case "services": "#/services?service=\(escaped(rest.prefix(1)))"
+        case "nodes": "#/services?list=nodes&node=\(escaped(rest.prefix(1)))"
+        case "acls": "#/access"
+        default: ""
+        }
     }
 }

@@ -49,9 +49,9 @@ struct UndoRequest: Equatable, Sendable {
     private func mayHaveChanged(_ stored: [UInt8], in view: any OrderedReader) throws -> Bool {
         guard api == .etcd else { return try StorageUsage.markedAccountsInUse(in: view).contains(api.space) }
         var isPossible: Bool = false
-        try JournalReader(view).visit(after: revision, onGap: { _ in isPossible = true }) {
-            if $0.space == api.space, $0.key.starts(with: stored) { isPossible = true }
-        }
+        try JournalReader(view).visit(
+            after: revision, onGap: { _ in isPossible = true },
+            { if $0.space == api.space, $0.key.starts(with: stored) { isPossible = true } })
         return isPossible
     }
 }

@@ -73,7 +73,8 @@ struct CellWriter: KeyWriter {
 
     private static func path(_ key: [UInt8]) throws(AdminFailure) -> CellPath {
         guard let text: String = String(validating: key, as: UTF8.self), key.first == DataAPI.slash,
-            let path: CellPath = try? CellPath.split("/ls/local" + text).path, path != .root
+            let path: CellPath = try? CellPath.split("/ls/local" + text).path, path != .root,
+            path.bytes == key
         else { throw .invalid("Chubby does not allow this path") }
         return path
     }

@@ -46,8 +46,9 @@ extension ConsoleCall {
         guard count == confirmed else {
             throw AdminFailure.conflict("the tree has changed and has \(count) entries now")
         }
+        let revision: Int64 = try server.service.read { try LedgerReader($0).revision() }
         try await writer.deleteTree(directory)
-        return ["count": count]
+        return ["count": count, "revisionBefore": Int(revision)]
     }
 
     private func version(from least: Int) throws(AdminFailure) -> Int64 {
