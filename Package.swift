@@ -450,6 +450,7 @@ let tests: [Floor] = [
         uses: [
             "synod", "Runtime", "Coordination", "Listening", "TLS", "EtcdDialect", "ZooKeeperDialect",
             "WriteAheadLog", "TextForms", "CommandSupport", "ConsulCLI", "ConsulAgent", "ScheduledBackups",
+            "Endpoints",
         ]),
     Floor(
         level: 10, name: "SynodClientTests",
@@ -458,7 +459,8 @@ let tests: [Floor] = [
             "ChubbyDialect", "ChubbyProtocol",
         ],
         external: [nio, nioPosix]),
-    Floor(level: 10, name: "AdminAPITests", uses: ["AdminAPI", "Coordination", "Endpoints"]),
+    Floor(
+        level: 10, name: "AdminAPITests", uses: ["AdminAPI", "Coordination", "Endpoints"], external: [nio]),
     Floor(
         level: 10, name: "ScheduledBackupsTests",
         uses: ["ScheduledBackups", "CommandSupport", "Automata", "Coordination"]),

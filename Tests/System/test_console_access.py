@@ -293,7 +293,8 @@ def test_bad_requests_are_refused_and_change_nothing(plain):
             assert routes.ask("GET", route, api=api, **{name: key})[0] in (200, 400)
     assert routes.ask("POST", "put", "1" * 300_000, api="chubby", key="/large", version=0)[0] == 413
     assert routes.ask("POST", "put", "1", api="etcd", key="a")[0] == 400
-    assert routes.ask("POST", "delete-tree", api="zookeeper", directory="/", count=3)[0] == 400
+    for root in ("/", "//"):
+        assert routes.ask("POST", "delete-tree", api="zookeeper", directory=root, count=3)[0] == 400
     assert routes.ask("POST", "delete-tree", api="etcd", directory="a/", count=1)[0] == 409
     assert routes.get("health")["revision"] == revision
 

@@ -105,6 +105,7 @@ package enum AgentHelp {
         consul join.
         """,
         "server": "Run as a server instead of a client agent.",
+        "ui": "Serve the web console below /ui/. It applies to servers.",
         "server-port": "Port on which servers and client agents reach the servers. Default: 8300.",
     ]
 }

@@ -1,4 +1,5 @@
 import Coordination
+import Endpoints
 import Foundation
 import Listening
 import Runtime
@@ -49,8 +50,11 @@ import Testing
             options.listenPeerURLs = [url]
             options.advertisePeerURLs = [url]
             options.initialCluster = members.map { .init(name: $0.key, peerURLs: [$0.value]) }
+            options.prefixQuotas = [PrefixQuota(of: KeyValueSpace.self, prefix: [1], bytes: 1, label: "a")]
             options.processMetrics = {
-                BackupState().metrics + [.init(name: "certificate_expiry_days", value: .gauge(1))]
+                BackupState().metrics + ClientTraffic().metrics + [
+                    .init(name: "certificate_expiry_days", value: .gauge(1))
+                ]
             }
             servers.append(try Server.start(options))
         }

@@ -125,11 +125,16 @@ class Chubby:
 
     def __init__(self, member, token=""):
         self.session, self.renewed = PlainSession(f"127.0.0.1:{member.ports['chubby']}", principal=token), time.monotonic()
+        self.acknowledged = 0
 
     def call(self, method, **fields):
         if time.monotonic() > self.renewed + 2:
             self.renewed = time.monotonic()
-            post(self.session.address, "KeepAlive", {"caller": self.session.caller, "number": int(self.renewed)})
+            # The master extends a lease only as far as the client has acknowledged its notices.
+            while notices := post(
+                self.session.address, "KeepAlive", {"caller": self.session.caller, "acknowledged": self.acknowledged}
+            ).get("notices"):
+                self.acknowledged = int(notices[-1]["number"])
         return self.session.call(method, **fields)
 
     def open(self, path, **fields):

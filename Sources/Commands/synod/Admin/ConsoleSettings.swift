@@ -14,7 +14,7 @@ let consoleFlags: [ServerFlag] = [
             """),
     ServerFlag(
         name: "console-read-only", section: .console, kind: .bool, standard: "false",
-        help: "Refuse every change through the web console, whoever has logged in."),
+        help: "Refuse every change through the web console, even for an administrator."),
     ServerFlag(
         name: "console-hosts", section: .console, kind: .text, standard: "",
         help: """

@@ -28,8 +28,11 @@ final class ConsoleConnection: HTTPRequests {
     }
 
     func onEnd(of head: HTTPRequestHead) {
+        guard case .path(let path) = RequestTarget(head.method, head.uri) else {
+            return connection.respond(.badRequest, [])
+        }
         var request: WebRequest = WebRequest(
-            head, path: String(head.uri.dropFirst().prefix { $0 != "?" }), body: exchange(&body, with: []),
+            head, path: String(path.dropFirst()), body: exchange(&body, with: []),
             from: client.origin)
         request.hasTrustedCertificate = client.hasTrustedCertificate
         connection.serve(request, with: console)

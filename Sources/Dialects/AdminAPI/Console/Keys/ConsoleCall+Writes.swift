@@ -38,7 +38,7 @@ extension ConsoleCall {
         let (api, directory): (DataAPI, [UInt8]) = (try api, try directory())
         _ = try arguments.required("count")
         let confirmed: Int? = try arguments.integer("count", in: 0...Int.max)
-        guard api == .etcd || api == .consul || directory.count > 1 else {
+        guard try api == .etcd || api == .consul || nodePath(of: directory) != TreePath.root else {
             throw AdminFailure.invalid("the root cannot be deleted")
         }
         let writer: any KeyWriter = try await writer(of: directory)
