@@ -1,22 +1,23 @@
 #!/usr/bin/env python3
 """What the change history costs a put, and what a client beyond its rate limit costs another client.
 
-    python3 Benchmarks/history_and_limits.py [--turns N] [--scale X] [--members N]
+    python3 Benchmarks/history_and_limits.py [--turns N] [--scale X] [--members N] [--only history|limits]
 
 History: a cluster with the history and one without it get the same etcd puts in short, alternating turns. The history is
 limited to 4 MiB and is full from the start, so the cost of trimming it is included. The result is the ratio of their CPU
 times, with its 95% confidence interval.
 
-Limits: one client sends one put at a time, in turns alone and beside a client that sends ten times its limit of puts.
+Limits: one client sends one put at a time, in turns alone, beside a client that sends as many puts as its limit allows, and
+beside one that sends ten times as many.
 """
 
 import argparse
-import http.client
 import itertools
 import json
 import math
 import multiprocessing
 import os
+import socket
 import statistics
 import sys
 import time
@@ -33,7 +34,9 @@ ONLY_ETCD = ["--apis=etcd"]
 LOADS = {1: 256, 256: 10_000}
 WARM_UP_PUTS, HISTORY_BYTES = 150_000, 4 << 20
 KEYS, VALUE_BYTES = 50_000, 256
-LIMIT, FLOOD_ADDRESS = 200, "127.0.0.2"
+# A turn lasts several seconds, because a client may send one second's requests at once after a pause.
+LIMIT_TURNS, LIMIT_PUTS = 3, 12_000
+LIMIT, NEIGHBOR_ADDRESS = 200, "127.0.0.2"
 
 
 def put(port: int, count: int, in_flight: int, seed: int) -> Any:
@@ -75,53 +78,52 @@ def measure_history(options: argparse.Namespace) -> None:
             )
 
 
-def flood(port: int, is_on: Any, counts: Any) -> None:
+def neighbor(port: int, rate: int, counts: Any) -> None:
     """Counts the admitted and the refused puts. Its connections take turns, so that a put does not delay the next request."""
-    links = [http.client.HTTPConnection("127.0.0.1", port, source_address=(FLOOD_ADDRESS, 0)) for _ in range(16)]
-    body = json.dumps({"key": encode("flood"), "value": encode("x" * VALUE_BYTES)}).encode()
-    while is_on.wait():
-        start, sent = time.monotonic(), 0
-        while is_on.is_set() or sent < len(links):
-            link = links[sent % len(links)]
-            if sent >= len(links):
-                response = link.getresponse()
-                response.read()
-                counts[response.status != 200] += 1
-            time.sleep(max(0.0, start + sent / (10 * LIMIT) - time.monotonic()))
-            link.request("POST", "/v3/kv/put", body)
-            sent += 1
-        for link in links:
-            link.getresponse().read()
+    links = [socket.create_connection(("127.0.0.1", port), source_address=(NEIGHBOR_ADDRESS, 0)) for _ in range(16)]
+    body = json.dumps({"key": encode("flood"), "value": encode("x" * VALUE_BYTES)})
+    request = f"POST /v3/kv/put HTTP/1.1\r\nHost: synod\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
+    start = time.monotonic()
+    for sent in itertools.count():
+        link = links[sent % len(links)]
+        if sent >= len(links):
+            # The client shares the server's cores, so it does not spend time on parsing.
+            counts[b"HTTP/1.1 200" not in link.recv(65536)] += 1
+        time.sleep(max(0.0, start + sent / rate - time.monotonic()))
+        link.sendall(request)
 
 
 def measure_limits(options: argparse.Namespace) -> None:
-    with Cluster("synod", options.members, [*ONLY_ETCD, f"--client-rate-limits=address:{FLOOD_ADDRESS}={LIMIT}"]) as cluster:
-        port, is_on, counts = cluster.leader().client_port, multiprocessing.Event(), multiprocessing.RawArray("q", 2)
-        flooder = multiprocessing.Process(target=flood, args=(port, is_on, counts), daemon=True)
-        flooder.start()
-        times: dict[bool, list[int]] = {False: [], True: []}
-        flooded_seconds = 0.0
-        for turn in range(2 * options.turns):
-            is_flooded, start = turn % 2 == 1, time.monotonic()
-            (is_on.set if is_flooded else is_on.clear)()
-            times[is_flooded] += put(port, max(256, int(LOADS[1] * options.scale)), 1, turn)[1]
-            flooded_seconds += is_flooded * (time.monotonic() - start)
-        flooder.kill()
-    alone, beside = (statistics.quantiles(times[each], n=100)[98] / 1000 for each in (False, True))
+    with Cluster(
+        "synod", options.members, [*ONLY_ETCD, f"--client-rate-limits=address:{NEIGHBOR_ADDRESS}={LIMIT}"]
+    ) as cluster:
+        port, counts = cluster.leader().client_port, multiprocessing.RawArray("q", 2)
+        times: dict[int, list[int]] = {0: [], LIMIT: [], 10 * LIMIT: []}
+        for turn, rate in enumerate(list(times) * LIMIT_TURNS):
+            other = multiprocessing.Process(target=neighbor, args=(port, rate, counts), daemon=True)
+            if rate:
+                other.start()
+            times[rate] += put(port, max(256, int(LIMIT_PUTS * options.scale)), 1, turn)[1]
+            if rate:
+                other.kill()
+    alone, within, beyond = (statistics.quantiles(each, n=100)[98] / 1000 for each in times.values())
     print(
-        f"limits: p99 {alone:.2f} ms alone, {beside:.2f} ms beside {sum(counts) / flooded_seconds:.0f} puts a second of which "
-        f"{counts[1] / flooded_seconds:.0f} are refused, ratio {beside / alone:.2f}"
+        f"limits: p99 {alone:.2f} ms alone, {within:.2f} ms beside a client at its limit, {beyond:.2f} ms beside one at ten "
+        f"times its limit; {counts[1]} of {sum(counts)} puts refused"
     )
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--turns", type=int, default=50, choices=range(2, 1000), metavar="N")
+    parser.add_argument("--turns", type=int, default=150, choices=range(2, 1000), metavar="N")
     parser.add_argument("--scale", type=float, default=1.0, help="times the number of requests")
+    parser.add_argument("--only", choices=("history", "limits"))
     parser.add_argument("--members", type=int, default=1, choices=(1, 3))
     options = parser.parse_args()
-    measure_history(options)
-    measure_limits(options)
+    if options.only != "limits":
+        measure_history(options)
+    if options.only != "history":
+        measure_limits(options)
 
 
 if __name__ == "__main__":

@@ -200,7 +200,9 @@ def test_the_keyboard_leads_from_a_bookmark_of_consuls_ui_to_the_editor(page, cl
 
 
 def test_an_import_creates_missing_parents(page, cluster, tmp_path):
-    (tmp_path / "tree.json").write_text(json.dumps([{"key": f"/deep/er/{name}", "value": b64("1")} for name in "abc"]), "utf-8-sig")
+    (tmp_path / "tree.json").write_text(
+        json.dumps([{"key": f"/deep/er/{name}", "value": b64("1")} for name in "abc"]), "utf-8-sig"
+    )
     page.visit(cluster.leader(), "data?api=zookeeper")
     import_file(page, tmp_path / "tree.json")
     page.see("3 of 3: 3 written", "dialog")
