@@ -2,6 +2,7 @@
 
 import base64
 import hashlib
+import http.client
 import json
 import os
 import re
@@ -10,12 +11,13 @@ from pathlib import Path
 
 import pytest
 from harness.cells import PlainSession
+from harness.certificates import Authority
 from harness.console import Routes, b64, with_console
 from harness.console_demo import register
 from harness.consul import Client
 from harness.four_apis import client
 from harness.gateway import encode, successor
-from harness.secured import CONSUL_TOKEN, ETCD_PASSWORD, SUPERUSER, Mix
+from harness.secured import CONSUL_TOKEN, ETCD_PASSWORD, SUPERUSER, Mix, request
 from harness.servers import program
 from harness.session import ANYONE, Session
 
@@ -376,3 +378,29 @@ def test_only_an_unsecured_synod_serve_opens_the_default_port(command, is_open, 
     )
     assert json.loads(f"[{','.join(done.stdout.split())}]") == [is_open, has_ui]
     assert ("http://127.0.0.1:2382/" in (tmp_path / "log").read_text()) == is_open
+
+
+def test_a_trusted_certificate_makes_an_administrator(tmp_path):
+    authority = Authority(str(tmp_path))
+    for name in ("server", "client"):
+        authority.sign(name)
+    files = {"cert": authority.file("server.pem"), "key": authority.file("server.key"), "ca": authority.path}
+    with with_console(Mix(consul="deny"), flags=[f"--console-{kind}-file={path}" for kind, path in files.items()]) as server:
+        port = server.ports["console"]
+        assert request(port, "GET", "/", context=authority.context(None))[0] == 0
+        link = http.client.HTTPSConnection("127.0.0.1", port, context=authority.context("client"))
+        link.request("GET", "/api/overview", headers={"X-Synod-Console": "1"})
+        assert json.load(link.getresponse())["health"] == "healthy"
+
+
+def test_where_sasl_is_required_only_its_users_log_in(tmp_path):
+    (tmp_path / "jaas").write_text(
+        'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_reader="pw"; };'
+    )
+    with with_console(flags=[f"--zookeeper-login-file={tmp_path}/jaas", "--zookeeper-required-schemes=sasl"]) as server:
+        routes = Routes(server.members[0])
+        for name, password in [("reader", "wrong"), ("other", "pw")]:
+            assert routes.ask("POST", "login", password, api="zookeeper", name=name)[0] == 401
+        routes.log_in("zookeeper", "reader", "pw").post("put", "1", api="zookeeper", key="/a", version=0)
+        assert routes.get("history", api="zookeeper", key="/a")["changes"][0]["principal"] == "sasl:reader"
+        assert routes.get("session")["apis"] == ["zookeeper"]

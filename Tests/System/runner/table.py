@@ -140,6 +140,7 @@ WAITING = Group(
         Entry("silent-network", "System/silent_network.py", "cluster"),
         Entry("zookeeper-differential", "Conformance/zookeeper_differential.py", "zookeeper"),
         Entry("admin", "System/test_admin.py", "operations cluster"),
+        Entry("admin-without-etcd", "System/test_admin_without_etcd.py", "operations cluster"),
         Entry("consul-agent-state", "System/test_consul_agent_state.py", "consul"),
         Entry("etcd-takeover", "System/etcd_takeover.py", "etcd"),
         Entry("consul-locks", "System/consul_locks.py --clients 60 --locks 8 --seconds 30", "consul long"),

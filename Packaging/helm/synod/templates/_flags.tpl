@@ -13,6 +13,7 @@
 --initial-advertise-peer-urls=$(PEER_URL)
 --listen-peer-urls={{ ternary "https" "http" .Values.tls.peers.enabled }}://0.0.0.0:2380
 --listen-metrics-urls=http://0.0.0.0:2381
+--listen-console=
 --auto-compaction-retention={{ .Values.autoCompactionRetention }}
 --log-level={{ .Values.logLevel }}
 --log-format=json
