@@ -358,6 +358,8 @@ def test_a_read_only_console_refuses_even_an_administrator():
         ("synod serve --listen-console=", False, False),
         ("synod serve --consul-acl=deny", False, False),
         ("etcd", False, False),
+        ("synod serve --apis=etcd --listen-console= --consul-ui", False, False),
+        ("synod serve --listen-console= --console-read-only", False, False),
         ("synod zookeeper zoo.cfg", False, False),
         ("consul agent -dev", False, True),
         ("consul agent -dev -hcl 'ui_config { enabled = false }'", False, False),
@@ -370,7 +372,7 @@ def test_only_an_unsecured_synod_serve_opens_the_default_port(command, is_open, 
     for name in ("synod", "etcd", "consul"):
         (tmp_path / name).symlink_to(os.path.abspath(program("synod")[0]))
     (tmp_path / "zoo.cfg").write_text(f"dataDir={tmp_path}/data\nclientPort=2181\n")
-    script = f"""ip link set lo up; ./{command} >log 2>&1 & server=$!
+    script = f"""ip link set lo up; {"SYNOD_CONSUL_UI=true" if "block_endpoints" in command else ""} ./{command} >log 2>&1 & server=$!
         until grep -q 'ready to serve' log; do kill -0 $server || exit 1; sleep 0.05; done
         for url in 2382/ 8500/ui/; do curl --noproxy '*' -s http://127.0.0.1:$url | grep -c app.js; done; kill $server; wait"""
     done = subprocess.run(
@@ -378,6 +380,8 @@ def test_only_an_unsecured_synod_serve_opens_the_default_port(command, is_open, 
     )
     assert json.loads(f"[{','.join(done.stdout.split())}]") == [is_open, has_ui]
     assert ("http://127.0.0.1:2382/" in (tmp_path / "log").read_text()) == is_open
+    is_in_vain = any(word in command for word in ("--consul-ui", "--console-read-only", "block_endpoints"))
+    assert bool(re.search("has no effect without|is not served at /ui/", (tmp_path / "log").read_text())) == is_in_vain
 
 
 def test_a_trusted_certificate_makes_an_administrator(tmp_path):

@@ -29,7 +29,7 @@ package struct ClientLabel: Hashable, Sendable {
     }
 }
 
-/// When a change was requested, and by whom.
+/// The time at which a change was requested, and its client.
 ///
 /// Its encoded form is the time (8 bytes, big-endian) followed by the `ClientLabel`, if there is one.
 package struct ChangeOrigin: Hashable, Sendable {

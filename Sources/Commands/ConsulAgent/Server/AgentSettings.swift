@@ -70,11 +70,6 @@ package struct AgentSettings {
             configuration.text("ui_config.enabled") ?? configuration.text("ui") ?? configuration.text("dev")
                 == "true"
         else { return }
-        // The console does not use Consul's routes, so it would show what they block.
-        guard configuration.texts("http_config.block_endpoints").isEmpty else {
-            return notices.append(
-                "the web console is not served at /ui/, because http_config.block_endpoints is set")
-        }
         flags["consul-ui"] = "true"
     }
 

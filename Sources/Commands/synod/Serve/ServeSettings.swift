@@ -84,6 +84,11 @@ struct ServeSettings: Sendable {
         resourceLimits = try ResourceLimits.Settings(flags: { values[$0] })
         admin = try AdminSettings(values)
         console = try ConsoleSettings(values, personality: personality)
+        if console.addresses.isEmpty, !values.isTrue("consul-ui") {
+            notices += ["console-read-only", "console-hosts"].filter(values.isGiven).map {
+                "--\($0) has no effect without --listen-console or --consul-ui"
+            }
+        }
         backups = try BackupSchedule(values)
         history = try HistorySettings(values, quotaBytes: server.limits.quotaBytes)
         server.historyRetention = history.retention

@@ -7,7 +7,7 @@ import Simulation
 /// Damages a copy of a running member's files, and recovers from that copy as a start would. The start may be refused.
 /// If it is not, it must pass the checks of a real start.
 ///
-/// A real strike costs the cluster a vote or a store, so a run has room for few. Trials reach the damage that is
+/// Damage to a member costs it a vote or a store, so a run has room for little. Trials reach the damage that is
 /// dangerous only at one moment or in one place.
 struct TrialStart {
     let process: ProcessID

@@ -115,7 +115,12 @@ enum ConsulCommand {
                     settings.peerEncryption?.dialling.verifiesHostName = agent.security.serverName != nil
                 }
                 if let key = agent.peerKey { settings.peerEncryption = (key, key) }
+                // The console does not use Consul's routes, so it would show what they block.
+                var blocksConsole: Bool = false
                 settings.adjust(ConsulFrontend.self) { frontend in
+                    blocksConsole =
+                        frontend.servesConsole && !agent.security.restrictions.blockedPrefixes.isEmpty
+                    if blocksConsole { frontend.servesConsole = false }
                     frontend.server.access.ownTokens = agent.ownTokens
                     (frontend.server.dns, frontend.server.node) = (agent.dns, agent.ownNode)
                     frontend.reloader = ConfigurationReloader(
@@ -123,6 +128,10 @@ enum ConsulCommand {
                     frontend.restrictions = agent.security.restrictions
                     frontend.agentSettings = configuration.localSettings(node: frontend.server.nodeName)
                     frontend.use(agent.agentPort, agent.membership)
+                }
+                if blocksConsole {
+                    settings.notices.append(
+                        "the web console is not served at /ui/, because http_config.block_endpoints is set")
                 }
             }
         } catch {

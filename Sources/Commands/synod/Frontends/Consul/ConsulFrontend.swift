@@ -24,7 +24,7 @@ struct ConsulFrontend: Frontend {
     /// For questions about names.
     var names: [ServerURL] = []
     let needsNames: Bool
-    let servesConsole: Bool
+    var servesConsole: Bool
     var server = ConsulSettings()
     var restrictions: HTTPRestrictions = HTTPRestrictions()
     /// Nil unless the server was started from Consul's configuration.
@@ -48,6 +48,9 @@ struct ConsulFrontend: Frontend {
             names = try values.socketAddresses("listen-consul-dns")
         }
         try takeEncryption(values)
+        if servesConsole, addresses.isEmpty, secureAddresses.isEmpty {
+            context.notices.append("--consul-ui has no effect without a Consul HTTP or HTTPS listener")
+        }
         server.requiresCertificates = addresses.isEmpty && encryption?.clientCertificates == .need
         server.datacenter = values["consul-datacenter"]
         guard !server.datacenter.isEmpty else {
@@ -140,7 +143,9 @@ struct ConsulFrontend: Frontend {
 
     var accounts: (any AccountProvider)? { ConsulAccounts(server) }
 
-    mutating func offer(_ console: any WebApplication) { if servesConsole { server.console = console } }
+    mutating func offer(_ console: any WebApplication) {
+        if servesConsole { server.console = console }
+    }
 
     mutating func use(_ authorizer: ClusterAuthorizer) { server.authorizer = authorizer }
 

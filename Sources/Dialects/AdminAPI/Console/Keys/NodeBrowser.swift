@@ -1,7 +1,7 @@
 import ChubbyProtocol
 import Coordination
 
-/// A tree of nodes, in which whoever may read a node may list its children.
+/// A tree of nodes, in which the permission to read a node includes listing its children.
 protocol NodeBrowser: KeyBrowser {
     /// Nil if the node does not exist.
     func mayRead(_ path: [UInt8]) throws -> Bool?
