@@ -51,6 +51,10 @@ package struct BackupSeries: Sendable {
             try destination.remove(name)
         }
         let revision: Int64 = try LedgerReader(view).revision()
+        // Backups of one second sort by revision. After a loss of data, the new one must still sort after the old ones.
+        let higher: Set<Int> = Set(try entries().filter { $0.revision > revision }.map(\.unixSeconds))
+        var unixSeconds: Int = unixSeconds
+        while higher.contains(unixSeconds) { unixSeconds += 1 }
         let name: String = "\(prefix)\(CompactTime.text(unixSeconds))-r\(revision)\(Self.suffix)"
         var writer: CheckpointWriter = try CheckpointWriter(of: view)
         try destination.store(name) {

@@ -1,3 +1,4 @@
+import Coordination
 import Synchronization
 import Testing
 
@@ -43,6 +44,18 @@ import Testing
         }
         #expect(destination.stored.withLock { $0 } == [own[0], own[1], own[2], own[4], own[5]])
         #expect(reported == [nil, nil, own[1], own[1], own[1], own[1]])
+    }
+
+    @Test("a backup from the same second as a loss of data stays")
+    func lostDataWithinOneSecond() throws {
+        let before = name(day: 1, revision: 6)
+        let destination = Names([before])
+        let series = BackupSeries(destination, member: "a", clusterID: 0xFF, keep: 1)
+        let second = try #require(try series.entries().last).unixSeconds
+        let empty = try series.add(try MemoryStore().openView(), at: second) {}
+        #expect(try series.prune(after: empty)?.name == before)
+        destination.store(name(day: 2, revision: 11)) { nil }
+        #expect(try series.prune(after: try #require(try series.entries().last))?.name == before)
     }
 
     @Test("the latest backup stays even if the clock has gone back")
