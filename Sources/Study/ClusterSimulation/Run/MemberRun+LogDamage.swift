@@ -163,7 +163,10 @@ extension MemberRun {
     /// no intact copy. Damage at one member, or torn last writes at all of them, never justify that.
     var mayLackIntactCopy: Bool {
         guard !members.contains(where: stores.awaited.contains) else { return false }
-        let configuration: Configuration = witness.configuration
+        // An election runs in the latest configuration that a member knows to be chosen, even if a later one is chosen.
+        let configuration: Configuration =
+            members.compactMap { cluster[$0]?.member?.replica.configuration }.max { $0.epoch < $1.epoch }
+            ?? witness.configuration
         let voting: [ProcessID] = configuration.voters.filter {
             // A member may not know yet that a chosen configuration has given it its vote back.
             let isRestored: Bool = configuration.epoch > 1 && configuration.disk(of: $0) == disks.disk(of: $0)
