@@ -89,7 +89,7 @@ package struct CellOptions: ParsableArguments, Sendable {
         }
     }
 
-    /// SIGINT and SIGTERM cancel the work, and a second one ends the process. An error becomes a line and the exit code 1.
+    /// SIGINT and SIGTERM cancel the work, and a second one ends the process. An error becomes a line and an exit code.
     package static func interruptible(_ command: String, _ work: @escaping @Sendable () async throws -> Void)
         throws
     {
@@ -112,7 +112,7 @@ package struct CellOptions: ParsableArguments, Sendable {
             if received != SIGUSR2 { throw ExitCode(128 + received) }
             let reason = (error as? ClientError)?.message ?? (error as? UsageError)?.message ?? "\(error)"
             writeAll("synod \(command): \(reason)\n", to: 2)
-            throw ExitCode(1)
+            throw ExitCode(error is LockNotAcquired ? LockNotAcquired.exitCode : 1)
         }
     }
 }

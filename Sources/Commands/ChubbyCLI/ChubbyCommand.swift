@@ -180,6 +180,9 @@ package struct ChubbyCommand: ParsableCommand {
                 A command gets the sequencer in SYNOD_SEQUENCER and the lock generation in \
                 SYNOD_FENCE. The command and all its descendants get SIGTERM and then SIGKILL before \
                 the lock can pass to another client.
+
+                Exits with 75 if --try or --timeout ends the wait for the lock. The command has not \
+                run then.
                 """
         )
         @OptionGroup var options: CellOptions
@@ -191,15 +194,29 @@ package struct ChubbyCommand: ParsableCommand {
                 """) var delay: UInt16 = 0
         @Option(help: "Seconds between SIGTERM and SIGKILL when the command must stop.") var grace: UInt16 =
             LockedJob.defaultGraceSeconds
+        @Flag(name: .customLong("try"), help: "Exit with 75 instead of waiting if the lock is not available.")
+        var triesOnce: Bool = false
+        @Option(
+            help: """
+                Seconds to wait for the lock before exiting with 75, such as 0.5 or 30. 0 is the same as \
+                --try. Default: no limit.
+                """) var timeout: Double?
         @Argument(help: "File to lock. It is created if it does not exist.") var path: String
         @Argument(parsing: .postTerminator, help: "Command to run while the lock is held.") var command:
             [String] = []
 
+        func validate() throws {
+            guard let timeout else { return }
+            guard !triesOnce else { throw ValidationError("--try cannot be combined with --timeout.") }
+            guard (0...1e9).contains(timeout) else {
+                throw ValidationError("--timeout must be from 0 to 1000000000 seconds, found \(timeout).")
+            }
+        }
+
         func run() throws {
             guard command.isEmpty else { return try ChubbyJobLock().run(self) }
             try options.run("chubby lock", for: path) { [self] cell in
-                try await cell.withLock(path, shared: shared, lockDelay: .seconds(delay)) {
-                    sequencer -> Void in
+                try await withLock(in: cell) { sequencer in
                     writeAll("\(sequencer)\n", to: 1)
                     while true { try await Task.sleep(for: .seconds(3600)) }
                 }

@@ -57,7 +57,7 @@ final class ChubbyJobLock: Sendable {
             if code == nil {
                 Self.report((error as? ClientError)?.message ?? (error as? UsageError)?.message ?? "\(error)")
             }
-            code = code ?? 1
+            code = code ?? (error is LockNotAcquired ? LockNotAcquired.exitCode : 1)
         }
         if let code, code != 0 { throw ExitCode(code) }
     }
@@ -102,8 +102,7 @@ final class ChubbyJobLock: Sendable {
         let tracker = Task { try await trackLease(of: cell, lockDelay: delay) }
         defer { tracker.cancel() }
         do {
-            try await cell.withLock(command.path, shared: command.shared, lockDelay: delay) {
-                [self] sequencer in
+            try await command.withLock(in: cell) { [self] sequencer in
                 // The lock may have been granted during a fail-over, before the new master has renewed the
                 // lease.
                 while case let lock = status.snapshot, ContinuousClock.now >= lock.expiry - lock.warning {
