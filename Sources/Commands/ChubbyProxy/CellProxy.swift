@@ -5,13 +5,15 @@ import Coordination
 import NIOCore
 import SynodClient
 
-/// Is the master to its clients, and one client to the master (Burrows 2006, section 3.1).
+/// Is the master to its clients, and a client to the master (Burrows 2006, section 3.1).
 ///
 /// It renews its clients' leases itself, never beyond its own, and answers their reads from its cache. Its clients cache nothing, so
 /// an invalidation ends here. Writes and locks go on to the master.
 actor CellProxy {
     private struct Client {
-        var handles: [UInt64: Handle] = [:]
+        var handles: [UInt64: SessionPool.Entry] = [:]
+        /// The last write with or without a number. The next one waits for it, as it may use another session.
+        var newestWrite: Task<CellAnswer, any Error>?
         /// The last write with a number, whose answer is given again.
         var lastWrite: (number: UInt64, answer: Task<CellAnswer, any Error>)?
         var lastLockCalls: [UInt64: UInt64] = [:]
@@ -30,7 +32,7 @@ actor CellProxy {
 
     private static let longestLease = TimeSpan.seconds(12)
 
-    private let cell: Cell
+    private let pool: SessionPool
     private let desk: CellDesk
     private let key = CellKey(.random(in: 0 ... .max), .random(in: 0 ... .max))
     private let origin = ContinuousClock.now
@@ -41,19 +43,19 @@ actor CellProxy {
     /// While the proxy's own session is in jeopardy, and for a lease after that, no client can be blamed for its silence.
     private var pauseEnd = Instant.zero
 
-    init(of cell: Cell, for desk: CellDesk) { (self.cell, self.desk) = (cell, desk) }
+    init(of pool: SessionPool, for desk: CellDesk) { (self.pool, self.desk) = (pool, desk) }
 
     private var now: Instant {
         Instant(nanoseconds: UInt64(TimeAmount(ContinuousClock.now - origin).nanoseconds))
     }
 
-    /// Returns when the proxy's session has expired or the task is cancelled.
+    /// Returns when one of the proxy's sessions has expired or the task is cancelled.
     func serve(after open: @Sendable () async throws -> Void) async throws {
         let door = Door()
         try await desk.loop.submit { [desk] in desk.backend = door }.get()
         try await open()
         await withTaskGroup { group in
-            group.addTask { [cell] in for await _ in cell.states {} }
+            group.addTask { [pool] in for await _ in pool.expiry {} }
             group.addTask { for await input in door.inputs { await self.take(input) } }
             group.addTask {
                 while (try? await Task.sleep(for: .milliseconds(200))) != nil { await self.expire() }
@@ -71,7 +73,7 @@ actor CellProxy {
             _ = try? await Task.sleep(for: .nanoseconds(rest.nanoseconds))
         }.value
         for id in clients.keys { await end(id, link: table.remove(id), hasFailed: true) }
-        await cell.close()
+        await pool.close()
     }
 
     private func take(_ input: MasterInput) async {
@@ -99,7 +101,7 @@ actor CellProxy {
     private func caller(_ id: UInt64) -> Caller { Caller(session: id, secret: key.secret(of: id), epoch: 1) }
 
     private func onKeepAlive(_ message: KeepAlive, on link: UInt64) async {
-        let lease = min(await cell.remainingLease, Self.longestLease)
+        let lease = await pool.promiseLease(upTo: Self.longestLease)
         var id = message.caller.session
         if id == 0 {
             guard lease > .zero else { return output(.hangUp(link: link, .notMaster)) }
@@ -125,7 +127,7 @@ actor CellProxy {
         guard let link = table.sessions[id]?.link else { return }
         var update = SessionUpdate()
         (update.caller, update.answers, update.cell, update.notices) = (
-            caller(id), number, cell.name, table.takeNotices(of: id)
+            caller(id), number, pool.first.name, table.takeNotices(of: id)
         )
         update.leaseMillis = lease.nanoseconds / 1_000_000
         _ = table.takeUnsent()
@@ -133,14 +135,17 @@ actor CellProxy {
     }
 
     private func expire() async {
-        if await cell.remainingLease == .zero { pauseEnd = now + Self.longestLease }
+        await pool.closeIdleSessions()
+        if await pool.remainingLease == .zero { pauseEnd = now + Self.longestLease }
         guard now >= pauseEnd else { return }
         for (id, link) in table.expire(at: now) { Task { await end(id, link: link, hasFailed: true) } }
     }
 
     private func end(_ id: UInt64, link: UInt64?, hasFailed: Bool) async {
-        for handle in (clients.removeValue(forKey: id) ?? Client()).handles.values {
-            await handle.close(holderFailed: hasFailed)
+        let entries: [SessionPool.Entry] = Array((clients.removeValue(forKey: id) ?? Client()).handles.values)
+        // A handle with a slow write must not delay the release of the client's other locks.
+        await withTaskGroup { [pool] group in
+            for entry in entries { group.addTask { await pool.close(entry, holderFailed: hasFailed) } }
         }
         if let link { output(.update(link: link, .ended(caller(id)))) }
     }
@@ -154,13 +159,18 @@ actor CellProxy {
         let writes =
             [.setContents, .setAccess, .delete].contains(method)
             || method == .open && request.creation != .never
-        guard writes, request.number != 0 else { return try await pass(method, request, of: id) }
-        if let last = client.lastWrite, request.number <= last.number {
+        guard writes else { return try await pass(method, request, of: id) }
+        if let last = client.lastWrite, request.number != 0, request.number <= last.number {
             guard request.number == last.number else { throw CellRefusal.overtaken }
             return try await last.answer.value
         }
-        let answer = Task { try await pass(method, request, of: id) }
-        clients[id]?.lastWrite = (request.number, answer)
+        let answer: Task<CellAnswer, any Error> = Task { [previous = client.newestWrite] in
+            _ = await previous?.result
+            guard clients[id] != nil else { throw CellRefusal.expired }
+            return try await pass(method, request, of: id)
+        }
+        clients[id]?.newestWrite = answer
+        if request.number != 0 { clients[id]?.lastWrite = (request.number, answer) }
         return try await answer.value
     }
 
@@ -171,12 +181,17 @@ actor CellProxy {
         var answer = CellAnswer()
         switch method {
         case .open: answer = try await open(request, of: id)
-        case .checkSequencer, .listSessions: answer = try await cell.perform(method, request)
+        case .checkSequencer, .listSessions: answer = try await pool.first.perform(method, request)
         case .close:
             clients[id]?.lastLockCalls[number] = nil
-            await clients[id]?.handles.removeValue(forKey: number)?.close(holderFailed: request.holderFailed)
+            if let entry: SessionPool.Entry = clients[id]?.handles.removeValue(forKey: number) {
+                await pool.close(entry, holderFailed: request.holderFailed)
+            }
+        case .setContents, .setAccess, .delete:
+            guard let entry = clients[id]?.handles[number] else { throw CellRefusal.handleClosed }
+            answer = try await pool.write(method, request, on: entry)
         default:
-            guard let handle = clients[id]?.handles[number] else { throw CellRefusal.handleClosed }
+            guard let handle = clients[id]?.handles[number]?.handle else { throw CellRefusal.handleClosed }
             if [.acquire, .tryAcquire, .release].contains(method), request.number != 0 {
                 guard request.number >= clients[id]?.lastLockCalls[number] ?? 0 else {
                     throw CellRefusal.overtaken
@@ -190,15 +205,22 @@ actor CellProxy {
     }
 
     private func open(_ request: CellRequest, of id: UInt64) async throws -> CellAnswer {
-        let (found, opened) = try await cell.open(request)
-        guard let handle = found else { return opened }
+        let (found, opened) = try await pool.open(request)
+        guard let entry = found else { return opened }
+        guard clients[id] != nil else {
+            await pool.close(entry, holderFailed: false)
+            throw CellRefusal.expired
+        }
         var answer = opened
         lastNumber += 1
         let number = request.handleNumber != 0 ? request.handleNumber : 1 << 63 | lastNumber
-        clients[id]?.handles[number] = handle
+        if let replaced: SessionPool.Entry = clients[id]?.handles.updateValue(entry, forKey: number) {
+            Task { await pool.close(replaced, holderFailed: false) }
+        }
         (answer.handle, answer.handleNumber) = (Array("\(number)".utf8), number)
-        Task { [events = handle.events, known = ObjectIdentifier(handle)] in
-            for await event in events where clients[id]?.handles[number].map(ObjectIdentifier.init) == known {
+        Task { [events = entry.handle.events, known = ObjectIdentifier(entry.handle)] in
+            for await event in events
+            where (clients[id]?.handles[number]?.handle).map(ObjectIdentifier.init) == known {
                 table.tell(
                     id, Notice(event.told, (try? CellPath.split(event.path).path) ?? .root, handle: number),
                     at: now)

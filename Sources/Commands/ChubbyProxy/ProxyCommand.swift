@@ -11,15 +11,16 @@ import NIOPosix
 import Runtime
 import SynodClient
 
-/// `synod proxy`: stands for many clients in one session with a cell.
+/// `synod proxy`: stands for many clients in a few sessions with a cell.
 package struct ProxyCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "synod proxy",
         abstract: "Run a Chubby proxy that handles KeepAlives and cached reads.",
         usage: "synod proxy [<options>]",
         discussion: """
-            The proxy uses one session with the master for all its clients, and forwards their \
-            writes and lock requests. Its port has no TLS and no authentication: every client acts \
+            The proxy shares one session with the master among all its clients, and forwards their \
+            writes and lock requests. It opens up to 31 more sessions for concurrent writes. Its \
+            port has no TLS and no authentication: every client acts \
             as the proxy's principal. The clients' sessions end when the proxy exits. See \
             docs/guides/chubby.md.
             """)
@@ -54,7 +55,8 @@ package struct ProxyCommand: ParsableCommand {
             try await RelayLimits.install(limitValues, descriptorsPerConnection: 1) {
                 writeAll("synod proxy: \($0)\n", to: 2)
             }
-            let desk = CellDesk(on: MultiThreadedEventLoopGroup.singleton.next(), needsCertificates: false)
+            let desk = CellDesk(
+                on: MultiThreadedEventLoopGroup.singleton.next(), needsCertificates: false)
             let server: GRPCServer
             do {
                 let address = try SocketAddress.makeAddressResolvingHost(listen.host, port: listen.port)
@@ -68,7 +70,8 @@ package struct ProxyCommand: ParsableCommand {
             var cell = try await options.connect()
             writeAll("Serving /ls/\(cell.name) on \(server.localAddresses[0].hostAndPort)\n", to: 1)
             while true {
-                try await CellProxy(of: cell, for: desk).serve { try await server.accept() }
+                let pool: SessionPool = SessionPool(first: cell) { try await options.connect() }
+                try await CellProxy(of: pool, for: desk).serve { try await server.accept() }
                 guard !Task.isCancelled else { return }
                 writeAll(
                     "synod proxy: the session with the cell expired, which ended all client sessions; reconnecting\n",
