@@ -56,7 +56,7 @@ package struct ProxyCommand: ParsableCommand {
                 writeAll("synod proxy: \($0)\n", to: 2)
             }
             let desk = CellDesk(
-                on: MultiThreadedEventLoopGroup.singleton.next(), needsCertificates: false)
+                on: MultiThreadedEventLoopGroup.singleton.next(), needsCertificates: false, isProxy: true)
             let server: GRPCServer
             do {
                 let address = try SocketAddress.makeAddressResolvingHost(listen.host, port: listen.port)

@@ -12,10 +12,14 @@ package protocol CellBackend: AnyObject {
     func onReadComplete()
     /// Nil unless the backend knows the caller's session.
     func principal(of caller: Caller) -> String?
+    /// Calls `body` with a view of the store that has every completed write, or with nil if the backend has
+    /// none. If `body` throws an error of the store, it is called again with nil.
+    func readLinearizably(_ body: @escaping (CellReader?) throws -> Void)
 }
 
 extension CellBackend {
     package func principal(of caller: Caller) -> String? { nil }
+    package func readLinearizably(_ body: @escaping (CellReader?) throws -> Void) { try? body(nil) }
 }
 
 /// Hears what the backend says of a session.
@@ -40,6 +44,11 @@ package final class CellDesk: @unchecked Sendable {
     package let loop: any EventLoop
     /// Whether a client is who its certificate says. Otherwise it is who it says.
     let needsCertificates: Bool
+    /// Whether the backend is a proxy, whose clients all act as its own principal.
+    let isProxy: Bool
+    /// Where clients reach this member while it is the master; empty if that is not known.
+    var ownAddress: String = ""
+    let metrics: CellMetrics
     package weak var backend: (any CellBackend)?
     /// Reads and encodes large responses.
     let reads: ReadPool = ReadPool(.singleton, limit: 2)
@@ -50,18 +59,21 @@ package final class CellDesk: @unchecked Sendable {
     private var lastNumber: UInt64 = 0
     private var calls: [UInt64: (BackendReply) -> Void] = [:]
     private var links: [UInt64: any SessionLink] = [:]
-    private var isStopped = false
+    private(set) var isStopped: Bool = false
 
     package init(
-        on loop: any EventLoop, needsCertificates: Bool, audit: AuditLog = AuditLog(),
-        traffic: ClientTraffic = ClientTraffic()
+        on loop: any EventLoop, needsCertificates: Bool, isProxy: Bool = false,
+        audit: AuditLog = AuditLog(), traffic: ClientTraffic = ClientTraffic(),
+        metrics: CellMetrics = CellMetrics()
     ) {
+        (self.isProxy, self.metrics) = (isProxy, metrics)
         self.traffic = traffic
         self.audit = audit
         self.loop = loop
         self.needsCertificates = needsCertificates
     }
 
+    /// Takes a client's call, which counts toward its rate limit and the metrics.
     func call(
         _ method: CellMethod, _ request: CellRequest, from connection: ClientLabel,
         answer: @escaping (BackendReply) -> Void
@@ -69,22 +81,37 @@ package final class CellDesk: @unchecked Sendable {
         func client() -> ClientLabel {
             backend?.principal(of: request.caller).map { connection.naming($0.utf8) } ?? connection
         }
+        let counted: (BackendReply) -> Void = { [metrics] reply in
+            metrics.count(method.rawValue, refusal: reply.refusal)
+            answer(reply)
+        }
+        let isAdmitted: Bool =
+            isStopped || method.isExemptFromRateLimits
+            || traffic.admits(
+                on: .chubby, isWrite: request.mayChangeNode(by: method), key: request.targetName,
+                from: client())
+        return submit(
+            method, request, from: connection, refusing: isAdmitted ? nil : .rateLimited, answer: counted)
+    }
+
+    /// Passes a call to the backend, unless there is a `refusal`. `connection` is nil for the desk's own calls.
+    @discardableResult
+    func submit(
+        _ method: CellMethod, _ request: CellRequest, from connection: ClientLabel?,
+        refusing refusal: CellRefusal? = nil, answer: @escaping (BackendReply) -> Void
+    ) -> UInt64 {
         lastNumber += 1
         let (number, isWrite) = (lastNumber, request.mayChangeNode(by: method))
         calls[number] = { [audit, weak self] reply in
-            guard method == .setAccess || reply.refusal?.kind == .denied else { return answer(reply) }
+            guard let connection, method == .setAccess || reply.refusal?.kind == .denied else {
+                return answer(reply)
+            }
             let principal: String = self?.backend?.principal(of: request.caller) ?? ""
             Self.record(reply, to: method, request, by: connection.naming(principal.utf8), in: audit)
             answer(reply)
         }
-        if isStopped {
-            deliver(.answer(call: number, .failure(Self.stopping)))
-        } else if !method.isExemptFromRateLimits,
-            !traffic.admits(on: .chubby, isWrite: isWrite, key: request.targetName, from: client())
-        {
-            deliver(
-                .answer(
-                    call: number, .failure(CellRefusal(.overLimit, "rate limit exceeded, try again later"))))
+        if let refusal: CellRefusal = isStopped ? Self.stopping : refusal {
+            deliver(.answer(call: number, .failure(refusal)))
         } else {
             if isWrite { writers[number] = connection }
             backend?.take(.called(number, method, request))
@@ -124,7 +151,9 @@ package final class CellDesk: @unchecked Sendable {
 
     /// Only a wait for a lock is worth ending.
     func cancel(_ call: UInt64, of method: CellMethod) {
-        guard calls.removeValue(forKey: call) != nil, method == .acquire else { return }
+        guard calls.removeValue(forKey: call) != nil else { return }
+        metrics.countCancelled(method.rawValue)
+        guard method == .acquire else { return }
         backend?.take(.cancelled(call: call))
         backend?.onReadComplete()
     }

@@ -27,7 +27,9 @@ package enum CellListener {
                 let pipeline = channel.pipeline.syncOperations
                 let certified = (try? pipeline.handler(type: CertificateNote.self))?.name
                 try pipeline.addHandler(
-                    HTTPConnection { CellRequests(on: $0, certified: certified, at: desk) })
+                    HTTPConnection {
+                        CellRequests(on: $0, certified: certified, isEncrypted: encryption != nil, at: desk)
+                    })
             },
             makeService: { CellService(for: $0, at: desk) })
     }

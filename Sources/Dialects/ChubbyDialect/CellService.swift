@@ -24,7 +24,8 @@ final class CellService: GRPCService {
         return UnaryRoute(path: path).map {
             UnaryReceiver(
                 call,
-                UnaryCall($0, certified: certified, from: client, at: desk, largeResponses: largeResponses))
+                UnaryCall($0, certified: certified, from: client, at: desk, largeResponses: largeResponses),
+                at: desk)
         }
     }
 
@@ -49,11 +50,14 @@ private final class UnaryReceiver: GRPCReceiver {
 
     private let call: any GRPCCall
     private let unary: UnaryCall
+    private let desk: CellDesk
     private var request: [UInt8] = []
     /// A finished call receives no `drained`, so a large response gets its status once the client reads it.
     private var finishesWhenDrained: Bool = false
 
-    init(_ call: any GRPCCall, _ unary: UnaryCall) { (self.call, self.unary) = (call, unary) }
+    init(_ call: any GRPCCall, _ unary: UnaryCall, at desk: CellDesk) {
+        (self.call, self.unary, self.desk) = (call, unary, desk)
+    }
 
     func received(_ message: UnsafeRawBufferPointer) { request = Array(message) }
 
@@ -72,7 +76,8 @@ private final class UnaryReceiver: GRPCReceiver {
         case .success(let message):
             message.withUnsafeBytes { call.send($0) }
             call.finish(.ok)
-        case .failure(let refusal): call.finish(refusal)
+        case .failure(let refusal):
+            desk.namingMaster(in: refusal) { [weak self] named, _ in self?.call.finish(named) }
         }
         unary.close()
     }
@@ -95,6 +100,7 @@ private final class SessionStream: GRPCReceiver, SessionLink {
     private let desk: CellDesk
     private var link: UInt64 = 0
     private var hasAskedForSession = false
+    private var isHangingUp: Bool = false
 
     init(_ call: any GRPCCall, certified: String?, at desk: CellDesk) {
         (self.call, self.certified, self.desk) = (call, certified, desk)
@@ -102,6 +108,7 @@ private final class SessionStream: GRPCReceiver, SessionLink {
     }
 
     func received(_ bytes: UnsafeRawBufferPointer) {
+        guard !isHangingUp else { return }
         do {
             let message = try KeepAlive(decoding: Array(bytes)[...])
             guard message.caller.session != 0 || !hasAskedForSession else {
@@ -125,10 +132,12 @@ private final class SessionStream: GRPCReceiver, SessionLink {
 
     func hangUp(_ refusal: CellRefusal) {
         desk.close(link: link)
-        call.finish(refusal)
+        isHangingUp = true
+        desk.namingMaster(in: refusal) { [weak self] named, _ in self?.call.finish(named) }
     }
 
     func halfClosed() {
+        guard !isHangingUp else { return }
         desk.close(link: link)
         call.finish(.ok)
     }

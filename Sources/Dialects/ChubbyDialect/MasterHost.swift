@@ -12,6 +12,9 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
     private var master: CellMaster
     private var inputs: [MasterInput] = []
     private var outputs: [MasterOutput] = []
+    /// Reads that a quorum has confirmed, which wait for the next view.
+    private var reads: [(CellReader?) throws -> Void] = []
+    private var sampler: MasterSampler = MasterSampler()
     private var ticks: RepeatedTask?
     private var isStepDue = false
     private var toldEpoch: UInt64?
@@ -26,7 +29,7 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
         (self.desk, self.notice, master) = (desk, notice, CellMaster(settings))
         shell = EndpointShell(service, on: desk.loop)
         shell.open(for: self)
-        desk.backend = self
+        (desk.backend, desk.ownAddress) = (self, settings.address)
         tick()
         ticks = desk.loop.scheduleRepeatedTask(initialDelay: .milliseconds(100), delay: .milliseconds(100)) {
             _ in self.tick()
@@ -38,6 +41,8 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
         ticks.take()?.cancel()
         desk.stop()
         shell.close()
+        serve(exchange(&reads, with: []), from: nil)
+        desk.metrics.set(CellMetrics.Gauges())
     }
 
     /// On the desk's event loop.
@@ -50,8 +55,23 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
 
     package func take(_ input: MasterInput) {
         guard !shell.isClosed else { return }
-        if inputs.isEmpty { shell.awaitView(self) }
+        if inputs.isEmpty, reads.isEmpty { shell.awaitView(self) }
         inputs.append(input)
+        sampler.note(input)
+    }
+
+    package func readLinearizably(_ body: @escaping (CellReader?) throws -> Void) {
+        guard master.epoch != nil, !shell.isClosed else { return (try? body(nil)) ?? () }
+        shell.submit(.linearizableRead, for: Confirmation(for: body, of: self))
+    }
+
+    private func serve(_ reads: [(CellReader?) throws -> Void], from view: (any OrderedReader)?) {
+        for read in reads {
+            do { try read(view.map(CellReader.init)) } catch {
+                shell.service.note(failedReading: error)
+                try? read(nil)
+            }
+        }
     }
 
     /// The master takes one step for all connections that the event loop has found readable.
@@ -79,18 +99,21 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
             shell.service.note(failedReading: error)
             master.abandon(inputs, into: &outputs)
         }
-        carryOut()
+        carryOut(with: view)
     }
 
     package func onNoView(_ error: any Error) {
         master.abandon(inputs, into: &outputs)
-        carryOut()
+        carryOut(with: nil)
     }
 
-    private func carryOut() {
+    private func carryOut(with view: (any OrderedReader)?) {
         let due = outputs
-        (inputs, outputs) = ([], [])
+        let confirmed: [(CellReader?) throws -> Void] = reads
+        (inputs, outputs, reads) = ([], [], [])
+        serve(confirmed, from: view)
         for output in due {
+            sampler.note(output, of: master)
             switch output {
             case .confirm: shell.submit(.linearizableRead, for: Question(token: nil, of: self))
             case .propose(let token, let command):
@@ -100,6 +123,7 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
             case .answer, .update, .hangUp: desk.deliver(output)
             }
         }
+        if let gauges: CellMetrics.Gauges = sampler.sample(master) { desk.metrics.set(gauges) }
         guard master.epoch != toldEpoch else { return }
         toldEpoch = master.epoch
         notice(
@@ -130,6 +154,26 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
         } catch {
             service.note(failedReading: error)
             return .failure(CellRefusal(.unavailable, "cannot list the directory: \(error)"))
+        }
+    }
+
+    /// The confirmation for a read without a session.
+    private final class Confirmation: ServiceCaller {
+        private var read: ((CellReader?) throws -> Void)?
+        private let host: MasterHost
+
+        init(for read: @escaping (CellReader?) throws -> Void, of host: MasterHost) {
+            (self.read, self.host) = (read, host)
+        }
+
+        var isOver: Bool { false }
+        func onStop() { try? read.take()?(nil) }
+        func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
+            guard case .success = answer, !host.shell.isClosed, let read = read.take() else {
+                return onStop()
+            }
+            if host.inputs.isEmpty, host.reads.isEmpty { host.shell.awaitView(host) }
+            host.reads.append(read)
         }
     }
 

@@ -42,6 +42,9 @@ import Testing
         let folder = NSTemporaryDirectory() + "synod-metrics-\(UUID().uuidString)"
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let members = ["a": 27_890, "b": 27_891].mapValues { "http://127.0.0.1:\($0)" }
+        // The executable adds these. `scripts/reference` checks that a running server reports them.
+        let ofExecutable: [String] =
+            ["certificate_expiry_days"] + MetricNames.service.keys.filter { $0.hasPrefix("chubby_") }
         var servers: [Server] = []
         defer { for server in servers { server.stop() } }
         for (name, url) in members {
@@ -52,9 +55,8 @@ import Testing
             options.initialCluster = members.map { .init(name: $0.key, peerURLs: [$0.value]) }
             options.prefixQuotas = [PrefixQuota(of: KeyValueSpace.self, prefix: [1], bytes: 1, label: "a")]
             options.processMetrics = {
-                BackupState().metrics + ClientTraffic().metrics + [
-                    .init(name: "certificate_expiry_days", value: .gauge(1))
-                ]
+                BackupState().metrics + ClientTraffic().metrics
+                    + ofExecutable.map { ServiceMetric(name: $0, value: .gauge(1)) }
             }
             servers.append(try Server.start(options))
         }

@@ -62,8 +62,8 @@ struct ServerProcess: Sendable {
         let archive: ArchiveQueue? = archiveSeconds > 0 ? ArchiveQueue() : nil
         options.archive = archive?.add
         let authorizer: ClusterAuthorizer = makeAuthorizer(auditFile: auditFile)
-        options.processMetrics = {
-            CertificateMetrics.current() + backups.metrics + authorizer.traffic.metrics
+        options.processMetrics = { [frontends = options.processMetrics] in
+            CertificateMetrics.current() + backups.metrics + authorizer.traffic.metrics + frontends()
         }
         options.failed = { [log] message in
             log(.fatal, LogLine(message))

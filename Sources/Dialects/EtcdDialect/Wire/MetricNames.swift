@@ -180,6 +180,28 @@ enum MetricNames {
         "rate_limited_requests_total": .init(
             "synod_rate_limited_requests_total",
             "Number of requests to each API that --client-rate-limits has refused."),
+        "chubby_is_master": .init(
+            "synod_chubby_is_master",
+            "Whether this member is the Chubby master (1) or not (0). A cell that was never used has no master."
+        ),
+        "chubby_sessions": .init(
+            "synod_chubby_sessions", "Number of Chubby sessions; 0 except on the master."),
+        "chubby_lock_waiters": .init(
+            "synod_chubby_lock_waiters",
+            "Number of Chubby handles that wait for a lock; 0 except on the master."),
+        "chubby_blocking_sessions": .init(
+            "synod_chubby_blocking_sessions",
+            "Number of Chubby sessions that have not yet acknowledged a cache invalidation or a failover."),
+        "chubby_blocked_writes": .init(
+            "synod_chubby_blocked_writes",
+            "Number of Chubby writes that have waited over 100 ms for sessions to invalidate their caches."),
+        "chubby_longest_write_wait_seconds": .init(
+            "synod_chubby_longest_write_wait_seconds",
+            "How long the oldest blocked Chubby write has been waiting, in seconds; 0 if none is blocked."),
+        "chubby_calls_total": .init(
+            "synod_chubby_calls_total",
+            "Number of Chubby calls that this member has completed, by method and result, without KeepAlives."
+        ),
         "checkpoints_sent_total": .init(
             "synod_checkpoints_sent_total", "Number of checkpoints sent to peers."),
         "checkpoints_installed_total": .init(

@@ -23,6 +23,7 @@ struct ChubbyFrontend: Frontend {
     private(set) var rules = CellRules()
     let lease: TimeSpan
     private var authorizer: ClusterAuthorizer = ClusterAuthorizer()
+    private let metrics: CellMetrics = CellMetrics()
     private var info: @Sendable (String) -> Void = { _ in }
 
     var isWanted: Bool { needsAddresses && !addresses.isEmpty }
@@ -63,6 +64,7 @@ struct ChubbyFrontend: Frontend {
 
     mutating func fit(_ options: inout ServerOptions) {
         if administrators != nil { options.securedSpaces.append(.cell) }
+        options.processMetrics = { [metrics, others = options.processMetrics] in others() + metrics.readings }
     }
 
     var administrators: (any AdministratorCheck)? {
@@ -78,7 +80,7 @@ struct ChubbyFrontend: Frontend {
     {
         let desk = CellDesk(
             on: loops.next(), needsCertificates: encryption?.clientCertificates == .need,
-            audit: authorizer.audit, traffic: authorizer.traffic)
+            audit: authorizer.audit, traffic: authorizer.traffic, metrics: metrics)
         var server: GRPCServer?
         do {
             if !addresses.isEmpty {
