@@ -39,7 +39,10 @@ package final class ClientOrigin: Sendable {
             level: SocketOptionLevel(SOL_SOCKET), name: SocketOptionName(SO_PEERCRED))
         // On the channel's event loop the future is already complete, so the callback runs at once.
         var user: uid_t?
-        credentials.assumeIsolated().whenSuccess { user = $0.user }
+        // A plain request over HTTP/2 reaches its handler through a socket pair of this process, which has no
+        // name. Its credentials are the server's own and say nothing about the client.
+        let isNamed: Bool = channel.localAddress?.pathname?.isEmpty == false
+        credentials.assumeIsolated().whenSuccess { if isNamed || $0.process != getpid() { user = $0.user } }
         return user
     }
 }
