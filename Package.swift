@@ -71,7 +71,11 @@ enum Folder: String {
         case .dialects:
             [(.base, nil), (.protocols, ["ChubbyProtocol"]), (.network, nil), (.cluster, ["Coordination"])]
         case .groups: [(.base, nil), (.protocols, nil), (.network, nil)]
-        case .clients: [(.base, nil), (.protocols, ["ChubbyProtocol", "ClientSessions"])]
+        case .clients:
+            [
+                (.base, nil), (.protocols, ["ChubbyProtocol", "ClientSessions"]),
+                (.cluster, ["Coordination", "Member"]),
+            ]
         case .study: [(.base, nil), (.protocols, nil), (.network, ["PeerLinks"]), (.cluster, nil)]
         case .commands:
             [.base, .protocols, .network, .cluster, .dialects, .groups, .clients, .study].map { ($0, nil) }
@@ -165,7 +169,7 @@ let floors: [Floor] = [
         external: [nio, nioPosix]),
     Floor(
         level: 5, name: "SynodClient", in: .clients,
-        uses: ["Automata", "ProtobufWire", "TextForms", "ChubbyProtocol", "ClientSessions", "CSockets"],
+        uses: ["Automata", "ProtobufWire", "TextForms", "ChubbyProtocol", "ClientSessions"],
         external: [nio, nioPosix, nioHTTP2, nioHPACK]),
     // L6 dialects
     Floor(
@@ -239,6 +243,10 @@ let floors: [Floor] = [
     // Apart from `Hosting`, so that only who encrypts builds the library for it.
     Floor(level: 6, name: "HostingTLS", in: .groups, uses: ["Hosting"], external: [nio, nioSSL]),
     Floor(level: 6, name: "SynodClientTLS", in: .clients, uses: ["SynodClient"], external: [nio, nioSSL]),
+    Floor(
+        level: 6, name: "SynodTesting", in: .clients,
+        uses: ["SynodClient", "Automata", "ProtobufWire", "ChubbyProtocol", "Coordination", "Member"],
+        external: [nio]),
     Floor(
         level: 6, name: "GroupService", in: .groups, uses: ["Hosting", "GRPC", "Listening", "GroupProtobuf"],
         external: [nio, nioPosix, protobuf]),
@@ -455,10 +463,12 @@ let tests: [Floor] = [
     Floor(
         level: 10, name: "SynodClientTests",
         uses: [
-            "SynodClient", "SynodClientTLS", "Automata", "Coordination", "Member", "GRPC", "EtcdDialect",
+            "SynodClient", "SynodClientTLS", "SynodTesting", "Automata", "Coordination", "Member", "GRPC",
+            "EtcdDialect",
             "ChubbyDialect", "ChubbyProtocol",
         ],
         external: [nio, nioPosix]),
+    Floor(level: 10, name: "SynodTestingTests", uses: ["SynodClient", "SynodTesting"]),
     Floor(
         level: 10, name: "AdminAPITests", uses: ["AdminAPI", "Coordination", "Endpoints"], external: [nio]),
     Floor(
@@ -648,6 +658,7 @@ let documentation: [Package.Dependency] =
 
 let package = Package(
     name: "synod",
+    platforms: [.macOS(.v15)],
     products: [
         .library(name: "Automata", targets: ["Automata"]),
         .library(name: "LogicalTime", targets: ["LogicalTime"]),
@@ -676,6 +687,7 @@ let package = Package(
                 .library(name: "HostingTLS", targets: ["HostingTLS"]),
                 .library(name: "SynodClient", targets: ["SynodClient"]),
                 .library(name: "SynodClientTLS", targets: ["SynodClientTLS"]),
+                .library(name: "SynodTesting", targets: ["SynodTesting"]),
             ]),
     traits: [
         .trait(name: "Server", description: "What the server needs beyond sockets: messages, flags, traces."),

@@ -38,7 +38,9 @@ struct Ban: Sendable {
         Ban(#"\bDispatchQueue\b|\bThread\b"#, "threads", .cores, use: "an output that the host carries out"),
         Ban(#"(?:^|[^.\w])print\("#, "print(", .cores, use: "an output: hosts log inputs and outputs"),
         Ban(#"\bLogger\b"#, "Logger", .cores, use: "an output: hosts log inputs and outputs"),
-        Ban(#"\bThread\.sleep|\busleep\(|(?:^|[^.\w])sleep\("#, "sleep", .everywhere, use: "a timer"),
+        // `Clock` requires a function `sleep(until:tolerance:)`.
+        Ban(
+            #"\bThread\.sleep|\busleep\(|(?:^|[^.\w])sleep\((?!until)"#, "sleep", .everywhere, use: "a timer"),
         Ban(#"\btry!"#, "try!", .everywhere, use: "a typed error, or a precondition that prints the state"),
         Ban(#"\bas!"#, "as!", .everywhere, use: "a switch over the type"),
     ]

@@ -59,6 +59,13 @@ import Testing
     /// needs a lock, which the core itself must not.
     private static let locked = ["Sources/Cluster/Coordination/InMemory/"]
 
+    /// The client is also built by `Packaging/Client/Package.swift`, for other platforms and with these packages.
+    private static let ofClientPackage = [
+        "Darwin", "Musl", "Logging", "CoreMetrics", "Tracing", "ServiceLifecycle", "Configuration",
+        "InMemoryLogging",
+        "MetricsTestKit", "InMemoryTracing", "ConfigurationTesting",
+    ]
+
     /// Tools that host many values at once and need threads for it, which the values themselves must not.
     private static let threaded = ["ModelChecking"]
 
@@ -80,6 +87,7 @@ import Testing
                     || Self.toolchain.contains { $0.module == module && floor.level >= $0.lowest }
                     || module == "Synchronization" && Self.locked.contains { file.path.hasPrefix($0) }
                     || ["Glibc", "Synchronization"].contains(module) && Self.threaded.contains(floor.name)
+                    || Self.ofClientPackage.contains(module) && file.path.contains("/Clients/")
                 if !isAllowed {
                     broken.append(
                         "\(file.path):\(number + 1): \(floor.name) (L\(floor.level)) may not import \(module)"
@@ -105,6 +113,7 @@ import Testing
             ("WriteAheadLog", ["Replica", "Paxos", "Member"]), ("LMDBStore", ["Replica", "Paxos", "Member"]),
             ("Member", ["WriteAheadLog", "LayeredStore", "PeerLinks"]),
             ("Runtime", dialects), ("GRPC", ["Coordination", "Replica", "Runtime"]),
+            ("SynodClient", ["Coordination", "Member", "CSockets"]),
         ]
         for dialect in dialects {
             let others = dialects.filter { $0 != dialect }

@@ -14,7 +14,7 @@ struct Floors {
         let part: Part
 
         /// Tests, and what only tests use.
-        var isTest: Bool { name.contains("Test") }
+        var isTest: Bool { folder == nil }
         /// Without I/O of its own, and the same in every host.
         var isCore: Bool { level <= 2 || ["Member", "LayeredStore"].contains(name) }
     }

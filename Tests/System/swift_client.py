@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""SynodClient against servers that run as processes: its own tests on a real etcd and over TLS with a user, its watch while
+"""SynodClient against servers that run as processes: its own tests on a real etcd and over TLS with a user, its watches and locks while
 members are killed, and the program of the README.
 
     swift_client.py [--seconds 600]
@@ -35,7 +35,7 @@ def built(path: str) -> str:
 
 def swift_tests(which: str, **variables: str) -> Terminal:
     named = [f"SYNOD_CLIENT_{name}={value}" for name, value in variables.items()]
-    return Terminal(None, "env", "NO_COLOR=1", *named, built(TESTS), "--testing-library", "swift-testing", "--filter", f"SynodClientTests.{which}")
+    return Terminal(None, "env", "NO_COLOR=1", *named, built(TESTS), "--testing-library", "swift-testing", "--filter", which)
 
 
 def passed(tests: Terminal) -> str:
@@ -56,16 +56,27 @@ def with_users(kind: str) -> str:
             for path, body in [("user/add", {"name": "root", "password": "sésame"}), ("role/add", {"name": "root"}),
                                ("user/grant", {"user": "root", "role": "root"}), ("enable", {})]:
                 cluster.members[0].gateway.call(f"/v3/auth/{path}", body)
-            with swift_tests("EtcdClientTests", ENDPOINTS=f"https://{cluster.endpoints}", CA=authority.path, USER="root", PASSWORD="sésame") as tests:
+            with swift_tests("SynodClientTests.EtcdClientTests", ENDPOINTS=f"https://{cluster.endpoints}", CA=authority.path, USER="root", PASSWORD="sésame") as tests:
                 return passed(tests)
 
 
+def recipes(kind: str) -> str:
+    with Cluster(kind, 3) as cluster, swift_tests("SynodTestingTests.RecipeTests", ENDPOINTS=cluster.endpoints) as tests:
+        return passed(tests)
+
+
+def resident_megabytes(process: int) -> int:
+    with open(f"/proc/{process}/statm") as file:
+        return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") >> 20
+
+
 def watch_under_kills(seconds: int) -> str:
-    draw, strikes = random.Random(), 0
-    with Cluster("synod", 3) as cluster, swift_tests("ReconnectionTests/underKills", ENDPOINTS=cluster.endpoints, WATCH_SECONDS=str(seconds)) as tests:
+    draw, strikes, memory = random.Random(), 0, []
+    with Cluster("synod", 3) as cluster, swift_tests("SynodClientTests.*/underKills", ENDPOINTS=cluster.endpoints, WATCH_SECONDS=str(seconds)) as tests:
         end = time.monotonic() + seconds
         while time.monotonic() < end and tests.process.poll() is None:
             time.sleep(draw.uniform(0.5, 2))
+            memory += [resident_megabytes(tests.process.pid)] if tests.process.poll() is None else []
             victim = draw.choice([cluster.leader() or cluster.members[0], draw.choice(cluster.members)])
             if draw.random() < 0.1:
                 victim.signal(signal.SIGSTOP)
@@ -75,7 +86,10 @@ def watch_under_kills(seconds: int) -> str:
             cluster.wait_ready()
             strikes += 1
         passed(tests)
-        return f"{strikes} kills; " + next(line for line in tests.lines if line.startswith("watched: "))
+        # The allocator needs the first faults to reach its working size.
+        quarters = [max(memory[len(memory) * part // 4:len(memory) * (part + 1) // 4], default=0) for part in range(4)]
+        expect(seconds < 300 or quarters[3] <= quarters[1] * 1.1, f"the client's memory grows: {quarters} MB")
+        return f"{strikes} kills; {quarters} MB; " + "; ".join(line for line in tests.lines if line.startswith(("watched: ", "soaked: ")))
 
 
 def leaders(kind: str) -> str:
@@ -120,8 +134,9 @@ def main() -> int:
     report.check("the README's program is the example", as_printed)
     for kind in ("synod", "etcd-3.5"):
         report.check(f"its tests over TLS and as a user, on {kind}", with_users, kind)
+        report.check(f"the recipes on three members of {kind}", recipes, kind)
         report.check(f"a leader is fenced and follows its file while members are killed in turn, elected on {kind}", leaders, kind)
-    report.check("a watch has every change once and in order while members are killed", watch_under_kills, options.seconds)
+    report.check("watches have every change once and in order, and locks one holder, while members are killed", watch_under_kills, options.seconds)
     return report.close()
 
 

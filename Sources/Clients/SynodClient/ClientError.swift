@@ -1,3 +1,9 @@
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
+
 /// Why a call has failed. A call whose task is cancelled throws `CancellationError`; a write may then take effect or not.
 public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
     /// What a program can do about an error. Later versions may have more codes.
@@ -26,6 +32,10 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
         public static let overLimit = Code(description: "over a limit")
         /// The call or a setting cannot be right.
         public static let invalid = Code(description: "invalid")
+        /// A lock, a permit, a barrier or a queue item did not become available within the `timeout`.
+        public static let timedOut: Code = Code(description: "timed out")
+        /// A stored value does not have the form that the call expects.
+        public static let undecodable: Code = Code(description: "undecodable")
         /// The client was closed.
         public static let closed = Code(description: "closed")
         /// The server has failed, or has answered what this library does not understand.
@@ -45,5 +55,12 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
 
     public var description: String { "\(code): \(message)" }
 
+    /// Whether the cause is an outage or a lost lease or lock, so that starting over can succeed.
+    public var isTransient: Bool { [.unavailable, .outcomeUnknown, .expired, .superseded].contains(code) }
+
     static let closed = ClientError(.closed, "the client was closed")
+}
+
+extension ClientError: LocalizedError {
+    public var errorDescription: String? { description }
 }

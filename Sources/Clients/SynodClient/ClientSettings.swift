@@ -1,6 +1,16 @@
 import NIOCore
 import NIOPosix
 
+#if Logging
+    import Logging
+#endif
+#if Metrics
+    import CoreMetrics
+#endif
+#if Tracing
+    import Tracing
+#endif
+
 /// How a client reaches its servers.
 public struct ClientSettings: Sendable {
     /// Who the client is, where the cluster has users.
@@ -28,6 +38,20 @@ public struct ClientSettings: Sendable {
     public var answerBytesLimit = 256 << 20
     /// The client lives on one event loop of this group.
     public var eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+    /// Precedes every key of an ``EtcdClient`` in the store, and is absent from the keys that its calls return.
+    public var keyPrefix: String = ""
+    #if Logging
+        public var logger: Logger = Logger(label: "synod.client")
+    #endif
+    #if Metrics
+        /// Nil for that of `MetricsSystem`.
+        public var metricsFactory: (any MetricsFactory)?
+    #endif
+    #if Tracing
+        /// Nil for that of `InstrumentationSystem`.
+        public var tracer: (any Tracer)?
+    #endif
+    package var environment: (any ClientEnvironment)?
 
     public init(endpoints: [String], user: User? = nil, encryption: ClientEncryption? = nil) {
         self.endpoints = endpoints
@@ -65,7 +89,7 @@ extension ClientSettings: CustomReflectable {
             self,
             children: [
                 "endpoints": endpoints, "user": user as Any, "encryption": encryption as Any,
-                "timeout": timeout,
+                "timeout": timeout, "keyPrefix": keyPrefix,
                 "connectTimeout": connectTimeout, "answerBytesLimit": answerBytesLimit,
                 "eventLoopGroup": "\(type(of: eventLoopGroup))",
             ], displayStyle: .struct)

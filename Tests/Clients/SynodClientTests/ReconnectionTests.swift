@@ -89,6 +89,53 @@ import Testing
         }
     }
 
+    @Test("after a loss of data a watch ends as compacted, and a copy of a range is read again")
+    func restored() async throws {
+        try await TestServer.run { server in
+            let client = try EtcdClient(endpoints: [await server.etcdEndpoint])
+            for _ in 0..<5 { try await client.put("a", "lost") }
+            let watch = try await client.watch(.all)
+            var copy = client.follow(.all).makeAsyncIterator()
+            #expect(try await copy.next(isolation: nil)?.map(\.name) == ["a"])
+            try await server.restartEmpty()
+            try await EtcdClient(endpoints: [await server.etcdEndpoint]).put("b", "new")
+            #expect(await failure { try await watch.first { _ in true } } == .compacted)
+            #expect(try await copy.next(isolation: nil)?.map(\.name) == ["b"])
+        }
+    }
+
+    @Test("a call that waits for the login ends when it is cancelled")
+    func cancelledLogin() async throws {
+        var settings = ClientSettings(endpoints: ["127.0.0.1:1"], user: .init("anna", password: "x"))
+        settings.timeout = .seconds(3600)
+        let client = try EtcdClient(settings)
+        defer { client.close() }
+        #expect(
+            await failure { try await withDeadline(in: .milliseconds(50)) { try await client.get("k") } }
+                == .unavailable)
+        let call = Task { try await client.get("k") }
+        call.cancel()
+        await #expect(throws: CancellationError.self) { try await call.value }
+    }
+
+    @Test("each address of a name is a server, and a silent one is passed over")
+    func namesWithSeveralAddresses() throws {
+        func addresses(_ text: String) throws -> [ServerAddress] {
+            try ServerAddress.all(of: ClientSettings(endpoints: [text]), defaultPort: 1)
+        }
+        var servers = ServerList(try addresses("members.test"))
+        let lookups = [servers.beginLookup(), servers.beginLookup()]
+        #expect(servers.isAwaitingLookup && lookups.map { $0?.count } == [1, nil])
+        servers.finishLookup(try addresses("127.0.0.2,127.0.0.3,127.0.0.4"))
+        let frozen = servers.next
+        servers.note(silenceOf: frozen)
+        for _ in 0..<4 {
+            servers.advance()
+            #expect(servers.next != frozen)
+        }
+        #expect(!ServerList(try addresses("127.0.0.1,[::1],unix:///s")).isAwaitingLookup)
+    }
+
     @Test("a holder that cannot renew its lease is cancelled")
     func lostLease() async throws {
         try await TestServer.run { server in

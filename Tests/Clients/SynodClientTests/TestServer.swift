@@ -10,12 +10,13 @@ import NIOPosix
 import Synchronization
 import SynodClient
 import SynodClientTLS
+import SynodTesting
 import Testing
 
 /// A server of etcd's API and of a cell in this process, whose ports can be closed and opened again.
 actor TestServer {
-    private let service: MemoryService
-    private let etcd: EtcdServer
+    private var service: MemoryService
+    private var etcd: EtcdServer
     private let loop = MultiThreadedEventLoopGroup.singleton.next()
     private var listeners: [GRPCServer] = []
     private var host: MasterHost?
@@ -75,6 +76,13 @@ actor TestServer {
         for listener in listeners { await listener.stop(grace: .zero) }
     }
 
+    func restartEmpty() async throws {
+        await stop()
+        service = try MemoryService { Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds) }
+        etcd = EtcdServer(service: service)
+        try await start()
+    }
+
     func cell(principal: String = "", grace: Duration = .seconds(45)) async throws -> Cell {
         try await Cell(ClientSettings(endpoints: [cellEndpoint]), principal: principal, grace: grace)
     }
@@ -114,10 +122,20 @@ enum Outside {
 }
 
 /// A client of the servers outside if there are any, and a prefix that no other test has.
+/// Otherwise `body` runs on a server with sockets, and again on a `TestCluster` whose clock runs by itself.
 func withEtcd(_ body: (EtcdClient, _ prefix: String) async throws -> Void) async throws {
     let prefix = "t\(UInt64.random(in: 0 ... .max))/"
     if let settings = try Outside.settings() { return try await body(try EtcdClient(settings), prefix) }
     try await TestServer.run { try await body(try EtcdClient(endpoints: [await $0.etcdEndpoint]), prefix) }
+    let cluster = try TestCluster()
+    let ticks = Task {
+        while true {
+            try await Task.sleep(for: .milliseconds(20))
+            await cluster.advance(by: .milliseconds(100))
+        }
+    }
+    defer { ticks.cancel() }
+    try await body(try cluster.makeClient(), prefix)
 }
 
 /// The code of the error that `body` throws.

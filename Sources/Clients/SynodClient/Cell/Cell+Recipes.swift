@@ -1,3 +1,4 @@
+import Automata
 import ChubbyProtocol
 
 // What most programs do with a cell, each in one call.
@@ -44,14 +45,53 @@ extension Cell {
     /// can know, so `body` passes the sequencer to whatever it changes.
     ///
     /// Cancelling the calling task cancels `body`. The lock stays held until `body` has returned.
+    ///
+    /// `body` runs in the caller's isolation. With a `timeout`, the call throws ``ClientError/Code/timedOut`` if it has not
+    /// got the lock by then.
+    public func withLock<Result>(
+        _ path: String, shared: Bool = false, lockDelay: Duration = .zero, timeout: Duration? = nil,
+        isolation: isolated (any Actor)? = #isolation,
+        _ body: nonisolated(nonsending) @escaping (Sequencer) async throws -> Result
+    ) async throws -> Result {
+        try await withRequiredResult(of: body, isolation: isolation) {
+            try await self.hold(path, shared: shared, lockDelay: lockDelay, timeout: timeout, $0)
+        }
+    }
+
+    /// Waits for a file's lock, runs a sendable `body` and gives the lock back.
+    @_disfavoredOverload
     public func withLock<Result: Sendable>(
         _ path: String, shared: Bool = false, lockDelay: Duration = .zero,
         _ body: @escaping @Sendable (Sequencer) async throws -> Result
     ) async throws -> Result {
+        try await hold(path, shared: shared, lockDelay: lockDelay, timeout: nil, body)
+    }
+
+    private func acquire(_ handle: Handle, shared: Bool, timeout: Duration?) async throws -> Sequencer {
+        guard let timeout else { return try await handle.acquire(shared: shared) }
+        let (clock, timedOut): (any ClientClock, ClientError) = (
+            host.clock, ClientError(.timedOut, "the lock of \(handle.path) did not become available in time")
+        )
+        let limit: Instant = clock.now + TimeSpan(timeout)
+        if let sequencer: Sequencer = try await handle.tryAcquire(shared: shared) { return sequencer }
+        guard clock.now < limit else { throw timedOut }
+        return try await clock.race({ try await handle.acquire(shared: shared) }) {
+            try await clock.wait(until: limit)
+            throw timedOut
+        }
+    }
+
+    private func hold<Result: Sendable>(
+        _ path: String, shared: Bool, lockDelay: Duration, timeout: Duration?,
+        _ body: @escaping @Sendable (Sequencer) async throws -> Result
+    ) async throws -> Result {
         let handle = try await open(path, for: .write, creating: .file(), lockDelay: lockDelay)
         return try await handle.closing {
-            let sequencer = try await handle.acquire(shared: shared)
-            return try await race({ try await body(sequencer) }) {
+            // The handle is closed below, so a copy of the sequencer need not keep the session.
+            var acquired: Sequencer = try await acquire(handle, shared: shared, timeout: timeout)
+            acquired.lifetime = nil
+            let sequencer: Sequencer = acquired
+            return try await host.clock.race({ try await body(sequencer) }) {
                 for await _ in handle.events {}
                 try Task.checkCancellation()
                 throw await self.host.end
@@ -62,7 +102,7 @@ extension Cell {
 }
 
 extension Handle {
-    fileprivate func closing<Result>(after body: () async throws -> Result) async throws -> Result {
+    func closing<Result>(after body: () async throws -> Result) async throws -> Result {
         do {
             let result = try await body()
             await close()

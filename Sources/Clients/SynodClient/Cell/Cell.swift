@@ -1,7 +1,6 @@
 import Automata
 import ChubbyProtocol
 import ClientSessions
-import NIOPosix
 
 /// A session with a cell: small files, directories and locks below `/ls/CELL`, and a cache that never shows what a write has replaced.
 ///
@@ -26,11 +25,13 @@ public final class Cell: Sendable {
         guard settings.user == nil else {
             throw ClientError(.invalid, "a cell authenticates clients by certificate, not by password")
         }
-        let named = try ServerAddress.all(of: settings, defaultPort: CellMethod.defaultPort)
-        let addresses = try await NIOThreadPool.singleton.runIfActive { named.flatMap(\.resolved) }
+        guard settings.keyPrefix.isEmpty else {
+            throw ClientError(.invalid, "`keyPrefix` applies to an EtcdClient, not to a cell")
+        }
         var session = CachingSession.Settings()
         (session.principal, session.grace) = (principal, TimeSpan(grace))
-        host = SessionHost(session, over: Transport(to: addresses, settings))
+        host = SessionHost(
+            session, over: try settings.makeTransport(defaultPort: CellMethod.defaultPort), settings)
         name = try await host.begin()
         await host.belong(to: self)
     }
@@ -39,14 +40,14 @@ public final class Cell: Sendable {
         try await self.init(ClientSettings(endpoints: endpoints), principal: principal)
     }
 
-    deinit { Task { [host] in await host.close() } }
+    deinit { host.clock.spawn { [host] in await host.close() } }
 
     /// Ends the session. Its locks are free at once, and its handles are closed. It ends by itself once the cell and all its handles are let go.
-    public func close() async { await Task { await host.close() }.value }
+    public func close() async { try? await host.clock.regardless { await self.host.close() } }
 
     /// The session's state now, and each one that it enters.
     public var states: AsyncStream<SessionState> {
-        AsyncStream { listener in Task { [host] in await host.listen(listener) } }
+        AsyncStream { listener in host.clock.spawn { [host] in await host.listen(listener) } }
     }
 
     /// Opens a node, and checks its access lists. Throws ``ClientError/Code/notFound`` where there is none, which is cached too.
@@ -97,8 +98,8 @@ public final class Cell: Sendable {
     package var remainingLease: TimeSpan {
         get async {
             let session = await host.session
-            return session.isSafe(at: LeaseClock.now)
-                ? session.lease?.end.since(LeaseClock.now) ?? .zero : .zero
+            return session.isSafe(at: host.clock.now)
+                ? session.lease?.end.since(host.clock.now) ?? .zero : .zero
         }
     }
 }

@@ -57,6 +57,8 @@ public struct AccessLists: Hashable, Sendable {
 /// A resource asks ``Cell/isValid(_:)``, or refuses a ``generation`` that is lower than the highest it has seen.
 public struct Sequencer: Hashable, Sendable, LosslessStringConvertible {
     private let stored: LockSequencer
+    /// Keeps the handle that has acquired the lock open.
+    var lifetime: HandleLifetime?
 
     /// Nil for a text that is no sequencer's `description`.
     public init?(_ description: String) {
@@ -69,6 +71,9 @@ public struct Sequencer: Hashable, Sendable, LosslessStringConvertible {
     public var isShared: Bool { stored.isShared }
     public var path: String { stored.path.name(in: stored.cell) }
     public var description: String { stored.description }
+
+    public static func == (a: Sequencer, b: Sequencer) -> Bool { a.stored == b.stored }
+    public func hash(into hasher: inout Hasher) { hasher.combine(stored) }
 }
 
 /// What a handle is for.
@@ -182,7 +187,7 @@ extension ClientError {
     /// Nil where the call is to be made again, which every call of a cell bears.
     init?(ofCell failure: AttemptFailure) {
         switch failure {
-        case .notSent, .lost, .cancelled, .closed: return nil
+        case .notSent, .unreachable, .lost, .cancelled, .closed: return nil
         case .answerTooLarge: self.init(.overLimit, failure.reason)
         case .status(let status) where status.code == .unimplemented:
             self.init(.invalid, "the server does not serve the Chubby API: \(status.message)")

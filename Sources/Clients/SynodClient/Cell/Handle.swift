@@ -5,8 +5,22 @@ struct HandleKey: Hashable {
     let owner: UInt64
 }
 
+/// Closes a handle when the program has released the handle, its events and its sequencers.
+final class HandleLifetime: Sendable, CustomReflectable {
+    let key: HandleKey
+    let cell: Cell
+
+    init(_ key: HandleKey, of cell: Cell) { (self.key, self.cell) = (key, cell) }
+
+    deinit { cell.host.clock.spawn { [host = cell.host, key] in await host.close(key, holderFailed: false) } }
+
+    /// Dumping a sequencer must not show the session.
+    var customMirror: Mirror { Mirror(self, children: [:]) }
+}
+
 /// A file or directory that a session has open. It stands for that one node: after a deletion every call fails, also when
-/// another node has the name by then. A handle that is let go closes by itself.
+/// another node has the name by then. A handle closes by itself once the program holds neither the handle, nor its
+/// ``events``, nor a sequencer that acquiring its lock has returned.
 public final class Handle: Sendable {
     /// With the cell's own name in it.
     public let path: String
@@ -14,15 +28,18 @@ public final class Handle: Sendable {
     public let isCreated: Bool
     /// The events that were asked for, and those that come unasked. One task reads them. They end with the handle.
     public let events: AsyncStream<NodeEvent>
-    private let key: HandleKey
-    private let cell: Cell
-    private var host: SessionHost { cell.host }
+    private let lifetime: HandleLifetime
+    private var key: HandleKey { lifetime.key }
+    private var host: SessionHost { lifetime.cell.host }
 
     init(_ key: HandleKey, at path: String, isCreated: Bool, events: AsyncStream<NodeEvent>, of cell: Cell) {
-        (self.key, self.path, self.isCreated, self.events, self.cell) = (key, path, isCreated, events, cell)
+        let lifetime: HandleLifetime = HandleLifetime(key, of: cell)
+        (self.lifetime, self.path, self.isCreated) = (lifetime, path, isCreated)
+        self.events = AsyncStream {
+            defer { withExtendedLifetime(lifetime) {} }
+            return await events.first { _ in true }
+        }
     }
-
-    deinit { Task { [host, key] in await host.close(key, holderFailed: false) } }
 
     /// Also gives up the handle's lock. It never fails.
     public func close() async { await close(holderFailed: false) }
@@ -101,7 +118,9 @@ public final class Handle: Sendable {
     private func lock(_ method: CellMethod, shared: Bool) async throws -> Sequencer? {
         var request = CellRequest()
         request.isShared = shared
-        return Sequencer(try await perform(method, request).sequencer)
+        var sequencer: Sequencer? = Sequencer(try await perform(method, request).sequencer)
+        sequencer?.lifetime = lifetime
+        return sequencer
     }
 
     package func perform(_ method: CellMethod, _ request: CellRequest = CellRequest()) async throws

@@ -35,7 +35,7 @@ extension SessionHost {
         let path = try path(request.path)
         let key = SpareKey(path: path, rights: request.rights)
         let isPlain = request.events == HandleEvents() && request.lockDelayMillis == 0
-        if request.sequencer.isEmpty, let cached = session.cached(.node(path), at: LeaseClock.now) {
+        if request.sequencer.isEmpty, let cached = session.cached(.node(path), at: clock.now) {
             if cached.stat == nil, request.creation == .never { return (nil, CellAnswer()) }
             if isPlain, request.creation != .always, let stat = cached.stat, let number = spares[key],
                 handles[number]?.instance == stat.instance,
@@ -131,7 +131,10 @@ extension SessionHost {
             handles[key.number]?.spare = nil
         }
         let (own, task) = (
-            number(), Task { [request] in try await self.send(method, request, about: handle.path) }
+            number(),
+            Task(executorPreference: clock.executor) { [request] in
+                try await self.send(method, request, about: handle.path)
+            }
         )
         handles[key.number]?.calls[own] = task
         defer { handles[key.number]?.calls[own] = nil }
@@ -170,7 +173,7 @@ extension SessionHost {
 
     private func cached(_ method: CellMethod, of handle: OpenHandle) throws(ClientError) -> CellAnswer? {
         guard method == .getStat || handle.rights.reads, let key = Self.cacheKey(of: method, handle.path),
-            let entry = session.cached(key, at: LeaseClock.now)
+            let entry = session.cached(key, at: clock.now)
         else { return nil }
         guard entry.stat?.instance == handle.instance else { throw ClientError(.nodeDeleted) }
         guard method != .getContentsAndStat || entry.contents != nil else { return nil }
@@ -212,7 +215,7 @@ extension SessionHost {
             return
         }
         let closing = closeLater(key.number, holderFailed: holderFailed)
-        if session.isAttached, session.isSafe(at: LeaseClock.now) { await closing.value }
+        if session.isAttached, session.isSafe(at: clock.now) { await closing.value }
     }
 
     @discardableResult
@@ -226,7 +229,7 @@ extension SessionHost {
     /// For a call that nobody may cancel.
     @discardableResult
     private func later(_ method: CellMethod, _ request: CellRequest) -> Task<Void, Never> {
-        Task { _ = try? await call(method, request) }
+        Task(executorPreference: clock.executor) { _ = try? await self.call(method, request) }
     }
 
     // MARK: Events
@@ -249,12 +252,12 @@ extension SessionHost {
         guard let handle = handles[number] else { return }
         var request = CellRequest()
         request.handle = handle.token
-        Task { [request, path = handle.path] in
+        Task(executorPreference: clock.executor) { [request, path = handle.path] in
             do {
-                _ = try await call(.getStat, request)
-                tell(.failOver, about: path, to: number)
+                _ = try await self.call(.getStat, request)
+                await self.tell(.failOver, about: path, to: number)
             } catch {
-                invalidate(number)
+                await self.invalidate(number)
             }
         }
     }

@@ -6,11 +6,14 @@ import ProtobufWire
 
 /// Runs a `CachingSession` on sockets: keeps a stream to the master, sends calls while the session is safe, and knows the handles.
 actor SessionHost {
-    let transport: Transport
+    let transport: any CallTransport
+    let clock: any ClientClock
+    private let settings: ClientSettings
+    private let telemetry: Telemetry
     var session: CachingSession
-    private var stream: MessageStream?
-    private var alarm: (time: Instant, task: Task<Void, Never>)?
-    private var keeper: Task<Void, Never>?
+    private var stream: (any CallStream)?
+    private var alarm: (time: Instant, task: Task<Void, any Error>)?
+    private var keeper: Task<Void, any Error>?
     /// Why every call fails from now on.
     private(set) var end: ClientError?
     private var isClosing = false
@@ -31,9 +34,11 @@ actor SessionHost {
     /// The numbers of the writes that wait. The first is under way.
     var writes: [UInt64] = []
 
-    init(_ settings: CachingSession.Settings, over transport: Transport) {
+    init(_ settings: CachingSession.Settings, over transport: any CallTransport, _ client: ClientSettings) {
         session = CachingSession(settings)
-        self.transport = transport
+        (self.transport, self.settings, clock, telemetry) = (
+            transport, client, client.clock, Telemetry(client)
+        )
     }
 
     /// Higher than all before.
@@ -46,9 +51,9 @@ actor SessionHost {
 
     /// Returns the cell's name.
     func begin() async throws -> String {
-        keeper = Task { await Deadline.$current.withValue(nil) { await self.keep() } }
+        keeper = clock.spawn { await self.keep() }
         do {
-            try await limited(to: transport.deadline, as: .unavailable) { try await self.awaitMaster() }
+            try await limited(to: settings.deadline, as: .unavailable) { try await self.awaitMaster() }
             return session.cell
         } catch {
             finish(.closed)
@@ -82,7 +87,7 @@ actor SessionHost {
     }
 
     func listen(_ listener: AsyncStream<SessionState>.Continuation) {
-        listener.yield(end != nil ? .expired : session.isSafe(at: LeaseClock.now) ? .safe : .jeopardy)
+        listener.yield(end != nil ? .expired : session.isSafe(at: clock.now) ? .safe : .jeopardy)
         guard end == nil else { return listener.finish() }
         let number = number()
         listeners[number] = listener
@@ -114,7 +119,7 @@ actor SessionHost {
             }
             stream = nil
             step(.disconnected)
-            try? await Backoff.wait(backoff.next())
+            try? await backoff.pause(on: clock)
             await locateMaster()
         }
     }
@@ -122,12 +127,9 @@ actor SessionHost {
     private func locateMaster() async {
         let head = CallHead(path: CellMethod.locate.path, isRepeatable: true, isUrgent: true)
         guard let bytes = try? await transport.attempt(head, [], until: .now() + .seconds(1)),
-            let master = try? CellAnswer(decoding: bytes[...]).master, !master.isEmpty,
-            let address = try? ServerAddress(
-                master[...], defaultPort: CellMethod.defaultPort,
-                canEncrypt: transport.settings.encryption != nil)
+            let master = try? CellAnswer(decoding: bytes[...]).master, !master.isEmpty
         else { return }
-        transport.turn(to: address)
+        transport.turn(to: master)
     }
 
     private func step(_ input: CachingSession.Input) {
@@ -135,7 +137,7 @@ actor SessionHost {
         // This precedes the acknowledgement, which lets the write to the ACL file proceed.
         if case .received(let update) = input, mayChangeACL(update) { aclVersion += 1 }
         var outputs: [CachingSession.Output] = []
-        session.step(input, at: LeaseClock.now, into: &outputs)
+        session.step(input, at: clock.now, into: &outputs)
         for output in outputs { carryOut(output) }
         wakeAll()
         guard end == nil, session.wakeAt != alarm?.time else { return }
@@ -143,12 +145,16 @@ actor SessionHost {
         guard let time = session.wakeAt else { return }
         alarm = (
             time,
-            Task {
-                guard (try? await LeaseClock.wait(until: time)) != nil else { return }
-                if alarm?.time == time { alarm = nil }
-                step(.timePassed)
+            clock.spawn {
+                try await self.clock.wait(until: time)
+                await self.onAlarm(at: time)
             }
         )
+    }
+
+    private func onAlarm(at time: Instant) {
+        if alarm?.time == time { alarm = nil }
+        step(.timePassed)
     }
 
     /// A new master does not know which ACL files the session depends on, so a new epoch counts as a change.
@@ -164,11 +170,14 @@ actor SessionHost {
             if let stream {
                 stream.send(message.encoded)
             } else {
-                stream = MessageStream(head, first: message.encoded, over: transport)
+                stream = transport.openStream(head, first: message.encoded)
             }
         case .reconnect: stream.take()?.giveUp("did not renew the session in time")
-        case .entered(.expired): finish(ClientError(.expired, "the session has expired"))
+        case .entered(.expired):
+            if !isClosing { telemetry.report(.session(.expired)) }
+            finish(ClientError(.expired, "the session has expired"))
         case .entered(let state):
+            telemetry.report(.session(state == .safe ? .safe : .jeopardy))
             for listener in listeners.values { listener.yield(state == .safe ? .safe : .jeopardy) }
         case .tell(let notice): onNotice(notice)
         }
@@ -180,12 +189,19 @@ actor SessionHost {
     func call(_ method: CellMethod, _ request: CellRequest, caching key: CacheKey? = nil) async throws
         -> CellAnswer
     {
+        try await telemetry.measure(method.path) { try await repeatCall(method, request, caching: key) }
+    }
+
+    private func repeatCall(_ method: CellMethod, _ request: CellRequest, caching key: CacheKey?) async throws
+        -> CellAnswer
+    {
         var (request, backoff) = (request, Backoff())
-        let head = CallHead(
+        var head = CallHead(
             path: method.path, isRepeatable: true, isUrgent: method == .release || method == .close)
+        telemetry.addTraceContext(to: &head)
         while true {
             try await awaitMaster()
-            let ticket = key == nil ? nil : session.ticket(at: LeaseClock.now)
+            let ticket = key == nil ? nil : session.ticket(at: clock.now)
             (request.caller, request.caches) = (session.caller, ticket != nil)
             let bytes: [UInt8]
             do {
@@ -197,7 +213,8 @@ actor SessionHost {
                     throw refusal
                 }
                 lastFailure = error.reason
-                try await backoff.pause()
+                telemetry.report(.retrying(path: head.path, reason: error.reason))
+                try await backoff.pause(on: clock)
                 await locateMaster()
                 continue
             }
@@ -228,7 +245,7 @@ actor SessionHost {
     }
 
     private func awaitMaster() async throws {
-        try await wait { $0.session.isAttached && $0.session.isSafe(at: LeaseClock.now) }
+        try await wait { $0.session.isAttached && $0.session.isSafe(at: $0.clock.now) }
     }
 
     private func awaitEnd() async throws { try await wait { _ in false } }
@@ -239,8 +256,8 @@ actor SessionHost {
         _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
         guard let deadline else { return try await body() }
-        return try await race(body) {
-            try await Backoff.wait(deadline - .now())
+        return try await clock.race(body) {
+            try await Task.sleep(for: Duration(deadline - .now()))
             throw ClientError(code, "no response before the deadline: \(await self.lastFailure)")
         }
     }
@@ -255,12 +272,12 @@ actor SessionHost {
             await withTaskCancellationHandler {
                 await withCheckedContinuation { sleepers[own] = $0 }
             } onCancel: {
-                Task { await self.wake(own) }
+                clock.spawn { await self.wake(own) }
             }
         }
     }
 
     private func wake(_ sleeper: UInt64) { sleepers.removeValue(forKey: sleeper)?.resume() }
 
-    private func wakeAll() { for sleeper in sleepers.keys { wake(sleeper) } }
+    private func wakeAll() { for sleeper in sleepers.keys.sorted() { wake(sleeper) } }
 }

@@ -8,14 +8,26 @@ import Synchronization
 /// begun with, until their deadline. A write that may have arrived is never repeated: it throws
 /// ``ClientError/Code/outcomeUnknown``.
 public final class EtcdClient: Sendable {
-    let transport: Transport
+    static let deletionPath: String = "/etcdserverpb.KV/DeleteRange"
+    static let watchPath: String = "/etcdserverpb.Watch/Watch"
+
+    let transport: any CallTransport
+    let settings: ClientSettings
+    let clock: any ClientClock
+    let telemetry: Telemetry
+    let prefix: KeyPrefix
+    let leases: LeasePool = LeasePool()
+    let monitor: KeyMonitor = KeyMonitor()
+    let updates: UpdateQueue = UpdateQueue()
     /// Empty where the cluster needs none; nil until the client has logged in.
     private let token = Mutex<String?>(nil)
-    private let login = Mutex<Task<String, any Error>?>(nil)
+    private let login = Mutex<Promise<String>?>(nil)
 
     /// An endpoint without a port has 2379.
     public init(_ settings: ClientSettings) throws(ClientError) {
-        transport = Transport(to: try ServerAddress.all(of: settings, defaultPort: 2379), settings)
+        transport = try settings.makeTransport(defaultPort: 2379)
+        (self.settings, clock, telemetry) = (settings, settings.clock, Telemetry(settings))
+        prefix = KeyPrefix(bytes: settings.keyPrefix.storedBytes)
     }
 
     public convenience init(endpoints: [String] = ["127.0.0.1:2379"]) throws(ClientError) {
@@ -52,7 +64,8 @@ public final class EtcdClient: Sendable {
     public func put(_ key: some BytesConvertible, _ value: some BytesConvertible, lease: Lease.ID? = nil)
         async throws -> Int64
     {
-        let request = EtcdRequest.put(key.storedBytes, value.storedBytes, lease, previous: false)
+        let request = EtcdRequest.put(
+            prefix.stored(key.storedBytes), value.storedBytes, lease, previous: false)
         return try await call("/etcdserverpb.KV/Put", request, isRepeatable: false, as: PlainAnswer.self)
             .revision
     }
@@ -60,9 +73,9 @@ public final class EtcdClient: Sendable {
     /// Returns how many keys were deleted.
     @discardableResult
     public func delete(_ keys: Keys) async throws -> Int {
-        let request = EtcdRequest.delete(keys, previous: false)
-        let path = "/etcdserverpb.KV/DeleteRange"
-        return Int(try await call(path, request, isRepeatable: false, as: PlainAnswer.self).second)
+        let request = EtcdRequest.delete(prefix.stored(keys), previous: false)
+        return Int(
+            try await call(Self.deletionPath, request, isRepeatable: false, as: PlainAnswer.self).second)
     }
 
     /// Carries out the first steps if all conditions hold, or else the others, at one revision.
@@ -90,15 +103,18 @@ public final class EtcdClient: Sendable {
     }
 
     func run(_ transaction: Transaction, isRepeatable: Bool) async throws -> TransactionResult {
-        try await call("/etcdserverpb.KV/Txn", transaction.request.message, isRepeatable: isRepeatable)
+        let request: [UInt8] = transaction.request.message(with: prefix)
+        return prefix.removed(
+            from: try await call("/etcdserverpb.KV/Txn", request, isRepeatable: isRepeatable))
     }
 
     func range(_ request: RangeRequest) async throws -> Page {
         var page: Page = try await call(
-            "/etcdserverpb.KV/Range", request.message, isRepeatable: true,
+            "/etcdserverpb.KV/Range", request.message(with: prefix), isRepeatable: true,
             needsLeader: !request.consistency.isLocal)
         // The answer's header names the store's present revision.
         if request.consistency.revision > 0 { page.revision = request.consistency.revision }
+        prefix.remove(from: &page.entries)
         return page
     }
 
@@ -106,19 +122,25 @@ public final class EtcdClient: Sendable {
 
     func call<Answer: EtcdAnswer>(
         _ path: String, _ request: [UInt8], isRepeatable: Bool, needsLeader: Bool = true,
+        isUrgent: Bool = false,
         as type: Answer.Type = Answer.self
     ) async throws -> Answer {
-        let deadline = transport.deadline
-        var backoff = Backoff()
-        while true {
-            let head = try await head(path, isRepeatable: isRepeatable, needsLeader: needsLeader)
-            do throws(AttemptFailure) {
-                let answer = try await transport.attempt(head, request, until: deadline)
-                return try Self.decode(answer).get()
-            } catch {
-                try recover(from: error, of: head)
-                try await backoff.pause(notBeyond: deadline)
-                guard NIODeadline.now() < deadline else { throw ClientError(.unavailable, error.reason) }
+        try await telemetry.measure(path) {
+            let deadline = settings.deadline
+            var backoff = Backoff()
+            while true {
+                var head = try await head(
+                    path, isRepeatable: isRepeatable, needsLeader: needsLeader, until: deadline)
+                head.isUrgent = head.isUrgent || isUrgent
+                telemetry.addTraceContext(to: &head)
+                do throws(AttemptFailure) {
+                    let answer = try await transport.attempt(head, request, until: deadline)
+                    return try Self.decode(answer).get()
+                } catch {
+                    try recover(from: error, of: head)
+                    try await backoff.pause(on: clock, notBeyond: deadline)
+                    guard NIODeadline.now() < deadline else { throw ClientError(.unavailable, error.reason) }
+                }
             }
         }
     }
@@ -126,9 +148,9 @@ public final class EtcdClient: Sendable {
     /// Returns if another attempt is to be made.
     func recover(from failure: AttemptFailure, of head: CallHead) throws {
         try Task.checkCancellation()
-        let hasUser = transport.settings.user != nil && head.path != Self.loginPath
+        let hasUser = settings.user != nil && head.path != Self.loginPath
         switch EtcdRetry(after: failure, isRepeatable: head.isRepeatable, hasUser: hasUser) {
-        case .again: break
+        case .again: telemetry.report(.retrying(path: head.path, reason: failure.reason))
         case .logIn:
             let used = head.metadata.first { $0.name == "token" }?.value ?? ""
             token.withLock { if $0 == used { $0 = nil } }
@@ -143,12 +165,17 @@ public final class EtcdClient: Sendable {
     }
 
     /// A member without a leader refuses a call that needs one at once, so that the client can go to another.
-    func head(_ path: String, isRepeatable: Bool, needsLeader: Bool = true) async throws -> CallHead {
+    func head(
+        _ path: String, isRepeatable: Bool, needsLeader: Bool = true, until deadline: NIODeadline? = nil
+    ) async throws -> CallHead {
         var head = CallHead(
             path: path, metadata: needsLeader ? Self.leaderWanted : [], isRepeatable: isRepeatable,
             isUrgent: path == Self.renewalPath || path == Self.revocationPath || path == Self.loginPath)
-        guard let user = transport.settings.user, path != Self.loginPath else { return head }
-        let token = if let known = token.withLock({ $0 }) { known } else { try await logIn(as: user) }
+        guard let user = settings.user, path != Self.loginPath else { return head }
+        let token =
+            if let known = token.withLock({ $0 }) { known } else {
+                try await logIn(as: user).value(until: deadline)
+            }
         if !token.isEmpty { head.metadata.append(("token", token)) }
         return head
     }
@@ -157,13 +184,26 @@ public final class EtcdClient: Sendable {
     private static let loginPath = "/etcdserverpb.Auth/Authenticate"
 
     /// Calls that need a token at the same time share one login, as a password takes the server long to check.
-    private func logIn(as user: ClientSettings.User) async throws -> String {
-        let shared = login.withLock { running in
-            let task = running ?? Task { try await self.authenticate(user) }
-            running = task
-            return task
+    private func logIn(as user: ClientSettings.User) -> Promise<String> {
+        // A short deadline of the first caller must not fail the others.
+        let deadline: NIODeadline = max(settings.deadline, .now() + TimeAmount(settings.timeout))
+        return login.withLock { running in
+            if let running { return running }
+            let promise: Promise<String> = Promise()
+            running = promise
+            clock.spawn {
+                do {
+                    promise.complete(
+                        .success(
+                            try await Deadline.$current.withValue(deadline) {
+                                try await self.authenticate(user)
+                            }))
+                } catch {
+                    promise.complete(.failure(error))
+                }
+            }
+            return promise
         }
-        return try await shared.value
     }
 
     private func authenticate(_ user: ClientSettings.User) async throws -> String {

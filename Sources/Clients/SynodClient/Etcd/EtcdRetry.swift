@@ -17,6 +17,7 @@ enum EtcdRetry: Equatable {
         let inDoubt = isRepeatable ? Self.again : .fail(ClientError(.outcomeUnknown, failure.reason))
         switch failure {
         case .notSent: self = .again
+        case .unreachable(let reason): self = .fail(ClientError(.unavailable, reason))
         case .lost, .cancelled: self = inDoubt
         case .closed: self = .fail(.closed)
         case .answerTooLarge: self = .fail(ClientError(.overLimit, failure.reason))

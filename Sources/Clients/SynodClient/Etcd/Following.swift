@@ -4,6 +4,7 @@ extension EtcdClient {
     /// All entries of a range now, and again after each change, in the order of their keys.
     ///
     /// Each array is what the store held at one revision. A slow reader skips states, and compaction does not end the sequence.
+    /// After a lost connection the range is read again, because the cluster may have been restored from a backup.
     public func follow(_ keys: Keys) -> some AsyncSequence<[Entry], any Error> & Sendable {
         follow(keys) { $0 }
     }
@@ -25,6 +26,8 @@ private actor RangeCopy<Value: Equatable & Sendable> {
     private var entries: [Entry] = []
     private var watch: Watch?
     private var told: Value?
+    private var loadedAt: Instant = .zero
+    private var backoff: Backoff = Backoff()
 
     init(of keys: Keys, by client: EtcdClient, _ view: @escaping @Sendable ([Entry]) -> Value) {
         (self.client, self.keys, self.view) = (client, keys, view)
@@ -36,6 +39,9 @@ private actor RangeCopy<Value: Equatable & Sendable> {
                 if let watch { apply(try await watch.reader.next()) } else { try await load() }
             } catch let error as ClientError where error.code == .compacted {
                 watch = nil
+                var next: Backoff = client.clock.now.since(loadedAt) > .seconds(1) ? Backoff() : backoff
+                try await next.pause(on: client.clock)
+                backoff = next
                 continue
             }
             let value = view(entries)
@@ -52,8 +58,12 @@ private actor RangeCopy<Value: Equatable & Sendable> {
                 entries += page.entries
                 revision = page.revision
             }
-            return (entries, try await client.watch(keys, from: revision + 1))
+            let reader: WatchReader = WatchReader(
+                of: keys, from: revision + 1, withPrevious: false, resumes: false, by: client)
+            try await reader.open(until: client.settings.deadline)
+            return (entries, Watch(reader: reader))
         }
+        loadedAt = client.clock.now
     }
 
     private func apply(_ events: [WatchEvent]) {

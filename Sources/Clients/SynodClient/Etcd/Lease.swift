@@ -33,15 +33,19 @@ extension EtcdClient {
         let result: Swift.Result<Result, any Error>
         do {
             result = .success(
-                try await race({ try await body(lease) }, until: { try await self.keepAlive(lease) }))
+                try await clock.race({ try await body(lease) }, until: { try await self.keepAlive(lease) }))
         } catch {
             result = .failure(error)
         }
-        // A lease that cannot be revoked soon ends by itself.
-        await Deadline.regardless {
+        await revokeSoon(lease)
+        return try result.get()
+    }
+
+    /// Runs even if the task is cancelled. A lease that cannot be revoked soon ends by itself.
+    func revokeSoon(_ lease: Lease) async {
+        try? await clock.regardless {
             try await withDeadline(in: .seconds(min(lease.seconds, 3))) { try await self.revoke(lease.id) }
         }
-        return try result.get()
     }
 
     /// A lease that nobody keeps alive yet.
@@ -51,13 +55,13 @@ extension EtcdClient {
         }
         let lease = try await grant(seconds)
         // After a long wait for a leader, little is left of a lease that counts from the first attempt.
-        let isOld = LeaseClock.now.since(lease.askedAt) * 3 > .seconds(UInt64(lease.seconds))
+        let isOld = clock.now.since(lease.askedAt) * 3 > .seconds(UInt64(lease.seconds))
         return isOld ? try await grant(seconds) : lease
     }
 
     /// A lease whose answer was lost holds nothing and ends by itself, so the request may be repeated.
     private func grant(_ seconds: Int64) async throws -> Lease {
-        let askedAt = LeaseClock.now
+        let askedAt = clock.now
         let answer: PlainAnswer = try await call(
             "/etcdserverpb.Lease/LeaseGrant", EtcdRequest.numbers(seconds), isRepeatable: true)
         return Lease(
@@ -84,13 +88,23 @@ extension EtcdClient {
     ///
     /// Throws ``ClientError/Code/expired`` as soon as the lease is over or may be.
     public func keepAlive(_ lease: Lease) async throws -> Never {
+        let failure: any Error = await withTaskExecutorPreference(clock.executor) {
+            do { try await renewUntilLost(lease) } catch { return error }
+        }
+        if let error: ClientError = failure as? ClientError, error.code == .expired {
+            telemetry.report(.leaseLost(reason: error.message))
+        }
+        throw failure
+    }
+
+    private func renewUntilLost(_ lease: Lease) async throws -> Never {
         var count = SessionLease(
             granted: .seconds(UInt64(lease.seconds)), askedAt: lease.askedAt, grace: .zero,
             renewsAfterPercent: 33)
         var (backoff, reason) = (Backoff(), "this process was paused")
         while true {
-            try await LeaseClock.wait(until: count.renewal)
-            let askedAt = LeaseClock.now
+            try await clock.wait(until: count.renewal)
+            let askedAt = clock.now
             guard count.holds(at: askedAt) else {
                 throw ClientError(.expired, "the lease was not renewed within \(lease.seconds) s: \(reason)")
             }
@@ -100,11 +114,11 @@ extension EtcdClient {
             do {
                 let seconds = Self.bounded(try await renew(lease.id, until: .now() + patience))
                 guard seconds > 0 else { throw ClientError(.expired, "the lease has expired or was revoked") }
-                _ = count.renew(by: .seconds(UInt64(seconds)), askedAt: askedAt, now: LeaseClock.now)
+                _ = count.renew(by: .seconds(UInt64(seconds)), askedAt: askedAt, now: clock.now)
                 backoff = Backoff()
             } catch let error as ClientError where error.code == .unavailable {
                 reason = error.message
-                try await backoff.pause(notBeyond: .now() + (left - patience))
+                try await backoff.pause(on: clock, atMost: count.end.since(min(clock.now, count.end)))
             }
         }
     }

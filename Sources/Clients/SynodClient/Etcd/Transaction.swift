@@ -63,9 +63,39 @@ public struct StepRequest: Hashable, Sendable {
         case put, delete, transaction
     }
 
-    let kind: Kind
-    let message: [UInt8]
-    let writes: Bool
+    enum Operation: Hashable {
+        case get(RangeRequest)
+        case put(key: [UInt8], value: [UInt8], Lease.ID?, previous: Bool)
+        case delete(Keys, previous: Bool)
+        case transaction([Condition], [StepRequest], [StepRequest])
+    }
+
+    let operation: Operation
+
+    var kind: Kind {
+        switch operation {
+        case .get: .get
+        case .put: .put
+        case .delete: .delete
+        case .transaction: .transaction
+        }
+    }
+
+    var writes: Bool {
+        guard case .transaction(_, let steps, let others) = operation else { return kind != .get }
+        return steps.contains(where: \.writes) || others.contains(where: \.writes)
+    }
+
+    func message(with prefix: KeyPrefix) -> [UInt8] {
+        switch operation {
+        case .get(let request): request.message(with: prefix)
+        case .put(let key, let value, let lease, let previous):
+            EtcdRequest.put(prefix.stored(key), value, lease, previous: previous)
+        case .delete(let keys, let previous): EtcdRequest.delete(prefix.stored(keys), previous: previous)
+        case .transaction(let conditions, let steps, let others):
+            EtcdRequest.transaction(conditions, steps, others, with: prefix)
+        }
+    }
 }
 
 public struct Put: TransactionStep {
@@ -76,8 +106,9 @@ public struct Put: TransactionStep {
         _ key: some BytesConvertible, _ value: some BytesConvertible, lease: Lease.ID? = nil,
         returningPrevious: Bool = false
     ) {
-        let message = EtcdRequest.put(key.storedBytes, value.storedBytes, lease, previous: returningPrevious)
-        request = StepRequest(kind: .put, message: message, writes: true)
+        request = StepRequest(
+            operation: .put(
+                key: key.storedBytes, value: value.storedBytes, lease, previous: returningPrevious))
     }
 }
 
@@ -86,8 +117,7 @@ public struct Get: TransactionStep {
 
     /// A `limit` of 0 is none.
     public init(_ keys: Keys, limit: Int = 0) {
-        request = StepRequest(
-            kind: .get, message: RangeRequest(keys: keys, limit: limit).message, writes: false)
+        request = StepRequest(operation: .get(RangeRequest(keys: keys, limit: limit)))
     }
 }
 
@@ -96,8 +126,7 @@ public struct Delete: TransactionStep {
 
     /// With `returningPrevious`, the result has the entries that were deleted.
     public init(_ keys: Keys, returningPrevious: Bool = false) {
-        let message = EtcdRequest.delete(keys, previous: returningPrevious)
-        request = StepRequest(kind: .delete, message: message, writes: true)
+        request = StepRequest(operation: .delete(keys, previous: returningPrevious))
     }
 }
 
@@ -113,9 +142,7 @@ public struct Transaction: TransactionStep {
     }
 
     init(_ conditions: [Condition], _ steps: [StepRequest], _ others: [StepRequest]) {
-        request = StepRequest(
-            kind: .transaction, message: EtcdRequest.transaction(conditions, steps, others),
-            writes: (steps + others).contains(where: \.writes))
+        request = StepRequest(operation: .transaction(conditions, steps, others))
     }
 }
 

@@ -83,7 +83,7 @@ final class Connection: ChannelInboundHandler {
         if nextStream > .max - 2 { transport.stopUsing(self) }
     }
 
-    private lazy var authority = address.port == nil ? "localhost" : address.description
+    private lazy var authority = address.authority
 
     func sendUnsent(of exchange: Exchange) {
         guard let stream = exchange.stream, let context else { return }

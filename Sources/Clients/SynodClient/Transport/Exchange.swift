@@ -1,50 +1,6 @@
 import NIOCore
 import NIOHTTP2
 
-/// How a gRPC call has ended.
-struct CallStatus: Hashable, Sendable {
-    enum Code: Int {
-        case ok, cancelled, unknown, invalidArgument, deadlineExceeded, notFound, alreadyExists
-        case permissionDenied, resourceExhausted, failedPrecondition, aborted, outOfRange, unimplemented
-        case internalError, unavailable, dataLoss, unauthenticated
-    }
-
-    var code: Code
-    var message: String
-}
-
-/// Why one attempt has no answer.
-enum AttemptFailure: Error, Hashable {
-    /// No server has begun to work on the request.
-    case notSent(String)
-    /// A server may have the request.
-    case lost(String)
-    case status(CallStatus)
-    case answerTooLarge(Int)
-    case cancelled
-    case closed
-
-    var reason: String {
-        switch self {
-        case .notSent(let reason), .lost(let reason): reason
-        case .status(let status): status.message.isEmpty ? "gRPC status \(status.code)" : status.message
-        case .answerTooLarge(let bytes): "a response of \(bytes) bytes is larger than `answerBytesLimit`"
-        case .cancelled: "cancelled"
-        case .closed: ClientError.closed.message
-        }
-    }
-}
-
-/// What a call begins with.
-struct CallHead: Sendable {
-    var path: String
-    var metadata: [(name: String, value: String)] = []
-    /// Whether the caller may make the call again when it cannot tell what became of it.
-    var isRepeatable: Bool
-    /// Whether the call renews or releases a lease or a lock. Such a call may use the reserved streams.
-    var isUrgent: Bool = false
-}
-
 /// One attempt of a call, on one stream of one connection. Only the transport's event loop uses it, unless a subclass says otherwise.
 class Exchange: @unchecked Sendable {
     let head: CallHead

@@ -1,8 +1,8 @@
 import NIOCore
 import Synchronization
 
-/// A call with messages in both directions. One task at a time reads it; any may send. It is cancelled when it is let go.
-final class MessageStream: Sendable {
+/// A `CallStream` on a socket.
+final class MessageStream: CallStream {
     private let exchange: StreamExchange
     private let transport: Transport
 
@@ -25,12 +25,10 @@ final class MessageStream: Sendable {
 
     func cancel() { transport.loop.execute { [transport, exchange] in transport.end(exchange, .cancelled) } }
 
-    /// Ends the stream because its server does not answer, and has the next calls go to another.
     func giveUp(_ reason: String) {
         transport.loop.execute { [transport, exchange] in transport.giveUp(exchange, reason) }
     }
 
-    /// All messages that have arrived, at least one. A stream that has ended throws, also one that the server has ended well.
     func next() async throws(AttemptFailure) -> [[UInt8]] {
         while true {
             let (taken, wasFull) = exchange.inbox.withLock { inbox in

@@ -1,4 +1,12 @@
-import Glibc
+import NIOCore
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Glibc
+#endif
 
 /// Where a server listens.
 struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
@@ -12,11 +20,21 @@ struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
     /// What the server's certificate must have.
     var certifiedName: String { name ?? host }
 
-    /// One for each address that the name has, as a cell lists its members in DNS under one name. It blocks.
+    /// Whether `host` is a name, which may stand for several servers.
+    var isName: Bool { port != nil && (try? SocketAddress(ipAddress: host, port: 0)) == nil }
+
+    /// For HTTP's `:authority`, by which a proxy may choose the server.
+    var authority: String { port.map { port in name.map { "\($0):\(port)" } ?? description } ?? "localhost" }
+
+    /// One for each address that the name has, as a cluster lists its members in DNS under one name. It blocks.
     var resolved: [ServerAddress] {
         var (hints, list) = (addrinfo(), UnsafeMutablePointer<addrinfo>?.none)
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        guard port != nil, getaddrinfo(host, nil, &hints, &list) == 0, let list else { return [self] }
+        #if canImport(Glibc)
+            hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
+        #else
+            hints.ai_socktype = SOCK_STREAM
+        #endif
+        guard isName, getaddrinfo(host, nil, &hints, &list) == 0, let list else { return [self] }
         defer { freeaddrinfo(list) }
         let found = sequence(first: list) { $0.pointee.ai_next }.compactMap { entry -> ServerAddress? in
             var text = [CChar](repeating: 0, count: 1025)
@@ -32,8 +50,8 @@ struct ServerAddress: Hashable, Sendable, CustomStringConvertible {
             )
             return address
         }
-        // The name itself stays among them, for the day when all members have moved.
-        return found.count > 1 ? found + [self] : [self]
+        // A name with one address is looked up at each connection attempt.
+        return found.count > 1 ? found : [self]
     }
 
     var description: String {

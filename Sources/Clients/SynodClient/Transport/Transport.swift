@@ -1,6 +1,14 @@
-import Glibc
+import ChubbyProtocol
 import NIOCore
 import NIOPosix
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Glibc
+#endif
 
 /// A client's way to whichever of its servers answers: one connection for new calls, and those that older calls still use.
 ///
@@ -8,16 +16,11 @@ import NIOPosix
 /// Watches and lock waits hold their streams indefinitely, so a call must never depend on one of them ending.
 ///
 /// It makes single attempts. Whether another one is safe is for the caller to say. All state belongs to `loop`.
-final class Transport: @unchecked Sendable {
+final class Transport: CallTransport, @unchecked Sendable {
     let loop: any EventLoop
     let settings: ClientSettings
-    private let addresses: [ServerAddress]
-    /// Of the address that is in use, or is tried next.
-    private var index: Int
-    /// Named by a server as the one to ask; tried before the others.
-    private var advised: ServerAddress?
-    /// Addresses where nobody has answered, with until when others are preferred. To dial one costs seconds, not a refusal.
-    private var silent: [ServerAddress: NIODeadline] = [:]
+    private let telemetry: Telemetry
+    private var servers: ServerList
     /// The connections that accept new calls, oldest first. All lead to the same server.
     private var active: [Connection] = []
     private var connections: [Connection] = []
@@ -33,16 +36,12 @@ final class Transport: @unchecked Sendable {
 
     init(to addresses: [ServerAddress], _ settings: ClientSettings) {
         self.settings = settings
-        self.addresses = addresses
-        // Clients with the same list spread over its servers.
-        index = .random(in: addresses.indices)
+        telemetry = Telemetry(settings)
+        servers = ServerList(addresses)
         loop = settings.eventLoopGroup.next()
     }
 
     // MARK: From any task
-
-    /// That of a call which begins now.
-    var deadline: NIODeadline { Deadline.current ?? .now() + TimeAmount(settings.timeout) }
 
     func attempt(_ head: CallHead, _ request: [UInt8], until deadline: NIODeadline)
         async throws(AttemptFailure)
@@ -64,11 +63,18 @@ final class Transport: @unchecked Sendable {
         }.get()
     }
 
-    /// Has new calls go to this server, for as long as it answers.
-    func turn(to address: ServerAddress) {
+    func openStream(_ head: CallHead, first message: [UInt8]) -> any CallStream {
+        MessageStream(head, first: message, over: self)
+    }
+
+    func turn(to endpoint: String) {
+        guard
+            let address: ServerAddress = try? ServerAddress(
+                endpoint[...], defaultPort: CellMethod.defaultPort, canEncrypt: settings.encryption != nil)
+        else { return }
         loop.execute {
-            guard self.active.first?.address != address, !self.isSilent(address) else { return }
-            self.advised = address
+            guard self.active.first?.address.description != address.description, self.servers.advise(address)
+            else { return }
             if let current = self.active.first { self.leave(current) }
         }
     }
@@ -153,14 +159,15 @@ final class Transport: @unchecked Sendable {
 
     /// The server cannot serve now. Another may, if there is one.
     func prefer(otherThan connection: Connection) {
-        if addresses.count > 1 || connection.address != addresses[0] { leave(connection) }
+        if servers.hasOther(than: connection.address) { leave(connection) }
     }
 
     func leave(_ connection: Connection) {
         guard active.contains(where: { $0 === connection }) else { return }
         let retired = active
         active = []
-        advance()
+        servers.advance()
+        lookUpNames()
         // A connection attempt in progress leads to the server that the client is leaving.
         if attempt?.number != 0 { attempt.take()?.channel?.close(promise: nil) }
         for connection in retired { connection.retire() }
@@ -179,13 +186,21 @@ final class Transport: @unchecked Sendable {
         active.remove(at: position).retire()
     }
 
-    func note(silenceOf address: ServerAddress) { silent[address] = .now() + .seconds(5) }
+    func note(silenceOf address: ServerAddress) { servers.note(silenceOf: address) }
 
-    private func isSilent(_ address: ServerAddress) -> Bool { silent[address] ?? .distantPast > .now() }
-
-    private func advance() {
-        let next = (1...addresses.count).map { (index + $0) % addresses.count }
-        index = next.first { !isSilent(addresses[$0]) } ?? next[0]
+    /// Only the first lookup holds up connections, and for no longer than `connectTimeout`.
+    private func lookUpNames() {
+        guard !isClosed, let names: [ServerAddress] = servers.beginLookup() else { return }
+        NIOThreadPool.singleton.runIfActive(eventLoop: loop) { names.flatMap(\.resolved) }.whenComplete {
+            result in
+            self.servers.finishLookup((try? result.get()) ?? names)
+            self.connect()
+        }
+        guard servers.isAwaitingLookup else { return }
+        loop.scheduleTask(in: TimeAmount(settings.connectTimeout)) {
+            self.servers.isAwaitingLookup = false
+            self.connect()
+        }
     }
 
     private func connect() {
@@ -193,8 +208,9 @@ final class Transport: @unchecked Sendable {
         guard !waiting.isEmpty, !isClosed, attempt == nil, !active.contains(where: \.exchanges.isEmpty) else {
             return
         }
+        guard !servers.isAwaitingLookup else { return lookUpNames() }
         attempts += 1
-        let (number, address) = (attempts, active.first?.address ?? advised ?? addresses[index])
+        let (number, address) = (attempts, active.first?.address ?? servers.next)
         attempt = (number, nil)
         let bootstrap = ClientBootstrap(group: loop).connectTimeout(TimeAmount(settings.connectTimeout))
             .channelInitializer { channel in
@@ -244,12 +260,13 @@ final class Transport: @unchecked Sendable {
         // No number, so that nothing of the failed attempt counts, and no new one begins before the pause is over.
         attempt = (0, nil)
         failed.channel?.close(promise: nil)
+        telemetry.report(.connectionFailed(reason: reason, isFirst: lastFailure == nil))
         lastFailure = reason
         // A server that refuses an additional connection still serves the existing ones, so the client stays.
         if active.isEmpty {
-            // An advised address may be one that this client never reaches, as from behind a NAT.
-            if let address = advised.take() { note(silenceOf: address) } else { advance() }
-            failuresInRound = (failuresInRound + 1) % addresses.count
+            servers.onFailed()
+            failuresInRound = (failuresInRound + 1) % servers.count
+            if failuresInRound == 0 { lookUpNames() }
         }
         loop.scheduleTask(in: failuresInRound == 0 ? backoff.next() : .zero) {
             self.attempt = nil
@@ -262,8 +279,8 @@ final class Transport: @unchecked Sendable {
         (attempt, lastFailure, failuresInRound, backoff) = (nil, nil, 0, Backoff())
         active.append(connection)
         connections.append(connection)
-        silent[connection.address] = nil
-        if advised == connection.address { advised = nil }
+        servers.onConnected(to: connection.address)
+        telemetry.report(.connected(endpoint: connection.address.description))
         startWaitingCalls()
     }
 

@@ -16,8 +16,15 @@ extension EtcdAnswer {
 
 private struct Header: EtcdAnswer {
     var revision: Int64 = 0
+    var cluster: UInt64 = 0
 
-    mutating func read(_ field: ProtobufReader.Field) { if field.number == 3 { revision = field.signed } }
+    mutating func read(_ field: ProtobufReader.Field) {
+        if field.number == 1 {
+            cluster = field.unsigned
+        } else if field.number == 3 {
+            revision = field.signed
+        }
+    }
 }
 
 /// An answer whose fields behind the header are a few numbers or one text.
@@ -109,6 +116,9 @@ extension WatchEvent: EtcdAnswer {
 
 struct WatchAnswer: EtcdAnswer {
     var revision: Int64 = 0
+    var cluster: UInt64 = 0
+    /// -1 in a response to a request for progress.
+    var id: Int64 = 0
     var isCreated = false
     var isCancelled = false
     var compactRevision: Int64 = 0
@@ -117,7 +127,10 @@ struct WatchAnswer: EtcdAnswer {
 
     mutating func read(_ field: ProtobufReader.Field) throws(MalformedMessage) {
         switch field.number {
-        case 1: revision = try Header(field.contents).revision
+        case 1:
+            let header: Header = try Header(field.contents)
+            (revision, cluster) = (header.revision, header.cluster)
+        case 2: id = field.signed
         case 3: isCreated = field.isSet
         case 4: isCancelled = field.isSet
         case 5: compactRevision = field.signed

@@ -19,27 +19,33 @@ enum EtcdRequest {
         }
     }
 
-    static func transaction(_ conditions: [Condition], _ steps: [StepRequest], _ others: [StepRequest])
+    static func transaction(
+        _ conditions: [Condition], _ steps: [StepRequest], _ others: [StepRequest], with prefix: KeyPrefix
+    )
         -> [UInt8]
     {
         ProtobufWriter.message { writer in
-            for condition in conditions { writer.nest(as: 1) { write(condition, to: &$0) } }
+            for condition in conditions { writer.nest(as: 1) { write(condition, with: prefix, to: &$0) } }
             for (field, steps) in [(2, steps), (3, others)] {
                 for step in steps {
-                    writer.nest(as: field) { $0.write(step.message, as: step.kind.rawValue, always: true) }
+                    writer.nest(as: field) {
+                        $0.write(step.message(with: prefix), as: step.kind.rawValue, always: true)
+                    }
                 }
             }
         }
     }
 
-    private static func write(_ condition: Condition, to writer: inout ProtobufWriter) {
+    private static func write(_ condition: Condition, with prefix: KeyPrefix, to writer: inout ProtobufWriter)
+    {
         func compare(target: Int64, _ number: Int64) {
             writer.write(target, as: 2)
             writer.write(number, as: 4 + Int(target), always: true)
         }
         writer.write(condition.relation.rawValue, as: 1)
-        writer.write(condition.keys.start, as: 3)
-        writer.write(condition.keys.end, as: 64)
+        let keys: Keys = prefix.stored(condition.keys)
+        writer.write(keys.start, as: 3)
+        writer.write(keys.end, as: 64)
         switch condition.subject {
         case .version(let version): compare(target: 0, version)
         case .created(let revision): compare(target: 1, revision)
@@ -51,7 +57,7 @@ enum EtcdRequest {
         }
     }
 
-    static func watch(_ keys: Keys, from revision: Int64, previous: Bool) -> [UInt8] {
+    static func watch(_ keys: Keys, from revision: Int64, previous: Bool, id: Int64 = 0) -> [UInt8] {
         ProtobufWriter.message {
             $0.nest(as: 1) {
                 $0.write(keys.start, as: 1)
@@ -60,9 +66,16 @@ enum EtcdRequest {
                 // News of progress keep a quiet watch ahead of compaction.
                 $0.write(true, as: 4)
                 $0.write(previous, as: 6)
+                $0.write(id, as: 7)
             }
         }
     }
+
+    static func cancelWatch(_ id: Int64) -> [UInt8] {
+        ProtobufWriter.message { $0.write(numbers(id), as: 2) }
+    }
+
+    static let watchProgress: [UInt8] = ProtobufWriter.message { $0.write([UInt8](), as: 3, always: true) }
 
     /// A message of numbers, in the fields from 1 on.
     static func numbers(_ numbers: Int64...) -> [UInt8] {
@@ -79,7 +92,7 @@ enum EtcdRequest {
     }
 }
 
-struct RangeRequest {
+struct RangeRequest: Hashable {
     enum Order: Int64 {
         case oldestFirst = 1
         case newestFirst
@@ -95,8 +108,9 @@ struct RangeRequest {
     /// 0 for any.
     var createdUpTo: Int64 = 0
 
-    var message: [UInt8] {
-        ProtobufWriter.message {
+    func message(with prefix: KeyPrefix) -> [UInt8] {
+        let keys: Keys = prefix.stored(keys)
+        return ProtobufWriter.message {
             $0.write(keys.start, as: 1)
             $0.write(keys.end, as: 2)
             $0.write(Int64(limit), as: 3)
