@@ -1,14 +1,15 @@
 # run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs | reference
-# Also long-tests, faults, torture, bit-flips, fuzz, overload, agent-fleet and upgrade, and the targets that these depend on.
+# Also long-tests, client-tests, faults, torture, bit-flips, fuzz, overload, agent-fleet and upgrade, and the targets that these depend on.
 # `check` and `test` never change tracked files; `format` and `reference` do.
 
 .DEFAULT_GOAL := run
-.PHONY: run package test tests long-tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips group-faults fuzz overload agent-fleet upgrade format docs reference bootstrap release release-tests
+.PHONY: run package test tests long-tests client-tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips group-faults fuzz overload agent-fleet upgrade format docs reference bootstrap release release-tests
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
 	Benchmarks/Load/Sources Benchmarks/Load/Package.swift Benchmarks/Groups/Sources Benchmarks/Groups/Package.swift \
-	Benchmarks/Clients/Sources Benchmarks/Clients/Package.swift
+	Benchmarks/Clients/Sources Benchmarks/Clients/Package.swift Packaging/Client/Package.swift \
+	Examples/Reporter/Sources Examples/Reporter/Tests Examples/Reporter/Package.swift
 
 # What is measured is the release, also where a debug build is newer.
 SHIPPED = SYNOD_BINARY="$${SYNOD_BINARY:-$(CURDIR)/.build/release/synod}"
@@ -73,6 +74,16 @@ long-tests: tests release
 	$(SHIPPED) python3 -u Tests/System/documented_commands.py --long
 	SYNOD_LONG_TESTS=1 $(SHIPPED) scripts/pytest Tests/System/test_lab_solver.py
 	SYNOD_LONG_TESTS=1 .build/debug/synodPackageTests.xctest --testing-library swift-testing --no-parallel
+
+# The Swift client as users get it, with its traits and the example service. Then its recipes under CLIENT_SEEDS seeds of
+# faults each, and one client with 1,000 watches and 1,000 lock waiters through CLIENT_SECONDS of killed and frozen members.
+CLIENT_SEEDS ?= 1000
+CLIENT_SECONDS ?= 600
+client-tests: release release-tests
+	@scripts/bootstrap test
+	SYNOD_LONG_TESTS=1 $(SHIPPED) scripts/pytest -s Tests/System/test_client_package.py
+	SYNOD_CLIENT_SEEDS=$(CLIENT_SEEDS) .build/release/synodPackageTests.xctest --testing-library swift-testing --filter RecipeFaultTests
+	$(SHIPPED) python3 -u Tests/System/swift_client.py --seconds $(CLIENT_SECONDS)
 
 # Other people's clients and suites, each whole: `make test` runs a fair part of those that take long.
 CONFORMANCE = differential client_suites etcd_end_to_end patroni kubernetes etcd_programs consul_programs zookeeper_programs zookeeper_differential zookeeper_suites zookeeper_tools zookeeper_curator

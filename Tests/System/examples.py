@@ -347,7 +347,8 @@ def main():
             report.check(name, run, name)
         return report.close()
     for name in sorted(os.listdir(EXAMPLES)):
-        if os.path.exists(os.path.join(EXAMPLES, name, "Package.swift")):
+        # test_client_package.py builds and runs Reporter.
+        if os.path.exists(os.path.join(EXAMPLES, name, "Package.swift")) and name != "Reporter":
             report.check(name, run, name)
     report.check("three terminals, a bank", bank)
     report.check("three terminals, an auction", auction)

@@ -96,6 +96,7 @@ COMPUTING = Group(
         Entry("lab-serve", "System/lab_serve.py", "lab"),
         Entry("lab-solver", "System/test_lab_solver.py", "lab"),
         Entry("wording", "System/test_wording.py", "docs"),
+        Entry("client-package", "System/test_client_package.py", "libraries packaging"),
         Entry("shell-support", "System/test_shell_support.py", "packaging"),
     ])
 
