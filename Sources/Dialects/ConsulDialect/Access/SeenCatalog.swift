@@ -137,9 +137,10 @@ struct SeenCatalog {
 
     /// - Parameter node: nil for the sessions of all nodes.
     func sessions(of node: String? = nil) throws -> [(id: UniqueID, session: CatalogSession)] {
-        try (node.map(all.sessions(of:)) ?? all.sessions()).filter {
-            rights.allows(.read, .session, $0.session.node)
-        }
+        var sessions: [(id: UniqueID, session: CatalogSession)] =
+            try node.map(all.sessions(of:)) ?? all.sessions()
+        sessions.removeAll { !rights.allows(.read, .session, $0.session.node) }
+        return sessions
     }
 
     func events() throws -> [CatalogEvent] {

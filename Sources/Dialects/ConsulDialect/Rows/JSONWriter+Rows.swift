@@ -198,14 +198,14 @@ extension JSONWriter {
         if row.value.isEmpty { raw("null") } else { base64(row.value) }
         if let session: UniqueID = row.session {
             raw(#","Session":"#)
-            text(session.description)
+            uuid(high: session.high, low: session.low)
         }
         endObject(created: row.created, modified: row.modified)
     }
 
     func session(_ id: UniqueID, _ session: CatalogSession) {
         raw(#"{"ID":"#)
-        text(id.description)
+        uuid(high: id.high, low: id.low)
         raw(#","Name":"#)
         text(session.name)
         raw(#","Node":"#)

@@ -150,7 +150,8 @@ extension ConsulCall {
         let isPretty: Bool = isPretty
         try find { reader, _ in
             let index = try reader.all.sessionsIndex()
-            let sessions = try reader.sessions(of: node).filter { isWanted($0.session) }
+            var sessions = try reader.sessions(of: node)
+            sessions.removeAll { !isWanted($0.session) }
             return Finding(
                 answer: try Self.list(sessions, isPretty: isPretty, within: reader.budget), index: index,
                 changed: index, watched: CatalogKind.session.range(of: []))

@@ -96,10 +96,11 @@ final class JSONWriter {
     /// Go escapes `<`, `>` and `&`, so that the text can stand within a page of HTML.
     @inline(__always)
     private static func standsForItself(_ byte: UInt8) -> Bool {
-        switch byte {
-        case 0x22, 0x26, 0x3C, 0x3E, 0x5C: false
-        default: byte &- 0x20 < 0x60
-        }
+        // One bit for each ASCII character. A `switch` would be a jump that the processor cannot predict.
+        let (below64, from64): (UInt64, UInt64) = (
+            ~(0xFFFF_FFFF | 1 << 0x22 | 1 << 0x26 | 1 << 0x3C | 1 << 0x3E), ~(1 << (0x5C - 64))
+        )
+        return byte < 0x80 && (byte < 64 ? below64 : from64) &>> UInt64(byte) & 1 == 1
     }
 
     @inline(never)
@@ -132,6 +133,25 @@ final class JSONWriter {
             byte(0x30 + letter >> 4)
             byte(letter & 15 + (letter & 15 < 10 ? 0x30 : 0x57))
         }
+    }
+
+    /// Writes a UUID as a string.
+    func uuid(high: UInt64, low: UInt64) {
+        let digits: StaticString = "0123456789abcdef"
+        func write(_ number: UInt64, digits count: Int, then end: Unicode.Scalar) {
+            let target: UnsafeMutablePointer<UInt8> = room(for: count &+ 1)
+            for place: Int in 0..<count {
+                target[place] = digits.utf8Start[Int(number &>> UInt64(4 &* (count &- 1 &- place)) & 15)]
+            }
+            target[count] = UInt8(ascii: end)
+            self.count &+= count &+ 1
+        }
+        byte(UInt8(ascii: "\""))
+        write(high >> 32, digits: 8, then: "-")
+        write(high >> 16, digits: 4, then: "-")
+        write(high, digits: 4, then: "-")
+        write(low >> 48, digits: 4, then: "-")
+        write(low, digits: 12, then: "\"")
     }
 
     /// Writes a string in the encoding of RFC 4648, section 4.
