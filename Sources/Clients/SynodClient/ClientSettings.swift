@@ -36,6 +36,9 @@ public struct ClientSettings: Sendable {
     public var connectTimeout = Duration.seconds(3)
     /// The largest answer that the client takes, in bytes.
     public var answerBytesLimit = 256 << 20
+    /// How many reads and writes of an ``EtcdClient`` are in progress on one connection. Further ones wait in the client, so
+    /// that a burst does not delay the renewals of its leases.
+    public var maxConcurrentCalls: Int = 256
     /// The client lives on one event loop of this group.
     public var eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     /// Precedes every key of an ``EtcdClient`` in the store, and is absent from the keys that its calls return.
@@ -89,7 +92,7 @@ extension ClientSettings: CustomReflectable {
             self,
             children: [
                 "endpoints": endpoints, "user": user as Any, "encryption": encryption as Any,
-                "timeout": timeout, "keyPrefix": keyPrefix,
+                "timeout": timeout, "keyPrefix": keyPrefix, "maxConcurrentCalls": maxConcurrentCalls,
                 "connectTimeout": connectTimeout, "answerBytesLimit": answerBytesLimit,
                 "eventLoopGroup": "\(type(of: eventLoopGroup))",
             ], displayStyle: .struct)

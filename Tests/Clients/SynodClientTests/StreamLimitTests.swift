@@ -17,6 +17,35 @@ import Testing
         }
     }
 
+    @Test(
+        "calls beyond maxConcurrentCalls wait on the same connection, and one whose deadline has passed is not sent"
+    )
+    func callLimit() async throws {
+        try await TestServer.run { server in
+            var settings = ClientSettings(endpoints: [await server.etcdEndpoint])
+            (settings.maxConcurrentCalls, settings.timeout) = (2, .seconds(Int64.max) * 4)
+            let client = try EtcdClient(settings)
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for number in 0..<100 {
+                    group.addTask {
+                        try await client.withLock("l\(number % 7)") { _ in
+                            _ = try await client.put("k\(number)", "")
+                        }
+                    }
+                }
+                try await group.waitForAll()
+            }
+            #expect(
+                await failure {
+                    try await withDeadline(in: .seconds(-1)) { try await client.put("late", "") }
+                } == .unavailable)
+            let count = try await client.count(.all)
+            #expect(count == 100 && server.etcdConnections.accepted == 1)
+            settings.maxConcurrentCalls = 0
+            #expect(throws: ClientError.self) { try EtcdClient(settings) }
+        }
+    }
+
     @Test("a lease is revoked over a reserved stream when the server accepts no further connection")
     func reservedStreams() async throws {
         try await TestServer.run(streamLimit: 4) { server in

@@ -23,11 +23,14 @@ final class FaultRun: Sendable {
     }
 
     /// `SYNOD_CLIENT_SEEDS` is the number of seeds, and `SYNOD_CLIENT_FROM` the first.
-    static func forEachSeed(_ body: @Sendable (FaultRun) async throws -> Void) async throws {
+    /// The seeds in `also` have found bugs.
+    static func forEachSeed(also: [UInt64] = [], _ body: @Sendable (FaultRun) async throws -> Void)
+        async throws
+    {
         let environment = ProcessInfo.processInfo.environment
         let first = environment["SYNOD_CLIENT_FROM"].flatMap { UInt64($0) } ?? 1
         let count = environment["SYNOD_CLIENT_SEEDS"].flatMap { UInt64($0) } ?? 12
-        for seed in first..<first + count {
+        for seed in Array(first..<first + count) + also {
             try await TestCluster.run(seed: seed) { try await body(try FaultRun(seed: seed, $0)) }
         }
     }

@@ -85,7 +85,7 @@ import Testing
 
     @Test("each group that passes a barrier has exactly its parties")
     func barrier() async throws {
-        try await FaultRun.forEachSeed { run in
+        try await FaultRun.forEachSeed(also: [280, 300]) { run in
             let (parties, passed) = (2 + run.draw(3), Shared<Set<Int64>>([]))
             let watch = try await run.observer.watch(.prefix("b/"))
             let groups = Shared<[Set<Int64>]>([])

@@ -48,6 +48,7 @@ extension Cell {
     ///
     /// `body` runs in the caller's isolation. With a `timeout`, the call throws ``ClientError/Code/timedOut`` if it has not
     /// got the lock by then.
+    @discardableResult
     public func withLock<Result>(
         _ path: String, shared: Bool = false, lockDelay: Duration = .zero, timeout: Duration? = nil,
         isolation: isolated (any Actor)? = #isolation,

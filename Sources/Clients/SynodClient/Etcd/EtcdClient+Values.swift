@@ -45,6 +45,7 @@ extension EtcdClient {
     ///
     /// If the lease is not renewed in time, `body` is cancelled before any server can have ended the lease, and the call
     /// throws ``ClientError/Code/expired``. `ttl` is rounded up to whole seconds.
+    @discardableResult
     public func withLease<Result>(
         ttl: Duration, isolation: isolated (any Actor)? = #isolation,
         _ body: nonisolated(nonsending) @escaping (Lease) async throws -> Result
@@ -67,9 +68,7 @@ extension Lease {
 
 extension Duration {
     /// Rounded up.
-    var leaseSeconds: Int64 {
-        components.seconds + (components.attoseconds > 0 && components.seconds < .max ? 1 : 0)
-    }
+    var leaseSeconds: Int64 { bounded.components.seconds + (bounded.components.attoseconds > 0 ? 1 : 0) }
 }
 
 extension Entry {

@@ -37,6 +37,8 @@ public final class EtcdClient: Sendable {
     deinit { close() }
 
     /// Ends all calls and watches with ``ClientError/Code/closed``. A client that is let go closes by itself.
+    ///
+    /// It sends nothing, so locks that are still held stay until their TTL is over. End their tasks first.
     public func close() { transport.close() }
 
     // MARK: Keys
@@ -131,6 +133,7 @@ public final class EtcdClient: Sendable {
             while true {
                 var head = try await head(
                     path, isRepeatable: isRepeatable, needsLeader: needsLeader, until: deadline)
+                head.isLimited = !head.isUrgent
                 head.isUrgent = head.isUrgent || isUrgent
                 telemetry.addTraceContext(to: &head)
                 do throws(AttemptFailure) {
@@ -186,7 +189,7 @@ public final class EtcdClient: Sendable {
     /// Calls that need a token at the same time share one login, as a password takes the server long to check.
     private func logIn(as user: ClientSettings.User) -> Promise<String> {
         // A short deadline of the first caller must not fail the others.
-        let deadline: NIODeadline = max(settings.deadline, .now() + TimeAmount(settings.timeout))
+        let deadline: NIODeadline = max(settings.deadline, .now() + TimeAmount(bounding: settings.timeout))
         return login.withLock { running in
             if let running { return running }
             let promise: Promise<String> = Promise()

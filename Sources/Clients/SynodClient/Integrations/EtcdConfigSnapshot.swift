@@ -8,13 +8,15 @@
     #endif
 
     /// The keys below a prefix at one revision, and how their values are read as configuration.
-    struct EtcdConfigSnapshot: ConfigSnapshot {
+    struct EtcdConfigSnapshot: ConfigSnapshot, CustomReflectable {
         let prefix: String
         let secrets: SecretsSpecifier<String, String>
         /// By the key without the prefix.
         private(set) var values: [[UInt8]: [UInt8]] = [:]
 
         var providerName: String { "EtcdConfigProvider" }
+        /// Printing or dumping must not show values, which may be secrets.
+        var customMirror: Mirror { Mirror(self, children: ["prefix": prefix, "count": values.count]) }
         var emptied: EtcdConfigSnapshot { EtcdConfigSnapshot(prefix: prefix, secrets: secrets) }
 
         static func name(of key: AbsoluteConfigKey) -> String { key.components.joined(separator: "/") }

@@ -7,6 +7,7 @@ extension EtcdClient {
     /// The barrier can be used again: callers pass in groups of `parties`, in the order of arrival. All must pass the same
     /// `parties`, from 1 to 100,000. A caller that has crashed counts until its `ttl` is over. Each has a token of its own,
     /// which is higher than those of all earlier groups. The key `NAME/released` stays in the store.
+    @discardableResult
     public func withBarrier<Result>(
         _ name: String, parties: Int, ttl: Duration = .seconds(10), timeout: Duration? = nil,
         isolation: isolated (any Actor)? = #isolation,
@@ -38,15 +39,29 @@ extension EtcdClient {
 }
 
 extension Contender {
+    /// The contender that completes a group has found all other keys of the group at its arrival.
+    private func keysAtArrival() async throws -> Int {
+        do { return try await client.count(.prefix(name + "/"), consistency: .at(token.revision)) } catch let
+            error as ClientError
+            where error.code == .compacted
+        {
+            return try await client.count(.prefix(name + "/"))
+        }
+    }
+
     fileprivate func pass(with parties: Int, value: [UInt8]) async throws -> WaitStep<Void> {
         let key: String = name + "/released"
         while true {
-            let state: Page = try await client.list(.one(key))
+            // A contender whose key is gone was not counted in the group, whatever its revision.
+            let state: TransactionResult = try await client.transaction(if: [.holding(token)]) {
+                Get(.one(key))
+            }
+            guard state.succeeded else { throw superseded }
             let released: Int64 = state.entries.first.flatMap { Int64($0.text) } ?? 0
             guard token.revision > released else { return .done(()) }
             let wait: WaitStep<Void> = .wait(.init(keys: .one(key), after: state.revision))
             // Counting first keeps a large group from listing all its members once for each of them.
-            guard try await client.count(.prefix(name + "/")) >= parties else {
+            guard try await keysAtArrival() >= parties else {
                 try check(
                     that: try await predecessors(1) { $0.created > released }.entries, agreeOn: value,
                     called: "parties")

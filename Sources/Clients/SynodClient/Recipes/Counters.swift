@@ -7,7 +7,7 @@ public struct CounterValue: Hashable, Sendable {
     public let revision: Int64
 }
 
-// Each increment also writes a random number to `NAME/writer`. After a lost response, that key's history shows whether the
+// Each increment also writes a random number to `NAME/.last-writer`. After a lost response, that key's history shows whether the
 // increment has taken effect.
 extension EtcdClient {
     /// Adds to the decimal number in the key `name`, which counts as 0 while there is none.
@@ -47,7 +47,7 @@ extension EtcdClient {
     )
         async throws -> TransactionResult
     {
-        let writerKey: String = name + "/writer"
+        let writerKey: String = name + "/.last-writer"
         let writer: String = String(UInt64.random(in: 0 ... .max), radix: 16)
         let swap: Transaction = Transaction(if: conditions) {
             Put(name, "\(value)", lease: lease)

@@ -6,6 +6,7 @@ extension EtcdClient {
     /// Registers an instance of a service at `address` while `body` runs in the caller's isolation.
     ///
     /// An instance that was cut off for longer than `ttl`, or whose key was deleted, registers again. `body` goes on.
+    @discardableResult
     public func register<Result>(
         _ service: String, at address: String, ttl: Duration = .seconds(10),
         isolation: isolated (any Actor)? = #isolation,

@@ -4,6 +4,7 @@ extension EtcdClient {
     ///
     /// When the lead is lost, `body` is cancelled and the call throws ``ClientError/Code/expired`` or
     /// ``ClientError/Code/superseded``. The others see `value` in ``leader(of:)``.
+    @discardableResult
     public func lead<Result>(
         _ election: String, as value: some BytesConvertible, ttl: Duration = .seconds(10),
         isolation: isolated (any Actor)? = #isolation,
@@ -28,6 +29,7 @@ extension EtcdClient {
     ///
     /// A lost lead cancels `body` and does not end the call. Neither does a ``ClientError`` from `body` for which
     /// ``ClientError/isTransient`` holds: the caller then resigns and stands again.
+    @discardableResult
     public func campaign<Result>(
         _ election: String, as value: some BytesConvertible, ttl: Duration = .seconds(10),
         isolation: isolated (any Actor)? = #isolation,

@@ -77,7 +77,7 @@ final class SharedLease: Sendable {
         self.client = client
         // Later users wait for the same grant, so a short deadline of the first must not apply to it.
         let deadline: NIODeadline = max(
-            client.settings.deadline, .now() + TimeAmount(client.settings.timeout))
+            client.settings.deadline, .now() + TimeAmount(bounding: client.settings.timeout))
         whileAlive { [self] in
             do {
                 let lease: Lease = try await Deadline.$current.withValue(deadline) {
@@ -100,7 +100,8 @@ final class SharedLease: Sendable {
     /// Runs `body` in the background, and cancels it at the end of the lease.
     func whileAlive(_ body: @escaping @Sendable () async throws -> Void) {
         let clock: any ClientClock = client.clock
-        clock.spawn { [end] in try await clock.race(body) { throw try await end.value() } }
+        // Renewals must not wait behind a burst of other tasks.
+        clock.spawn(priority: .high) { [end] in try await clock.race(body) { throw try await end.value() } }
     }
 
     /// Stops the renewals and deletes all keys of the lease.

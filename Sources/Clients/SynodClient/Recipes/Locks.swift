@@ -13,6 +13,7 @@ extension EtcdClient {
     ///   - timeout: How long to wait before throwing ``ClientError/Code/timedOut``; nil for no limit.
     ///   - isolation: The caller's actor.
     ///   - body: Receives the fencing token.
+    @discardableResult
     public func withLock<Result>(
         _ name: String, ttl: Duration = .seconds(10), timeout: Duration? = nil,
         isolation: isolated (any Actor)? = #isolation,
@@ -24,6 +25,7 @@ extension EtcdClient {
     }
 
     /// Runs `body` with the lock if nobody holds it or waits for it. Otherwise it returns nil at once.
+    @discardableResult
     public func withLockIfAvailable<Result>(
         _ name: String, ttl: Duration = .seconds(10), isolation: isolated (any Actor)? = #isolation,
         _ body: nonisolated(nonsending) @escaping (FencingToken) async throws -> Result
@@ -39,6 +41,7 @@ extension EtcdClient {
     ///
     /// Readers and writers are served in the order of arrival, so a waiting writer holds up later readers. Each reader has
     /// a token of its own, which is higher than those of all earlier writers and lower than those of all later ones.
+    @discardableResult
     public func withReadLock<Result>(
         _ name: String, ttl: Duration = .seconds(10), timeout: Duration? = nil,
         isolation: isolated (any Actor)? = #isolation,

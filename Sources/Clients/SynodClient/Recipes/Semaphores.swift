@@ -7,6 +7,7 @@ extension EtcdClient {
     ///
     /// All callers must pass the same `limit`, from 1 to 100,000. Each holder has a token of its own, which stays valid for
     /// ``Condition/holding(_:)`` while it holds its permit. Loss, cancellation, `ttl` and `timeout` are as for a lock.
+    @discardableResult
     public func withSemaphore<Result>(
         _ name: String, limit: Int, ttl: Duration = .seconds(10), timeout: Duration? = nil,
         isolation: isolated (any Actor)? = #isolation,
@@ -36,6 +37,9 @@ extension Contender {
 
     func check(that others: [Entry], agreeOn value: [UInt8], called what: String) throws(ClientError) {
         guard let other: Entry = others.first(where: { $0.value != value }) else { return }
+        guard Int(other.text) != nil else {
+            throw ClientError(.invalid, "\"\(name)\" is in use as a lock or an election")
+        }
         throw ClientError(
             .invalid,
             "another caller uses \"\(name)\" with \(what) \(other.text.debugDescription), not \(String(decoding: value, as: UTF8.self))"

@@ -46,11 +46,31 @@ extension EtcdClient {
         _ key: [UInt8], fencedBy token: FencingToken?, isolation: isolated (any Actor)? = #isolation,
         _ swap: nonisolated(nonsending) (Entry?, Int64, [Condition]) async throws -> TransactionResult
     ) async throws -> Int64 {
-        let deadline: NIODeadline = settings.deadline
+        var deadline: NIODeadline = settings.deadline
         let turn: UpdateQueue.Turn = updates.append(key)
-        defer { updates.finish(turn) }
-        try await turn.previous?.value(until: deadline)
-        return try await Deadline.$current.withValue(deadline) {
+        do {
+            // The wait for earlier updates counts toward the client's timeout only if they fail for lack of a server.
+            if try await turn.previous?.value(until: Deadline.current) == true {
+                deadline = settings.deadline
+            }
+            let revision: Int64 = try await repeatSwap(
+                key, fencedBy: token, until: deadline, isolation: isolation, swap)
+            updates.finish(turn, hasReachedServer: true)
+            return revision
+        } catch {
+            updates.finish(
+                turn,
+                hasReachedServer: ![.unavailable, .outcomeUnknown].contains((error as? ClientError)?.code))
+            throw error
+        }
+    }
+
+    private func repeatSwap(
+        _ key: [UInt8], fencedBy token: FencingToken?, until deadline: NIODeadline,
+        isolation: isolated (any Actor)?,
+        _ swap: nonisolated(nonsending) (Entry?, Int64, [Condition]) async throws -> TransactionResult
+    ) async throws -> Int64 {
+        try await Deadline.$current.withValue(deadline) {
             let page: Page = try await list(.one(key))
             var (entry, revision): (Entry?, Int64) = (page.entries.first, page.revision)
             while true {
@@ -75,20 +95,20 @@ extension EtcdClient {
 final class UpdateQueue: Sendable {
     struct Turn {
         let key: [UInt8]
-        let previous: Promise<Void>?
-        let finished: Promise<Void>
+        let previous: Promise<Bool>?
+        let finished: Promise<Bool>
     }
 
-    private let last: Mutex<[[UInt8]: Promise<Void>]> = Mutex([:])
+    private let last: Mutex<[[UInt8]: Promise<Bool>]> = Mutex([:])
 
     func append(_ key: [UInt8]) -> Turn {
-        let finished: Promise<Void> = Promise()
+        let finished: Promise<Bool> = Promise()
         return Turn(
             key: key, previous: last.withLock { $0.updateValue(finished, forKey: key) }, finished: finished)
     }
 
-    func finish(_ turn: Turn) {
+    func finish(_ turn: Turn, hasReachedServer: Bool) {
         last.withLock { if $0[turn.key] === turn.finished { $0[turn.key] = nil } }
-        turn.finished.succeed()
+        turn.finished.complete(.success(hasReachedServer))
     }
 }

@@ -26,6 +26,7 @@ extension EtcdClient {
     /// If `body` throws, or the claim is lost as a lock can be, the item keeps its place for the next worker. An item can
     /// therefore be processed more than once. For an effect that happens once, make it in one transaction with the deletion
     /// of the item's key, on the condition ``Condition/holding(_:)``. `ttl` and `timeout` are as for a lock.
+    @discardableResult
     public func withNextItem<Result>(
         in queue: String, ttl: Duration = .seconds(10), timeout: Duration? = nil,
         isolation: isolated (any Actor)? = #isolation,

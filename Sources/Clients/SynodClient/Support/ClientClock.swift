@@ -36,8 +36,10 @@ struct SystemClock: ClientClock {
 extension ClientClock {
     /// Starts a task that outlives the call which needed it, and so has neither its deadline nor its trace.
     @discardableResult
-    func spawn(_ body: @escaping @Sendable () async throws -> Void) -> Task<Void, any Error> {
-        Task.detached(executorPreference: executor, operation: body)
+    func spawn(priority: TaskPriority? = nil, _ body: @escaping @Sendable () async throws -> Void) -> Task<
+        Void, any Error
+    > {
+        Task.detached(executorPreference: executor, priority: priority, operation: body)
     }
 
     /// Runs what must be done even if the task is cancelled or its deadline has passed, such as releasing a lock.
@@ -73,10 +75,17 @@ extension ClientClock {
     }
 }
 
-extension TimeSpan {
+extension Duration {
     /// At least zero and at most a hundred years, so that no sum of times overflows.
+    var bounded: Duration { min(max(self, .zero), .seconds(3_153_600_000)) }
+}
+
+extension TimeAmount {
+    init(bounding duration: Duration) { self.init(duration.bounded) }
+}
+
+extension TimeSpan {
     package init(_ duration: Duration) {
-        let bounded: Duration = min(max(duration, .zero), .seconds(3_153_600_000))
-        self.init(nanoseconds: UInt64(TimeAmount(bounded).nanoseconds))
+        self.init(nanoseconds: UInt64(TimeAmount(bounding: duration).nanoseconds))
     }
 }

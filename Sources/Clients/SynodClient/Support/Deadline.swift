@@ -6,7 +6,7 @@ import NIOCore
 public func withDeadline<Result>(
     in duration: Duration, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> Result
 ) async rethrows -> Result {
-    let deadline = NIODeadline.now() + TimeAmount(duration)
+    let deadline = NIODeadline.now() + TimeAmount(bounding: duration)
     return try await Deadline.$current.withValue(min(deadline, Deadline.current ?? deadline), operation: body)
 }
 

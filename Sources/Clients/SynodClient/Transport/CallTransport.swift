@@ -29,9 +29,12 @@ extension ClientSettings {
     var clock: any ClientClock { environment?.clock ?? SystemClock() }
 
     /// That of a call which begins now.
-    var deadline: NIODeadline { Deadline.current ?? .now() + TimeAmount(timeout) }
+    var deadline: NIODeadline { Deadline.current ?? .now() + TimeAmount(bounding: timeout) }
 
     func makeTransport(defaultPort: Int) throws(ClientError) -> any CallTransport {
+        guard maxConcurrentCalls > 0 else {
+            throw ClientError(.invalid, "`maxConcurrentCalls` must be at least 1, not \(maxConcurrentCalls)")
+        }
         if let environment { return environment.makeTransport() }
         return Transport(to: try ServerAddress.all(of: self, defaultPort: defaultPort), self)
     }

@@ -44,4 +44,6 @@ package struct CallHead: Sendable {
     var isRepeatable: Bool
     /// Whether the call renews or releases a lease or a lock. Such a call may use the reserved streams.
     var isUrgent: Bool = false
+    /// Whether the call counts toward ``ClientSettings/maxConcurrentCalls``.
+    var isLimited: Bool = false
 }

@@ -24,6 +24,7 @@ final class Connection: ChannelInboundHandler {
     private let transport: Transport
     private var context: ChannelHandlerContext?
     private(set) var exchanges: [HTTP2StreamID: Exchange] = [:]
+    private var limitedCalls: Int = 0
     private var nextStream: Int32 = 1
     /// The server's SETTINGS_MAX_CONCURRENT_STREAMS. The default is what SwiftNIO assumes without it.
     private var streamLimit: Int = 100
@@ -63,7 +64,12 @@ final class Connection: ChannelInboundHandler {
         exchanges.count < streamLimit - (head.isUrgent ? 0 : min(Self.reservedStreams, streamLimit / 2))
     }
 
+    func isAtCallLimit(for head: CallHead) -> Bool {
+        head.isLimited && limitedCalls >= transport.settings.maxConcurrentCalls
+    }
+
     func start(_ exchange: Exchange) {
+        if exchange.head.isLimited { limitedCalls += 1 }
         let stream = HTTP2StreamID(nextStream)
         nextStream += 2
         if exchanges.isEmpty { lastHeard = .now() }
@@ -131,7 +137,9 @@ final class Connection: ChannelInboundHandler {
     }
 
     private func finish(_ stream: HTTP2StreamID, _ failure: AttemptFailure?) {
-        exchanges.removeValue(forKey: stream)?.end(failure)
+        let exchange: Exchange? = exchanges.removeValue(forKey: stream)
+        if exchange?.head.isLimited == true { limitedCalls -= 1 }
+        exchange?.end(failure)
         if isRetired, exchanges.isEmpty { context?.close(promise: nil) }
         transport.startWaitingCalls()
     }

@@ -30,7 +30,7 @@ final class Transport: CallTransport, @unchecked Sendable {
     private var backoff = Backoff()
     private var lastFailure: String?
     /// Calls without a connection or without a free stream. Urgent calls come first.
-    private var waiting: [Exchange] = []
+    private var waiting: ArraySlice<Exchange> = []
     private var alarm: (time: NIODeadline, task: Scheduled<Void>)?
     private var isClosed = false
 
@@ -94,6 +94,7 @@ final class Transport: CallTransport, @unchecked Sendable {
 
     func start(_ exchange: Exchange) {
         guard !isClosed else { return exchange.end(.closed) }
+        guard exchange.deadline > .now() else { return exchange.end(.notSent("the deadline has passed")) }
         wake(at: exchange.deadline)
         if let connection = connection(for: exchange) { return connection.start(exchange) }
         let position = exchange.head.isUrgent ? waiting.firstIndex { !$0.head.isUrgent } : nil
@@ -102,13 +103,15 @@ final class Transport: CallTransport, @unchecked Sendable {
     }
 
     private func connection(for exchange: Exchange) -> Connection? {
-        active.first { $0.hasFreeStream(for: exchange.head) }
+        active.first { $0.hasFreeStream(for: exchange.head) && !$0.isAtCallLimit(for: exchange.head) }
     }
 
     /// Starts the waiting calls for which a stream is free, and opens a connection for the rest.
     func startWaitingCalls() {
         while let next = waiting.first, let connection = connection(for: next) {
             connection.start(waiting.removeFirst())
+            // A slice keeps the elements that it has dropped.
+            if waiting.startIndex > waiting.count { waiting = Array(waiting)[...] }
         }
         connect()
     }
@@ -116,7 +119,7 @@ final class Transport: CallTransport, @unchecked Sendable {
     func end(_ exchange: Exchange, _ failure: AttemptFailure) {
         guard !exchange.isOver else { return }
         if let connection = exchange.connection { return connection.reset(exchange, failure) }
-        waiting.removeAll { $0 === exchange }
+        if waiting.first === exchange { waiting.removeFirst() } else { waiting.removeAll { $0 === exchange } }
         exchange.end(failure)
     }
 
@@ -130,7 +133,9 @@ final class Transport: CallTransport, @unchecked Sendable {
     }
 
     private var notConnected: String {
-        let reason = active.first.map { "\($0.address) has no free HTTP/2 stream" } ?? "no server was reached"
+        let reason =
+            active.first.map { "the call waited behind too many others to \($0.address)" }
+            ?? "no server was reached"
         return reason + (lastFailure.map { " (\($0))" } ?? "")
     }
 
@@ -145,7 +150,7 @@ final class Transport: CallTransport, @unchecked Sendable {
         alarm = nil
         let now = NIODeadline.now()
         var next = NIODeadline.distantFuture
-        for exchange in waiting + connections.flatMap(\.exchanges.values) {
+        for exchange in Array(waiting) + connections.flatMap(\.exchanges.values) {
             if exchange.deadline <= now {
                 giveUp(exchange, "did not respond in time")
             } else {
@@ -197,7 +202,7 @@ final class Transport: CallTransport, @unchecked Sendable {
             self.connect()
         }
         guard servers.isAwaitingLookup else { return }
-        loop.scheduleTask(in: TimeAmount(settings.connectTimeout)) {
+        loop.scheduleTask(in: TimeAmount(bounding: settings.connectTimeout)) {
             self.servers.isAwaitingLookup = false
             self.connect()
         }
@@ -208,26 +213,32 @@ final class Transport: CallTransport, @unchecked Sendable {
         guard !waiting.isEmpty, !isClosed, attempt == nil, !active.contains(where: \.exchanges.isEmpty) else {
             return
         }
+        // A call that waits for others to finish needs no further connection.
+        guard !active.contains(where: { $0.hasFreeStream(for: waiting[waiting.startIndex].head) }) else {
+            return
+        }
         guard !servers.isAwaitingLookup else { return lookUpNames() }
         attempts += 1
         let (number, address) = (attempts, active.first?.address ?? servers.next)
         attempt = (number, nil)
-        let bootstrap = ClientBootstrap(group: loop).connectTimeout(TimeAmount(settings.connectTimeout))
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    if address.isEncrypted {
-                        try self.settings.encryption?.encrypt(channel, address.certifiedName)
-                    }
-                    try channel.pipeline.syncOperations.addHandlers(
-                        DefaultStreamLimit(), Connection.codec(), Connection(to: address, of: self))
+        let bootstrap = ClientBootstrap(group: loop).connectTimeout(
+            TimeAmount(bounding: settings.connectTimeout)
+        )
+        .channelInitializer { channel in
+            channel.eventLoop.makeCompletedFuture {
+                if address.isEncrypted {
+                    try self.settings.encryption?.encrypt(channel, address.certifiedName)
                 }
+                try channel.pipeline.syncOperations.addHandlers(
+                    DefaultStreamLimit(), Connection.codec(), Connection(to: address, of: self))
             }
+        }
         let connected =
             address.port.map { bootstrap.connect(host: address.host, port: $0) }
             ?? bootstrap.connect(unixDomainSocketPath: address.host)
         connected.whenComplete { self.onDialled(address, $0, attempt: number) }
         // The kernel accepts connections for a process that stands still, so only the server's greeting counts.
-        loop.scheduleTask(in: TimeAmount(settings.connectTimeout)) {
+        loop.scheduleTask(in: TimeAmount(bounding: settings.connectTimeout)) {
             if self.attempt?.number == number, self.active.isEmpty { self.note(silenceOf: address) }
             self.onFailed(attempt: number, "\(address) did not complete the HTTP/2 handshake in time")
         }
