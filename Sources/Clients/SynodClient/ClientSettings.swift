@@ -38,7 +38,7 @@ public struct ClientSettings: Sendable {
     public var answerBytesLimit = 256 << 20
     /// How many reads and writes of an ``EtcdClient`` are in progress on one connection. Further ones wait in the client, so
     /// that a burst does not delay the renewals of its leases.
-    public var maxConcurrentCalls: Int = 256
+    public var maxConcurrentCalls: Int = 128
     /// The client lives on one event loop of this group.
     public var eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     /// Precedes every key of an ``EtcdClient`` in the store, and is absent from the keys that its calls return.

@@ -79,7 +79,7 @@ public final class TestCluster: Sendable {
         }
     }
 
-    /// Replaces the leader. All connections break, leases start their TTL anew, and the cell gets a new master.
+    /// Replaces the leader. All connections break, leases get their full TTL again, and the cell gets a new master.
     public func failOver() async throws {
         try server.withLock { try $0.restart() }
         clock.timers.wakeDue(andRetries: true)
