@@ -31,6 +31,12 @@ SERVER = [
         "gRPC, HTTP and WebSocket",
         "TLS: an `https` URL, `--cert-file` and `--key-file`. mTLS: `--trusted-ca-file`. Users: `etcdctl auth enable`",
     ),
+    Listener(
+        "listen-client-http-urls",
+        "etcd over HTTP only",
+        "HTTP and WebSocket",
+        "TLS: an `https` URL, `--cert-file` and `--key-file`. mTLS: `--trusted-ca-file`. Users: `etcdctl auth enable`",
+    ),
     Listener("listen-metrics-urls", "Metrics and health checks", "HTTP", "TLS: an `https` URL"),
     Listener(
         "listen-zookeeper",
@@ -73,8 +79,6 @@ SERVER = [
         "A login to a secured API. TLS: `--console-cert-file` and `--console-key-file`. mTLS: `--console-ca-file`",
     ),
 ]
-# The server knows this flag of etcd only in order to refuse it.
-REFUSED = "listen-client-http-urls"
 
 AGENT_PLAN = "Commands/ConsulAgent/Client/AgentPlan.swift"
 LISTEN_OPTION = r'var listen: HostAddress = "([^"]+)"'
@@ -131,7 +135,7 @@ def server_table(flags: Flags) -> str:
     # Each API declares its listen flags, and not all of them begin with "listen-".
     for names in re.findall(r"listenFlags:\s*\[([^]]*)\]", "".join(sources("Commands/synod"))):
         found.update(re.findall(r'"([\w-]+)"', names))
-    check_complete("serve", found, {listener.flag for listener in SERVER} | {REFUSED})
+    check_complete("serve", found, {listener.flag for listener in SERVER})
     text = table(HEADER, [row(listener, flags[listener.flag].default) for listener in SERVER])
     flags.check_mentions(text)
     return text
@@ -155,7 +159,7 @@ def page(binary: Binary, flags: Flags) -> str:
         "These are the listeners of `synod serve`. The members must reach each other's peer port, and no client needs it.\n"
         "An API that you leave out of `--apis` opens no port.",
         server_table(flags),
-        f"The server refuses etcd's `--{REFUSED}`, because one port serves both gRPC and HTTP. It also has an abstract\n"
+        "If you set `--listen-client-http-urls`, then `--listen-client-urls` serves only gRPC. The server also has an abstract\n"
         "Unix socket for [local backups](../operations/security.md#use-the-local-socket). A server that you start from a\n"
         "[`zoo.cfg`](../operations/zookeeper.md) or a [Consul configuration](consul.md#agent-configuration) takes its\n"
         "addresses from there, with the defaults of that system.",

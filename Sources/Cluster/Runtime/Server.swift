@@ -205,7 +205,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
         network.admission = MemberAdmission(options, identity: identity, board: board, report: report)
         do {
             try network.listen(
-                on: listenURLs, limit: options.peerConnectionLimit, sharing: options.peerPortSharing)
+                on: listenURLs, limit: options.peerConnectionLimit, sharing: options.peerPortSharing,
+                reusesPort: options.reusesPeerPort)
         } catch {
             network.close()
             recovery.log.close()

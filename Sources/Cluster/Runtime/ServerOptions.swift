@@ -120,6 +120,8 @@ public struct ServerOptions: Sendable {
     public var peerEncryption: PeerEncryption? = nil
     /// Nil accepts any number of connections on the peer port.
     package var peerConnectionLimit: PeerConnectionLimit? = nil
+    /// Sets `SO_REUSEPORT` on the peer port.
+    package var reusesPeerPort: Bool = false
     /// Takes the connections of another protocol on the peer port.
     package var peerPortSharing: PeerPortSharing? = nil
     /// Event loops for the peers' connections; `nil` makes one of the server's own.

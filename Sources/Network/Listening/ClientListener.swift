@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 
@@ -9,6 +10,8 @@ public final class ClientListener: Sendable {
         /// for no limit.
         public var maxConnections: Int?
         public var backlog: Int32 = 1024
+        /// Sets `SO_REUSEPORT` on TCP sockets, so that another process of the same user can bind the same port.
+        package var reusesPort: Bool = false
         /// Without it the system queues connections until `accept` is called.
         public var acceptsAtOnce = true
         /// How long a connection on which nobody waits for an answer may still bring a request when the server drains.
@@ -105,6 +108,12 @@ public final class ClientListener: Sendable {
         var listeners: [any Channel] = []
         for address in addresses {
             do {
+                if options.reusesPort {
+                    // Linux refuses the option on Unix sockets.
+                    _ = bootstrap.serverChannelOption(
+                        .socketOption(.init(rawValue: SO_REUSEPORT)), value: address.protocol == .unix ? 0 : 1
+                    )
+                }
                 listeners.append(try await bootstrap.bind(to: address).get())
             } catch {
                 for listener in listeners { try? await listener.close() }

@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 
@@ -19,6 +20,9 @@ struct CandidateListener {
                 }
                 let bootstrap: ServerBootstrap = ServerBootstrap(group: loop)
                     .serverChannelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)
+                    .serverChannelOption(
+                        .socketOption(.init(rawValue: SO_REUSEPORT)), value: options.reusesPeerPort ? 1 : 0
+                    )
                     .childChannelInitializer { channel in
                         channel.eventLoop.makeCompletedFuture {
                             try admission.admit(channel) {

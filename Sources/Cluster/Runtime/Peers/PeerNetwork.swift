@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Glibc
 import Member
 import NIOCore
 import NIOPosix
@@ -214,14 +215,19 @@ final class PeerNetwork: @unchecked Sendable {
     // MARK: listening
 
     /// Throws `ServerError.cannotListen`.
-    func listen(on urls: [PeerURL], limit: PeerConnectionLimit? = nil, sharing: PeerPortSharing? = nil) throws
-    {
+    func listen(
+        on urls: [PeerURL], limit: PeerConnectionLimit? = nil, sharing: PeerPortSharing? = nil,
+        reusesPort: Bool = false
+    ) throws {
         let admission = PeerAdmission(limit)
         for url in urls {
             do {
                 let channel = try ServerBootstrap(group: loop)
                     .serverChannelOption(ChannelOptions.backlog, value: sharing == nil ? 128 : 4096)
                     .serverChannelOption(ChannelOptions.socketOption(.so_reuseaddr), value: 1)
+                    .serverChannelOption(
+                        .socketOption(.init(rawValue: SO_REUSEPORT)), value: reusesPort ? 1 : 0
+                    )
                     .childChannelOption(ChannelOptions.tcpOption(.tcp_nodelay), value: 1)
                     .childChannelOption(ChannelOptions.socketOption(.so_keepalive), value: 1)
                     .childChannelOption(.tcpUserTimeout, value: times.unacknowledgedMilliseconds)

@@ -94,8 +94,10 @@ let memberFlags: [ServerFlag] = [
         aliases: ["experimental-backend-bbolt-freelist-type"]),
     ServerFlag(
         name: "socket-reuse-port", section: .member, kind: .bool, standard: "false",
-        help: "Set SO_REUSEPORT on listeners.",
-        standing: .refused(unless: ["false"], because: "sharing a port between processes is \(later)")),
+        help: """
+            Set SO_REUSEPORT on the peer listeners and on etcd's client and metrics listeners, so that another \
+            process of the same user can bind the same ports.
+            """),
     ServerFlag(
         name: "socket-reuse-address", section: .member, kind: .bool, standard: "false",
         help: "Set SO_REUSEADDR on listeners.", standing: .accepted(because: "Synod always sets SO_REUSEADDR")

@@ -80,6 +80,11 @@ public final class EtcdServer: Sendable {
         try addPages(to: channel, .all, isEncrypted)
     }
 
+    /// As `configureHTTP1`, without the JSON gateway.
+    package func configureHTTP1WithoutGateway(_ channel: any Channel, isEncrypted: Bool) throws {
+        try addPages(to: channel, .pages, isEncrypted)
+    }
+
     /// As `configureHTTP1`, for a listener that serves the operators' pages and no calls.
     public func configureMetrics(_ channel: any Channel, isEncrypted: Bool = false) throws {
         try addPages(to: channel, .operators, isEncrypted)

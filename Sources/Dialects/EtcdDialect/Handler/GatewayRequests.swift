@@ -9,7 +9,13 @@ import NIOWebSocket
 /// Serves the HTTP/1.1 requests of one connection: the JSON gateway and the operators' pages.
 final class GatewayRequests: HTTPRequests, GatewayConnection {
     /// What the listener is for.
-    enum Offer { case all, operators }
+    enum Offer {
+        case all
+        /// Everything but the JSON gateway.
+        case pages
+        /// The pages that hold no data.
+        case operators
+    }
 
     private let connection: HTTPConnection
     private let endpoint: EtcdEndpoint

@@ -16,10 +16,10 @@ let etcdFlags: [ServerFlag] = [
         emptyMeansNone: true),
     ServerFlag(
         name: "listen-client-http-urls", section: .member, kind: .urls, standard: "",
-        help: "URLs to listen on for etcd clients that use HTTP instead of gRPC.",
-        standing: .refused(
-            unless: [""],
-            because: "HTTP-only ports are \(later); --listen-client-urls serves gRPC and HTTP")),
+        help: """
+            URLs that serve etcd's JSON gateway, health checks, /metrics and synod backup, but no gRPC, \
+            separated by commas. If you set any, --listen-client-urls serves only gRPC.
+            """),
     ServerFlag(
         name: "max-txn-ops", section: .member, kind: .unsigned, standard: "128",
         help: "Maximum number of operations in an etcd transaction."),
@@ -42,8 +42,8 @@ let etcdFlags: [ServerFlag] = [
             """),
     ServerFlag(
         name: "enable-grpc-gateway", section: .member, kind: .bool, standard: "true",
-        help: "Serve etcd's JSON gateway.",
-        standing: .refused(unless: ["true"], because: "disabling the JSON gateway is not supported yet")),
+        help: "Serve etcd's JSON gateway under /v3. Health checks, /metrics and /version do not depend on it."
+    ),
     ServerFlag(
         name: "enable-v2", section: .member, kind: .bool, standard: "false",
         help: "Serve etcd's v2 API.",

@@ -13,13 +13,13 @@ extension EtcdFrontend {
     /// Encryption, and how clients show who they are.
     mutating func takeSecurity(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError) {
         encryption = try EncryptionFlags.clients.settings(
-            values, for: listenURLs + metricsURLs, &context.notices)
+            values, for: clientURLs + metricsURLs, &context.notices)
         encryption?.protocols = ["h2", "http/1.1"]
         if encryption?.clientCertificates == .need {
             access.takesCertificates = values.isTrue("client-cert-auth")
             access.requiresCertificates =
-                listenURLs.contains(where: \.isEncrypted)
-                && listenURLs.allSatisfy { $0.isEncrypted || $0.socketPath != nil }
+                clientURLs.contains(where: \.isEncrypted)
+                && clientURLs.allSatisfy { $0.isEncrypted || $0.socketPath != nil }
         }
         access.tokens = try Self.tokens(values, read: context.read)
         guard let cost = Int(values["bcrypt-cost"]), (4...31).contains(cost) else {

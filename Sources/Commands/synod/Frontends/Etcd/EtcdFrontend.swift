@@ -12,9 +12,15 @@ import TextForms
 /// etcd's clients: gRPC, JSON and pages.
 struct EtcdFrontend: Frontend {
     static var flags: [ServerFlag] { etcdFlags }
-    static var api: APIFlags? { APIFlags(name: "etcd", listenFlags: ["listen-client-urls"]) }
+    static var api: APIFlags? {
+        APIFlags(name: "etcd", listenFlags: ["listen-client-urls", "listen-client-http-urls"])
+    }
 
     var listenURLs: [ServerURL]
+    /// If there are any, they serve HTTP, and `listenURLs` serve only gRPC.
+    var httpURLs: [ServerURL]
+    var servesGateway: Bool
+    var reusesPorts: Bool
     /// Answered there: `/metrics` and `/health`.
     var metricsURLs: [ServerURL]
     /// What the cluster is told of where clients reach this member.
@@ -34,11 +40,17 @@ struct EtcdFrontend: Frontend {
     private var concurrentStreams: UInt32
     private var progressInterval: TimeSpan
 
-    var isWanted: Bool { !listenURLs.isEmpty }
+    /// All URLs that serve data.
+    var clientURLs: [ServerURL] { listenURLs + httpURLs }
+    var isWanted: Bool { !clientURLs.isEmpty }
 
     init(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError) {
         listenURLs = try values.addresses("listen-client-urls")
         metricsURLs = try values.addresses("listen-metrics-urls")
+        httpURLs = try values.addresses("listen-client-http-urls")
+        servesGateway = values.isTrue("enable-grpc-gateway")
+        reusesPorts = values.isTrue("socket-reuse-port")
+        try Self.refuseSharedAddress(listenURLs, httpURLs)
         let isAdvertised = values.isGiven("advertise-client-urls")
         if values.isGiven("listen-client-urls"), !isAdvertised, !listenURLs.isEmpty {
             throw UsageError(
@@ -65,6 +77,7 @@ struct EtcdFrontend: Frontend {
 
     mutating func fit(_ options: inout ServerOptions) {
         options.advertiseClientURLs = advertisedURLs
+        options.reusesPeerPort = reusesPorts
         options.limits.transactionOperations = transactionOperations
         options.limits.requestBytes = requestBytes
         options.limits.concurrentStreams = concurrentStreams
@@ -84,6 +97,21 @@ struct EtcdFrontend: Frontend {
         on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void
     ) async throws -> any FrontDoor {
         try await EtcdListeners.listen(self, on: loops, notice: notice)
+    }
+
+    /// With `--socket-reuse-port` both would bind, and each connection would reach one of them at random.
+    private static func refuseSharedAddress(_ grpc: [ServerURL], _ http: [ServerURL]) throws(UsageError) {
+        for url: ServerURL in http where url.port != 0 || url.socketPath != nil {
+            guard
+                grpc.contains(where: {
+                    ($0.host, $0.port, $0.socketPath) == (url.host, url.port, url.socketPath)
+                })
+            else { continue }
+            throw UsageError(
+                message:
+                    "--listen-client-urls and --listen-client-http-urls both have the address of \(url.text); "
+                    + "give HTTP a port of its own, or remove --listen-client-http-urls")
+        }
     }
 
     /// Zero and less are the default, and what is too short is as short as may be: as etcd has it.

@@ -12,6 +12,7 @@ import TLS
 /// Where etcd's clients and operators come in: one port for gRPC, JSON and pages, and further ports for pages alone.
 final class EtcdListeners: FrontDoor {
     private typealias Encryption = @Sendable (any Channel) throws -> Void
+    private typealias HTTPSetup = @Sendable (EtcdServer, any Channel) throws -> Void
 
     private let settings: EtcdFrontend
     private let servers: [GRPCServer]
@@ -27,6 +28,7 @@ final class EtcdListeners: FrontDoor {
         var options = GRPCServer.Options()
         options.grpc = settings.grpc
         options.listening.acceptsAtOnce = false
+        options.listening.reusesPort = settings.reusesPorts
         var ways: [(isEncrypted: Bool, encrypt: Encryption?)] = [(false, nil)]
         if let encryption = try settings.encryption.map({ try TLSEncryption($0, notice: notice) }) {
             ways.append((true, { try encryption.encrypt($0) }))
@@ -35,16 +37,23 @@ final class EtcdListeners: FrontDoor {
         do {
             for (isEncrypted, encrypt) in ways {
                 func listen(
-                    _ urls: [ServerURL], _ audience: String,
-                    _ configure: @escaping @Sendable (EtcdServer, any Channel) throws -> Void
+                    _ urls: [ServerURL], _ audience: String, servesGRPC: Bool = true, _ configure: HTTPSetup?
                 ) async throws {
                     let urls = urls.filter { $0.isEncrypted == isEncrypted }
                     guard !urls.isEmpty else { return }
-                    servers.append(try await bind(urls, audience, loops, options, etcd, encrypt, configure))
+                    servers.append(
+                        try await bind(
+                            urls, audience, loops, options, etcd, encrypt, configure, servesGRPC: servesGRPC))
                 }
-                try await listen(settings.listenURLs, "clients") {
-                    try $0.configureHTTP1($1, isEncrypted: isEncrypted)
+                let servesGateway: Bool = settings.servesGateway
+                let http: HTTPSetup = { (server: EtcdServer, channel: any Channel) in
+                    guard servesGateway else {
+                        return try server.configureHTTP1WithoutGateway(channel, isEncrypted: isEncrypted)
+                    }
+                    try server.configureHTTP1(channel, isEncrypted: isEncrypted)
                 }
+                try await listen(settings.listenURLs, "clients", settings.httpURLs.isEmpty ? http : nil)
+                try await listen(settings.httpURLs, "HTTP clients", servesGRPC: false, http)
                 try await listen(settings.metricsURLs, "metrics") {
                     try $0.configureMetrics($1, isEncrypted: isEncrypted)
                 }
@@ -71,8 +80,10 @@ final class EtcdListeners: FrontDoor {
     private static func bind(
         _ urls: [ServerURL], _ audience: String, _ loops: any EventLoopGroup, _ options: GRPCServer.Options,
         _ etcd: ServerSlot<EtcdServer>, _ encrypt: Encryption?,
-        _ configure: @escaping @Sendable (EtcdServer, any Channel) throws -> Void
+        _ configure: HTTPSetup?, servesGRPC: Bool
     ) async throws -> GRPCServer {
+        var configureHTTP1: (@Sendable (any Channel) throws -> Void)?
+        if let configure { configureHTTP1 = { try configure(etcd.server, $0) } }
         var addresses: [SocketAddress] = []
         for url in urls {
             do { addresses.append(try url.address) } catch {
@@ -82,8 +93,8 @@ final class EtcdListeners: FrontDoor {
         do {
             return try await GRPCServer.bind(
                 to: addresses, group: loops, options: options, encrypt: encrypt,
-                configureHTTP1: { try configure(etcd.server, $0) },
-                makeService: { etcd.server.makeService(for: $0) })
+                configureHTTP1: configureHTTP1,
+                makeService: { servesGRPC ? etcd.server.makeService(for: $0) : HTTPOnlyService() })
         } catch let error as ClientListener.ListenError {
             let index = addresses.firstIndex(of: error.address) ?? 0
             throw DoorError(
@@ -110,6 +121,7 @@ final class EtcdListeners: FrontDoor {
                     + (servesData && hasUsers ? ["users"] : []), servesData: servesData)
         }
         return settings.listenURLs.map { summary("etcd", $0, servesData: true) }
+            + settings.httpURLs.map { summary("etcd-http", $0, servesData: true) }
             + settings.metricsURLs.map { summary("metrics", $0, servesData: false) }
     }
 
@@ -146,6 +158,6 @@ final class EtcdListeners: FrontDoor {
         await withTaskGroup { group in
             for server in servers { group.addTask { await server.stop(grace: .milliseconds(200)) } }
         }
-        for path in (settings.listenURLs + settings.metricsURLs).compactMap(\.socketPath) { unlink(path) }
+        for path in (settings.clientURLs + settings.metricsURLs).compactMap(\.socketPath) { unlink(path) }
     }
 }
