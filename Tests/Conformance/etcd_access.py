@@ -278,6 +278,12 @@ def main():
                 door.server.call("Put", put(b"b"), door.metadata("root"))
         count += 1
         cell = f"{user}: {method} {name} ({way})"
+        if method == "AuthStatus" and user != "forged":
+            # Since etcd 3.7 it needs no token and no permission. An invalid token is still refused.
+            if outcomes[1] is not OPEN:
+                print(f"{cell}: {outcomes[1]}, although everybody may ask")
+                differences += 1
+            continue
         if user in refused:
             if outcomes[1] is OPEN:
                 print(f"{cell}: nobody is known, and is let in")

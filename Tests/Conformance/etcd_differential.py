@@ -62,6 +62,8 @@ UNCOMPARED = {
     "cluster_id", "member_id", "raft_term", "raftTerm", "raftIndex", "raftAppliedIndex", "dbSize", "dbSizeInUse",
     "leader", "version", "hash", "peerURLs", "clientURLs", "name", "token", "authRevision",
 }
+#: Fields that etcd 3.6 added, so the reference lacks them. Tests/System/test_etcd_37.py checks their values.
+ADDED_LATER = {"storageVersion", "dbSizeQuota", "downgradeInfo", "hash_revision"}
 REVISIONS = {"revision", "create_revision", "mod_revision", "compact_revision", "rev"}
 
 
@@ -180,6 +182,8 @@ class Server:
         for key, item in value.items():
             if key == "rev" and "header" in value:
                 continue  # Synod's locks tell their fencing token.
+            if key in ADDED_LATER:
+                continue
             if key in UNCOMPARED and not (key == "version" and "." not in str(item)):
                 result[key] = "some"
             elif key in REVISIONS:
@@ -563,7 +567,14 @@ def test_compact(s):
     watch.cancel(0)
     watch.take("from compacted canceled", 1)
     watch.create(key=b"c/a", start_revision=-3, watch_id=9)
-    watch.take("from before the beginning", 2)
+    # Since 3.6, which also added storageVersion, etcd refuses this watch instead of creating and then canceling it.
+    if s.call("Status").storageVersion:
+        expected = [(-1, True, True, 0, "etcdserver: mvcc: required revision has been compacted")]
+    else:
+        expected = [(9, True, False, 0, ""), (9, False, True, now, "")]
+    found = [watch.responses.get(timeout=5) for _ in expected]
+    found = [(r.watch_id, r.created, r.canceled, r.compact_revision, r.cancel_reason) for r in found]
+    s.record("grpc Watch from before the beginning", "as its version does" if found == expected else [s.address, found])
     watch.create(key=b"c/a", start_revision=s.relative(now))
     watch.take("at compacted", 1)
     s.ask("for the watch", "Put", put(b"c/a", b"w"))
@@ -911,7 +922,7 @@ def test_transport(s):
         s.record(f"grpc raw {path} {name}", outcome)
     raw("", "/etcdserverpb.KV/Nope", b"")
     raw("", "/nope.KV/Range", b"")
-    raw("", "/etcdserverpb.KV/RangeStream", b"")
+    raw("", "/etcdserverpb.KV/NoSuchMethod", b"")
     raw("", "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", b"")
     raw("cut short", "/etcdserverpb.KV/Range", b"\x0a\xff")
     raw("no fields", "/etcdserverpb.KV/Range", b"")

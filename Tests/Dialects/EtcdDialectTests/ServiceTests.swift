@@ -194,9 +194,9 @@ import Testing
     @Test("what there is not is unimplemented with grpc-go's words")
     func unimplemented() async throws {
         try await withServer { server in
-            let method = try await server.client.unary("/etcdserverpb.KV/RangeStream", [])
+            let method = try await server.client.unary("/etcdserverpb.KV/NoSuchMethod", [])
             #expect(method.code == 12)
-            #expect(method.message == "unknown method RangeStream for service etcdserverpb.KV")
+            #expect(method.message == "unknown method NoSuchMethod for service etcdserverpb.KV")
             let service = try await server.client.unary("/v2lockpb.Lock/Lock", [])
             #expect(service.code == 12 && service.message == "unknown service v2lockpb.Lock")
         }

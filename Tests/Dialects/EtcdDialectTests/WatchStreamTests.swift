@@ -144,12 +144,13 @@ import Testing
         #expect(try client.take().map(\.watchID) == [-1])
     }
 
-    @Test("a revision before the first is compacted")
+    @Test("a watch from a negative revision is refused as compacted")
     func negativeStart() throws {
         let client = try Client { $0.status.compactRevision = 4 }
         try client.create { $0.startRevision = -3 }
         let responses = try client.take()
-        #expect(responses.map(\.created) == [true, false] && responses[1].compactRevision == 4)
+        #expect(responses.map(\.created) == [true] && responses[0].canceled && responses[0].watchID == -1)
+        #expect(responses[0].cancelReason == "etcdserver: mvcc: required revision has been compacted")
         #expect(client.harness.port.watches.isEmpty)
     }
 

@@ -83,7 +83,8 @@ extension EtcdMethod {
             nil
         case .memberList, .status, .alarm, .leaseTimeToLive: .user
         // Their commands are judged where they are carried out, and reads where they are read.
-        case .range, .put, .deleteRange, .txn, .watch, .leaseGrant, .leaseRevoke, .leaseKeepAlive,
+        case .range, .rangeStream, .put, .deleteRange, .txn, .watch, .leaseGrant, .leaseRevoke,
+            .leaseKeepAlive,
             .leaseLeases, .lock, .unlock,
             .campaign, .proclaim, .electionLeader, .observe, .resign, .authEnable, .authDisable, .authStatus,
             .userAdd, .userGet, .userList, .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole,

@@ -22,7 +22,8 @@ struct AdministrativeRequest {
         func quoted(_ text: String) -> String { AuditEvent.quoted(text) }
         func member(_ id: UInt64) -> String { "member \(String(id, radix: 16))" }
         switch method {
-        case .range, .put, .deleteRange, .txn, .watch, .leaseGrant, .leaseRevoke, .leaseKeepAlive,
+        case .range, .rangeStream, .put, .deleteRange, .txn, .watch, .leaseGrant, .leaseRevoke,
+            .leaseKeepAlive,
             .leaseTimeToLive, .leaseLeases, .memberList, .status, .hash, .hashKV, .authStatus, .authenticate,
             .userGet, .userList, .roleGet, .roleList, .lock, .unlock, .campaign, .proclaim, .electionLeader,
             .observe, .resign, .healthCheck, .healthWatch:

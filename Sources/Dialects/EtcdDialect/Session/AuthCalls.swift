@@ -51,13 +51,7 @@ extension UnaryCall {
     private func onAuthQuestion(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         switch method {
         case .authStatus:
-            answer { call, _ in
-                let rules = call.endpoint.access.rules
-                return EtcdAuthStatusResponse.with {
-                    $0.enabled = rules.areEnabled
-                    $0.authRevision = UInt64(rules.revision)
-                }
-            }
+            readLinearizably(.other { call, reader in try call.respondWithAuthStatus(in: reader) })
         case .userList:
             answer { _, users in
                 let names = try users.userNames()
@@ -89,6 +83,17 @@ extension UnaryCall {
                 return EtcdAuthRoleGetResponse.with { $0.perm = permissions.map { .init($0) } }
             }
         }
+    }
+
+    /// A client needs no token to find out whether it needs one. A token that it does send must be valid.
+    private func respondWithAuthStatus(in reader: KeyValueReader) throws {
+        if credential != nil {
+            _ = try endpoint.access.user(with: credential, endpoint.server.tokens, in: reader.users)
+        }
+        var response: EtcdAuthStatusResponse = EtcdAuthStatusResponse()
+        response.enabled = endpoint.access.rules.areEnabled
+        response.authRevision = UInt64(endpoint.access.rules.revision)
+        try respond(response, revision: try reader.revision())
     }
 
     /// Whether an answer is about the user who asks.

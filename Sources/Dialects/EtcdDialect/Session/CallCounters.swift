@@ -22,7 +22,9 @@ final class CallCounters: @unchecked Sendable {
     /// Buckets, the number of times, and their sum in microseconds.
     private static let times = 3 + codes
     private static let stride = times + bounds.count + 2
-    private static let size = EtcdMethod.allCases.count * stride + 5
+    /// Behind the rows of the methods, one more holds the times of the ranges that failed.
+    private static let failedRanges: Int = EtcdMethod.allCases.count
+    private static let size = (failedRanges + 1) * stride + 5
 
     // Fixed memory of atomics: only plain loads and stores are used, so counting costs no lock and no fence.
     private let cells: UnsafeMutablePointer<Atomic<UInt64>>
@@ -49,8 +51,12 @@ final class CallCounters: @unchecked Sendable {
     func handled(_ method: EtcdMethod, _ code: GRPCStatus.Code) {
         add(1, to: method.rawValue * Self.stride + 3 + code.rawValue)
     }
-    func took(_ method: EtcdMethod, nanoseconds: Int64) {
-        let base = method.rawValue * Self.stride + Self.times
+    func took(_ method: EtcdMethod, nanoseconds: Int64, failed: Bool = false) {
+        took(row: method.rawValue, nanoseconds: nanoseconds)
+        if failed, method == .range { took(row: Self.failedRanges, nanoseconds: nanoseconds) }
+    }
+    private func took(row: Int, nanoseconds: Int64) {
+        let base = row * Self.stride + Self.times
         let seconds = Double(nanoseconds) / 1e9
         if let bucket = Self.bounds.firstIndex(where: { seconds <= $0 }) { add(1, to: base + bucket) }
         add(1, to: base + Self.bounds.count)
@@ -68,8 +74,12 @@ final class CallCounters: @unchecked Sendable {
     var healthSuccesses: UInt64 { value(at: Self.size - 2) }
     var healthFailures: UInt64 { value(at: Self.size - 1) }
 
-    func addTotals(of method: EtcdMethod, to totals: inout Totals) {
-        let base = method.rawValue * Self.stride
+    func addTotals(of method: EtcdMethod, to totals: inout Totals) { addRow(method.rawValue, to: &totals) }
+
+    func addFailedRanges(to totals: inout Totals) { addRow(Self.failedRanges, to: &totals) }
+
+    private func addRow(_ row: Int, to totals: inout Totals) {
+        let base = row * Self.stride
         totals.started += value(at: base)
         totals.received += value(at: base + 1)
         totals.sent += value(at: base + 2)

@@ -163,7 +163,8 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
         transport = nil
         endpoint.counters.handled(method, code)
         if method.kind == .unary {
-            endpoint.counters.took(method, nanoseconds: (NIODeadline.now() - begun).nanoseconds)
+            endpoint.counters.took(
+                method, nanoseconds: (NIODeadline.now() - begun).nanoseconds, failed: code != .ok)
         }
         if method.isLasting { endpoint.removeStream(self) }
         onEnd()

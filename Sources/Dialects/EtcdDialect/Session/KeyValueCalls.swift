@@ -4,7 +4,7 @@ import Coordination
 extension UnaryCall {
     func onKeyValueRequest(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         switch method {
-        case .range: try onRange(message)
+        case .range, .rangeStream: try onRange(message)
         case .put: try onPut(message)
         case .deleteRange: try onDeleteRange(message)
         case .txn: try onTxn(message)
@@ -15,6 +15,7 @@ extension UnaryCall {
 
     private func onRange(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         let (query, serializable) = try KeyValueRequestDecoder.range(message)
+        if method == .rangeStream { try KeyValueRequestDecoder.checkStreamable(query) }
         try admit(isWrite: false, key: query.range.key)
         if serializable {
             try refuseWithoutData()

@@ -19,12 +19,20 @@ final class LargeRead {
     private final class Work: @unchecked Sendable {
         let view: any OrderedView
         var plan: AnswerPlan
+        /// Whether each piece is a message of its own.
+        let isStream: Bool
 
-        init(_ read: UnaryCall.Read, _ header: ResponseHeader, in service: any CoordinationService) throws {
+        init(
+            _ read: UnaryCall.Read, _ header: ResponseHeader, isStream: Bool,
+            in service: any CoordinationService
+        ) throws {
+            self.isStream = isStream
             view = try service.openView()
             do {
                 let reader = KeyValueReader(view)
                 switch read {
+                case .range(let query) where isStream:
+                    plan = try AnswerPlan(streaming: reader.plan(query), header: header)
                 case .range(let query): plan = try AnswerPlan(.range(reader.plan(query)), header: header)
                 case .transaction(let transaction):
                     plan = try AnswerPlan(reader.plan(transaction), header: header)
@@ -36,10 +44,13 @@ final class LargeRead {
             }
         }
 
+        /// Set if the response is too large for one message.
+        var fault: EtcdFault? { isStream ? nil : EtcdFault(answerBytes: plan.byteCount) }
+
         /// Copied by the job that planned: most answers are one piece, and a second job would cost them two
         /// more changes of thread. Empty where the answer is too large to be sent.
         func firstPiece() throws -> [UInt8] {
-            guard EtcdFault(answerBytes: plan.byteCount) == nil else { return [] }
+            guard fault == nil else { return [] }
             do {
                 return try plan.next(LargeRead.pieceBytes)
             } catch {
@@ -65,19 +76,20 @@ final class LargeRead {
         let service = call.endpoint.service
         let header = call.endpoint.header
         let reading = UnsafeRead(read: read)
+        let isStream: Bool = call.method == .rangeStream
         inBackground {
-            let work = try Work(reading.read, header, in: service)
+            let work = try Work(reading.read, header, isStream: isStream, in: service)
             return (work, try work.firstPiece())
         } then: { (read, result: (Work, [UInt8])) in
             let (work, piece) = result
             read.work = work
             guard !read.call.isOver else { return read.close() }
-            if let fault = EtcdFault(answerBytes: work.plan.byteCount) {
+            if let fault: EtcdFault = work.fault {
                 read.call.fail(fault)
                 return read.close()
             }
             read.remaining = work.plan.byteCount
-            read.call.begin(byteCount: read.remaining)
+            if !isStream { read.call.begin(byteCount: read.remaining) }
             read.send(piece)
             if !read.call.isOver { read.waitForClient() }
         }
@@ -123,6 +135,12 @@ final class LargeRead {
 
     private func send(_ piece: [UInt8]) {
         remaining -= piece.count
+        if call.method == .rangeStream {
+            var front: ProtobufWriter = ProtobufWriter()
+            front.lengthField(1, count: piece.count)
+            call.begin(byteCount: front.bytes.count + piece.count)
+            call.append(front.bytes)
+        }
         call.append(piece)
         if remaining == 0 { call.finish() } else { produce() }
     }

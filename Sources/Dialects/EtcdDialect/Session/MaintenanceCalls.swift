@@ -22,6 +22,7 @@ extension UnaryCall {
                 EtcdHashKVResponse.with {
                     $0.hash = hash.hash
                     $0.compactRevision = hash.compactRevision
+                    $0.hashRevision = hash.revision
                 }
             }
         case .moveLeader: try onMoveLeader(try decode(EtcdMoveLeaderRequest.self, message))
@@ -41,6 +42,9 @@ extension UnaryCall {
         response.raftTerm = status.ballotRound
         response.raftAppliedIndex = status.appliedSlot
         response.isLearner = status.isLearner
+        response.storageVersion = EtcdServer.clusterVersion
+        response.dbSizeQuota = Int64(endpoint.limits.quotaBytes)
+        response.downgradeInfo = EtcdDowngradeInfo()
         if status.leaderID == 0 { response.errors.append(EtcdFault.noLeader.message) }
         for alarm in status.alarms {
             response.errors.append("memberID:\(alarm.member) alarm:\(alarm.kind.name) ")
@@ -120,14 +124,14 @@ extension UnaryCall {
                     if revision > 0, revision <= (try reader.compactRevision()) {
                         throw KeyValueRefusal.compacted
                     }
-                    return try reader.hash(at: revision)
+                    return (try reader.hash(at: revision), try reader.revision())
                 }
             }
             call.eventLoop.execute {
                 do {
-                    let hash = try result.get()
+                    let (hash, current) = try result.get()
                     call.value.endpoint.refreshStatus()
-                    try call.value.respond(response(hash), revision: hash.revision)
+                    try call.value.respond(response(hash), revision: current)
                 } catch { call.value.fail(EtcdFault(reading: error)) }
             }
         }

@@ -4,7 +4,7 @@ import GRPC
 import NIOCore
 import SwiftProtobuf
 
-/// A call with one request and one response.
+/// A call with one request and one response. `RangeStream` splits that response into several messages.
 final class UnaryCall: EtcdCall, TurnReader {
     /// What the call waits for.
     enum Stage {
@@ -37,7 +37,7 @@ final class UnaryCall: EtcdCall, TurnReader {
         stage = .nothing
         try endpoint.checkLearner(method)
         switch method {
-        case .range, .put, .deleteRange, .txn, .compact: try onKeyValueRequest(message)
+        case .range, .rangeStream, .put, .deleteRange, .txn, .compact: try onKeyValueRequest(message)
         case .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases: try onLeaseRequest(message)
         case .memberAdd, .memberRemove, .memberUpdate, .memberList, .memberPromote:
             try onClusterRequest(message)
@@ -155,8 +155,8 @@ final class UnaryCall: EtcdCall, TurnReader {
                 try endpoint.judge(credential, in: reader) { $0.mayRead(query.range) }
                 let result = try reader.range(query)
                 try respond { writer, header throws(EtcdFault) in
-                    writer.header(header, revision: result.revision)
-                    writer.rangeResult(result)
+                    guard method == .rangeStream else { return writer.rangeResponse(result, header: header) }
+                    writer.message(field: 1) { $0.rangeResponse(result, header: header) }
                 }
             case .transaction(let transaction):
                 try endpoint.judge(credential, in: reader) { try $0.allow(transaction, in: reader) }

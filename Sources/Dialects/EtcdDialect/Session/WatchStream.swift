@@ -51,6 +51,7 @@ final class WatchStream: EtcdCall {
                 writer.watchRefused(header, revision: status.revision, reason: reason)
             }
         }
+        guard creation.startRevision >= 0 else { return try refuse(WatchRefusal.negativeRevision) }
         let user: AccessBook.User?
         do throws(EtcdFault) {
             user = try endpoint.judge(credential) { grants, _ in grants.mayRead(creation.range) }
@@ -69,8 +70,6 @@ final class WatchStream: EtcdCall {
         }
         // The response may have found the client gone, and then the call is over and nobody would cancel.
         guard !isOver else { return }
-        // There never was a negative revision: it is gone like what is compacted.
-        if start < 0, start < status.compactRevision { return onCompacted(status.compactRevision, watcher) }
         var specification = WatchSpecification(range: creation.range, startRevision: max(1, start))
         specification.withoutPuts = creation.withoutPuts
         specification.withoutDeletes = creation.withoutDeletes

@@ -34,6 +34,14 @@ struct AnswerPlan {
         }
     }
 
+    /// For `RangeStream`: every piece is a range response of its own, and the last has the header, `more` and `count`.
+    init(streaming range: RangePlan, header: ResponseHeader) throws {
+        try add(range)
+        var writer: ProtobufWriter = ProtobufWriter()
+        writer.header(header, revision: range.revision)
+        add(writer.bytes)
+    }
+
     // MARK: Planning
 
     private mutating func add(_ bytes: [UInt8]) {

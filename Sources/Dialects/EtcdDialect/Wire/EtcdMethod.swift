@@ -3,7 +3,7 @@ import SwiftProtobuf
 
 /// Every call that the server knows.
 enum EtcdMethod: Int, CaseIterable {
-    case range, put, deleteRange, txn, compact
+    case range, rangeStream, put, deleteRange, txn, compact
     case watch
     case leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases
     case memberAdd, memberRemove, memberUpdate, memberList, memberPromote
@@ -65,6 +65,9 @@ enum MethodTable {
     private static let keyValue: [MethodDescription] = [
         .init(
             .range, "etcdserverpb.KV", "Range", ["/kv/range"], EtcdRangeRequest.self, EtcdRangeResponse.self),
+        .init(
+            .rangeStream, "etcdserverpb.KV", "RangeStream", [], EtcdRangeRequest.self,
+            EtcdRangeStreamResponse.self),
         .init(.put, "etcdserverpb.KV", "Put", ["/kv/put"], EtcdPutRequest.self, EtcdPutResponse.self),
         .init(
             .deleteRange, "etcdserverpb.KV", "DeleteRange", ["/kv/deleterange"], EtcdDeleteRangeRequest.self,
@@ -233,7 +236,7 @@ extension EtcdMethod {
     var kind: MethodDescription.Kind {
         switch self {
         case .watch, .leaseKeepAlive: .bidirectionalStream
-        case .snapshot, .observe, .healthWatch: .serverStream
+        case .rangeStream, .snapshot, .observe, .healthWatch: .serverStream
         default: .unary
         }
     }
@@ -241,7 +244,7 @@ extension EtcdMethod {
     /// Whether a call is over when the service has done what was asked, and not when somebody ends it.
     var endsByItself: Bool {
         switch self {
-        case .snapshot: true
+        case .rangeStream, .snapshot: true
         // They wait for other clients.
         case .lock, .campaign: false
         default: kind == .unary

@@ -54,6 +54,16 @@ enum KeyValueRequestDecoder {
         guard sortIsKnown else { throw .invalidSortOption }
     }
 
+    /// Refuses what etcd's `RangeStream` refuses. Clients fall back to `Range` on this status code.
+    static func checkStreamable(_ query: RangeQuery) throws(EtcdFault) {
+        guard query.order == .none || query.order == .ascending && query.target == .key else {
+            throw EtcdFault(.unimplemented, "RangeStream does not support custom sort orders")
+        }
+        guard query.minModRevision == 0, query.maxModRevision == 0, query.minCreateRevision == 0,
+            query.maxCreateRevision == 0
+        else { throw EtcdFault(.unimplemented, "RangeStream does not support revision filters") }
+    }
+
     static func check(_ operation: PutOperation) throws(EtcdFault) {
         guard !operation.key.isEmpty else { throw .keyNotProvided }
         guard !operation.ignoreValue || operation.value.isEmpty else { throw .valueProvided }

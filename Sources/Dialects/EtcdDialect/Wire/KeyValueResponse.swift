@@ -14,6 +14,11 @@ extension ProtobufWriter {
         }
     }
 
+    mutating func rangeResponse(_ result: RangeResult, header: ResponseHeader) {
+        self.header(header, revision: result.revision)
+        rangeResult(result)
+    }
+
     mutating func rangeResult(_ result: RangeResult) {
         for keyValue in result.keyValues { self.keyValue(keyValue, field: 2) }
         bool(result.more, field: 3)

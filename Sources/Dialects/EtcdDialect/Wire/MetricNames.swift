@@ -209,6 +209,12 @@ enum MetricNames {
             "Number of checkpoints received from peers that replaced this member's store."),
     ]
 
+    /// etcd times these steps separately, whereas Synod performs each together with another.
+    static let secondNames: [String: String] = [
+        "wal_sync_seconds": "etcd_disk_wal_write_duration_seconds",
+        "store_commit_seconds": "etcd_server_apply_duration_seconds",
+    ]
+
     /// What the page says of its own families.
     static let page: [String: String] = [
         "etcd_server_has_leader": "Whether this member knows a leader (1) or not (0).",
@@ -230,6 +236,16 @@ enum MetricNames {
         "etcd_mvcc_db_total_size_in_bytes": "Size of the store for all APIs, including free pages, in bytes.",
         "etcd_mvcc_db_total_size_in_use_in_bytes":
             "Size of the store for all APIs, excluding free pages, in bytes.",
+        "etcd_disk_wal_write_duration_seconds":
+            "Latency of WAL writes in seconds. It includes the fsync that makes the write durable.",
+        "etcd_server_apply_duration_seconds":
+            "Time to apply a batch of log entries, in seconds. Single requests are not timed.",
+        "etcd_server_range_duration_seconds":
+            "Latency of etcd Range requests in seconds, including the wait for a linearizable read.",
+        "etcd_disk_defrag_inflight":
+            "Whether this member is serving an etcd Defragment request (1) or not (0).",
+        "etcd_network_known_peers":
+            "Always 1, for each member. Local is this member's ID and Remote is that member's, in hexadecimal.",
         "etcd_mvcc_range_total": "Number of etcd range requests that this member has received.",
         "etcd_debugging_mvcc_current_revision": "Current revision of this member's store.",
         "etcd_debugging_mvcc_compact_revision":

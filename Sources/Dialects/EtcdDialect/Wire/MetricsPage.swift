@@ -10,7 +10,10 @@ enum MetricsPage {
         let status = service.status
         server(&page, status, service.limits)
         store(&page, status)
-        for metric in service.metrics { page.metric(metric, as: MetricNames.service[metric.name]?.name) }
+        for metric in service.metrics {
+            page.metric(metric, as: MetricNames.service[metric.name]?.name)
+            if let name: String = MetricNames.secondNames[metric.name] { page.metric(metric, as: name) }
+        }
         calls(&page, counters)
         page.process()
         return page.text
@@ -26,6 +29,11 @@ enum MetricsPage {
         page.gauge("etcd_server_id", 1, [("server_id", String(status.memberID, radix: 16))])
         page.gauge("etcd_server_version", 1, [("server_version", EtcdServer.version)])
         page.gauge("etcd_cluster_version", 1, [("cluster_version", "3.5")])
+        for member in status.members {
+            page.gauge(
+                "etcd_network_known_peers", 1,
+                [("Local", String(status.memberID, radix: 16)), ("Remote", String(member.id, radix: 16))])
+        }
         page.counter("etcd_server_proposals_committed_total", Double(status.chosenSlot))
         page.counter("etcd_server_proposals_applied_total", Double(status.appliedSlot))
         page.gauge("etcd_server_quota_backend_bytes", Double(max(0, limits.quotaBytes)))
@@ -41,6 +49,9 @@ enum MetricsPage {
     // MARK: What the dialect counts
 
     private static func calls(_ page: inout MetricsText, _ counters: [CallCounters]) {
+        // Failures are read first, so that each of them is in the totals as well.
+        var failedRanges: CallCounters.Totals = CallCounters.Totals()
+        for counters in counters { counters.addFailedRanges(to: &failedRanges) }
         let totals = MethodTable.all.map { description in
             var totals = CallCounters.Totals()
             for counters in counters { counters.addTotals(of: description.method, to: &totals) }
@@ -74,7 +85,12 @@ enum MetricsPage {
                 count: totals.timed, sum: totals.seconds, labels(description))
         }
         func total(_ method: EtcdMethod) -> CallCounters.Totals { totals[method.rawValue].totals }
-        page.counter("etcd_mvcc_range_total", Double(total(.range).started))
+        page.counter("etcd_mvcc_range_total", Double(total(.range).started + total(.rangeStream).started))
+        rangeTimes(&page, all: total(.range), failed: failedRanges)
+        let defragmentations: CallCounters.Totals = total(.defragment)
+        page.gauge(
+            "etcd_disk_defrag_inflight",
+            defragmentations.started > defragmentations.handled.reduce(0, +) ? 1 : 0)
         let watches = total(.watch)
         page.gauge(
             "etcd_debugging_mvcc_watch_stream_total",
@@ -93,6 +109,20 @@ enum MetricsPage {
         page.counter(
             "etcd_server_client_requests_total", Double(streams),
             [("client_api_version", "unknown"), ("type", "stream")])
+    }
+
+    private static func rangeTimes(
+        _ page: inout MetricsText, all: CallCounters.Totals, failed: CallCounters.Totals
+    ) {
+        func difference(_ total: UInt64, _ part: UInt64) -> UInt64 { total - min(total, part) }
+        page.histogram(
+            "etcd_server_range_duration_seconds", bounds: CallCounters.bounds,
+            counts: zip(all.cumulative, failed.cumulative).map(difference),
+            count: difference(all.timed, failed.timed), sum: max(0, all.seconds - failed.seconds),
+            [("success", "true")])
+        page.histogram(
+            "etcd_server_range_duration_seconds", bounds: CallCounters.bounds, counts: failed.cumulative,
+            count: failed.timed, sum: failed.seconds, [("success", "false")])
     }
 }
 

@@ -195,5 +195,6 @@ extension EtcdFault {
 /// Why a watch was refused.
 enum WatchRefusal {
     static let duplicateID = "mvcc: duplicate watch ID provided on the WatchStream"
+    static let negativeRevision: String = "etcdserver: mvcc: required revision has been compacted"
     static let emptyRange = "mvcc: watcher range is empty"
 }
