@@ -730,12 +730,15 @@ def test_maintenance(s):
         falls = falls and (previous is None or part.remaining_bytes <= previous)
         previous = remaining = part.remaining_bytes
     s.record("grpc Snapshot", [size % 512, largest <= 32768, header, falls, remaining])
+    # The servers report different versions, and each judges a target relative to its own.
+    minor = int(s.call("Status").version.split(".")[1])
+    targets = {"": "", "x": "x", "3": "3", "own": f"3.{minor}.0", "two before": f"3.{minor - 2}.0", "next": f"3.{minor + 1}.0"}
     for action in (0, 1, 2):
-        for version in ("", "x", "3", "3.5.0", "3.3.0", "3.6.0"):
-            s.ask(f"{action} {version}", "Downgrade", pb.DowngradeRequest(action=action, version=version))
-    s.ask("to the one before", "Downgrade", pb.DowngradeRequest(action=0, version="3.4.0"))
-    s.ask("to the one before, short", "Downgrade", pb.DowngradeRequest(action=0, version="3.4"))
-    s.ask("unknown action", "Downgrade", pb.DowngradeRequest(action=9, version="3.4.0"))
+        for name, version in targets.items():
+            s.ask(f"{action} {name}", "Downgrade", pb.DowngradeRequest(action=action, version=version))
+    s.ask("to the one before", "Downgrade", pb.DowngradeRequest(action=0, version=f"3.{minor - 1}.0"))
+    s.ask("to the one before, short", "Downgrade", pb.DowngradeRequest(action=0, version=f"3.{minor - 1}"))
+    s.ask("unknown action", "Downgrade", pb.DowngradeRequest(action=9, version=f"3.{minor - 1}.0"))
 
 
 def test_cluster(s):

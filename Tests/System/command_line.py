@@ -108,7 +108,7 @@ def run_as_etcd():
         link = os.path.join(folder, "etcd")
         os.symlink(places.synod(), link)
         done = run("--version", program=link)
-        expect(done.stdout.startswith("etcd Version: 3.5.21\n"), done.stdout)
+        expect(done.stdout.startswith("etcd Version: 3.7.1\n"), done.stdout)
         env = {
             "ETCD_NAME": "linked", "ETCD_LISTEN_CLIENT_URLS": f"http://127.0.0.1:{client}",
             "ETCD_ADVERTISE_CLIENT_URLS": f"http://127.0.0.1:{client}",

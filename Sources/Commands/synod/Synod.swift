@@ -7,6 +7,7 @@ import CommandSupport
 import ConsulAgent
 import ConsulCLI
 import ConsulDialect
+import EtcdDialect
 import Glibc
 import Runtime
 import StudyCommands
@@ -187,9 +188,9 @@ struct Subcommand: Sendable {
 enum Versions {
     static let synod = Release.current.description
     /// The version whose API this is; clients decide by it what they may ask.
-    static let etcd = "3.5.21"
+    static let etcd: String = EtcdServer.version
     /// What a cluster of that version agrees on.
-    static let etcdAPI = "3.5"
+    static let etcdAPI: String = EtcdServer.apiVersion
     /// The version of Apache ZooKeeper whose behaviour is offered.
     static let zooKeeper = ZooKeeperServer.version
     /// The version of HashiCorp's Consul whose behaviour is offered.

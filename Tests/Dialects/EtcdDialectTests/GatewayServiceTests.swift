@@ -34,7 +34,9 @@ import Testing
                 try await client.request("POST", "/v3/kv/range", #"{"key":"YQ=="}"#)
                 try await client.request("POST", "/v3/nothing", "{}")
                 #expect(try await client.response().body.contains("header"))
-                #expect(try await client.response().body == #"{"etcdserver":"3.5.21","etcdcluster":"3.5.0"}"#)
+                #expect(
+                    try await client.response().body
+                        == #"{"etcdserver":"3.7.1","etcdcluster":"3.7.0","storage":"3.7.0"}"#)
                 #expect(try await client.response().body.contains(#""count":"1""#))
                 #expect(try await client.response().status == 404)
             }

@@ -245,7 +245,7 @@ import Testing
         let (call, transport) = harness.open(.status)
         try harness.send(EtcdStatusRequest(), to: try #require(call))
         let response = try transport.take(EtcdStatusResponse.self)[0]
-        #expect(response.version == "3.5.21" && response.raftIndex == 20 && response.raftAppliedIndex == 19)
+        #expect(response.version == "3.7.1" && response.raftIndex == 20 && response.raftAppliedIndex == 19)
         #expect(response.dbSize == 4096 && response.dbSizeInUse == 1024 && response.raftTerm == 3)
         #expect(response.errors == ["etcdserver: no leader", "memberID:5 alarm:NOSPACE "])
     }
@@ -279,7 +279,7 @@ import Testing
         try harness.send(EtcdRangeRequest(), to: try #require(call))
         let page = MetricsPage.render(harness.service, [harness.endpoint.counters])
         for line in [
-            "etcd_server_has_leader 1", "etcd_server_version{server_version=\"3.5.21\"} 1",
+            "etcd_server_has_leader 1", "etcd_server_version{server_version=\"3.7.1\"} 1",
             "# TYPE etcd_disk_wal_fsync_duration_seconds histogram",
             "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.1\"} 3",
             "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"+Inf\"} 4",

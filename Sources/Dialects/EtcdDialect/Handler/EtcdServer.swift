@@ -30,8 +30,10 @@ public struct LogSwitch: Sendable {
 public final class EtcdServer: Sendable {
     /// The version of etcd whose behaviour is offered. Clients decide by it what they may ask for, and some
     /// read it as three integers.
-    public static let version = "3.5.21"
-    static let clusterVersion = "3.5.0"
+    public static let version = "3.7.1"
+    /// The major and minor version, on which the members of an etcd cluster agree.
+    package static let apiVersion: String = "3.7"
+    static let clusterVersion: String = apiVersion + ".0"
 
     let service: any CoordinationService
     /// For what would keep an event loop too long.

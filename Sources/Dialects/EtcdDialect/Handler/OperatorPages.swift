@@ -11,7 +11,8 @@ enum OperatorPages {
         switch page {
         case .version:
             let versions =
-                "{\"etcdserver\":\"\(EtcdServer.version)\",\"etcdcluster\":\"\(EtcdServer.clusterVersion)\"}"
+                "{\"etcdserver\":\"\(EtcdServer.version)\",\"etcdcluster\":\"\(EtcdServer.clusterVersion)\","
+                + "\"storage\":\"\(EtcdServer.clusterVersion)\"}"
             connection.respond(.ok, Array(versions.utf8), type: "application/json")
         case .metrics:
             let page = MetricsPage.render(endpoint.service, endpoint.server.allCounters)

@@ -164,7 +164,7 @@ extension UnaryCall {
                 throw .wrongDowngradeVersionFormat
             }
             // The target is one minor version below ours.
-            guard numbers[0] == 3, numbers[1] == 4 else { throw .invalidDowngradeVersion }
+            guard numbers[0] == 3, numbers[1] == 6 else { throw .invalidDowngradeVersion }
             guard request.action == .validate else { throw .unimplemented("downgrading a cluster") }
             try respond(
                 EtcdDowngradeResponse.with { $0.version = EtcdServer.clusterVersion },

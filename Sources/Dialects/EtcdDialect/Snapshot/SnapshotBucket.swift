@@ -54,7 +54,8 @@ struct SnapshotBucket {
                     $0.int64(lease.seconds, field: 2)
                 })
         }
-        let version = element("clusterVersion", Array(EtcdServer.clusterVersion.utf8))
+        // The file has the layout of etcd 3.5, and an etcd refuses a cluster version above its own.
+        let version = element("clusterVersion", Array("3.5.0".utf8))
         return [SnapshotBucket(name: "alarm", entries: sorted(alarms))] + (try ofUsers(reader.users)) + [
             SnapshotBucket(name: "cluster", entries: [version]),
             SnapshotBucket(name: "key", history: reader),

@@ -28,7 +28,7 @@ enum MetricsPage {
         page.gauge("etcd_server_is_learner", status.isLearner ? 1 : 0)
         page.gauge("etcd_server_id", 1, [("server_id", String(status.memberID, radix: 16))])
         page.gauge("etcd_server_version", 1, [("server_version", EtcdServer.version)])
-        page.gauge("etcd_cluster_version", 1, [("cluster_version", "3.5")])
+        page.gauge("etcd_cluster_version", 1, [("cluster_version", EtcdServer.apiVersion)])
         for member in status.members {
             page.gauge(
                 "etcd_network_known_peers", 1,
