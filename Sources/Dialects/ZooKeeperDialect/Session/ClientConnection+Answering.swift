@@ -114,9 +114,10 @@ extension ClientConnection {
         endpoint.noteOutput(of: self)
     }
 
-    func tell(_ event: WatchedEvent) {
+    /// - Parameter zxid: that of the change, or -1 for an event that is inferred from the state after a reconnect.
+    func tell(_ event: WatchedEvent, zxid: Int64 = -1) {
         let start = output.bytes.count
-        output.event(event)
+        output.event(event, zxid: zxid)
         noteSent(bytes: output.bytes.count - start)
         endpoint.noteOutput(of: self)
     }

@@ -22,6 +22,7 @@ extension ClientConnection {
         case .exists(let path, let watch):
             guard !path.contains(0) else { throw TreeRefusal.badArguments }
             let node = try node(at: path, in: view, withData: false)
+            if let node, !actor.may(.read, by: node.access) { throw TreeRefusal.noAuthority }
             // A node that is not there can be waited for.
             if watch { self.watch(path) { $0.data.set(at: view.revision, told: endpoint.told) } }
             guard let node else { throw TreeRefusal.noNode }

@@ -31,16 +31,18 @@ extension ClientConnection {
         take(change.path) { watch in
             guard let kind = watch.onChange(change.kind, at: change.revision) else { return }
             isTold = true
-            if change.isVisible(to: actor) { tell(WatchedEvent(kind: kind, path: change.path)) }
+            if change.isVisible(to: actor) {
+                tell(WatchedEvent(kind: kind, path: change.path), zxid: change.revision)
+            }
         }
         if !isTold, let kind = change.kind.event, watchesFromAbove(change), change.isVisible(to: actor) {
-            tell(WatchedEvent(kind: kind, path: change.path))
+            tell(WatchedEvent(kind: kind, path: change.path), zxid: change.revision)
         }
         guard change.kind == .created || change.kind == .deleted, change.path != TreePath.root else { return }
         let parent = TreePath.parent(of: change.path)
         take(parent) { watch in
             guard watch.onChildChange(at: change.revision) else { return }
-            tell(WatchedEvent(kind: .nodeChildrenChanged, path: parent))
+            tell(WatchedEvent(kind: .nodeChildrenChanged, path: parent), zxid: change.revision)
         }
     }
 
@@ -110,12 +112,12 @@ extension ClientConnection {
             concerns(watches[change.path]?.lastingData) || concerns(watches[change.path]?.recursive)
                 || watchesFromAbove(change)
         {
-            tell(WatchedEvent(kind: kind, path: change.path))
+            tell(WatchedEvent(kind: kind, path: change.path), zxid: change.revision)
         }
         guard change.kind == .created || change.kind == .deleted else { return }
         let parent = TreePath.parent(of: change.path)
         if concerns(watches[parent]?.lastingChildren) {
-            tell(WatchedEvent(kind: .nodeChildrenChanged, path: parent))
+            tell(WatchedEvent(kind: .nodeChildrenChanged, path: parent), zxid: change.revision)
         }
     }
 }

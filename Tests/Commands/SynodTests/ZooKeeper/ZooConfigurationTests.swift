@@ -172,7 +172,7 @@ private let three = """
         #expect(server.enforcesQuotas)
         #expect(server.allowsReconfiguration && server.servesReadsAlone)
         // Who reads without a quorum looks for one by this word.
-        #expect(server.answeredWords == ["stat", "ruok", "isro"])
+        #expect(server.answeredWords == ["stat", "ruok", "srvr", "isro"])
         #expect(server.superDigest == Array("super:D/InIHSb7yEEbrWz8b9l71RjZJU=".utf8))
         #expect(it.zooKeeper.adminAddresses.map(\.text) == ["http://0.0.0.0:9000"])
         #expect(it.zooKeeper.metricsAddresses.map(\.text) == ["http://0.0.0.0:7000"])

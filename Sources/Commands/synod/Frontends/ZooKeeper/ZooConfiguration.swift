@@ -254,7 +254,9 @@ struct ZooConfiguration {
         if isTrue("reconfigEnabled") { flags["zookeeper-reconfig"] = "true" }
         if isTrue("readonlymode.enabled") { flags["zookeeper-read-only"] = "true" }
         flags["zookeeper-super-digest"] = properties["DigestAuthenticationProvider.superDigest"]
-        flags["zookeeper-4lw-whitelist"] = properties["4lw.commands.whitelist"]
+        flags["zookeeper-4lw-whitelist"] = properties["4lw.commands.whitelist"].map {
+            $0.isEmpty ? "srvr" : $0
+        }
     }
 
     private mutating func takeOperators() throws(UsageError) {

@@ -46,7 +46,7 @@ let zooKeeperFlags: [ServerFlag] = [
         name: "zookeeper-4lw-whitelist", section: .zooKeeper, kind: .text, standard: "srvr",
         help: """
             ZooKeeper four-letter commands to allow, separated by commas (4lw.commands.whitelist). * allows \
-            all commands.
+            all commands. srvr is always allowed, unless the value is empty.
             """,
         emptyMeansNone: true),
     ServerFlag(

@@ -58,6 +58,10 @@ struct ZooKeeperFrontend: Frontend {
         }
         server.maxFrameBytes = bytes
         server.answeredWords = values.list("zookeeper-4lw-whitelist")
+        // `zkServer.sh status` depends on this command.
+        if !server.answeredWords.isEmpty, !server.answeredWords.contains(where: ["srvr", "*"].contains) {
+            server.answeredWords.append("srvr")
+        }
         server.enforcesQuotas = values.isTrue("zookeeper-enforce-quota")
         server.allowsReconfiguration = values.isTrue("zookeeper-reconfig")
         server.servesReadsAlone = values.isTrue("zookeeper-read-only")
