@@ -5,6 +5,7 @@ import hashlib
 
 import pytest
 from harness import zookeeper
+from harness.secured import CONSUL_TOKEN
 from harness.session import ANYONE, Session
 
 NO_AUTH = -102
@@ -44,3 +45,16 @@ def test_exists_needs_read_permission_and_sets_no_watch_without_it(address):
 def test_srvr_needs_no_entry_in_the_whitelist(address):
     assert "Mode: standalone" in zookeeper.four_letters(address, "srvr")
     assert "not in the whitelist" in zookeeper.four_letters(address, "stat")
+
+
+@pytest.mark.parametrize("other_api", [[], ["--listen-consul=127.0.0.1:0", "--listen-consul-dns=", "--consul-acl=deny"]])
+def test_skip_acl_opens_znodes_but_not_a_cluster_with_another_secured_api(other_api):
+    flags = ["--zookeeper-skip-acl", "--zookeeper-reconfig", *other_api]
+    flags += [f"--consul-acl-token={CONSUL_TOKEN}"] if other_api else []
+    with zookeeper.start("synod", 2, flags=flags) as cluster, Session(cluster.members[0].address) as session:
+        session.ask("create", "/private", b"", PRIVATE, 0)
+        session.ask("setData", "/private", b"x", -1)
+        assert session.ask("getData", "/private", False)["data"] == b"x"
+        session.ask("setACL", "/zookeeper/config", [(31, ("ip", "127.0.0.1"))], -1)
+        # Removing a server that does not exist changes nothing.
+        assert reply(session, "reconfig", None, "9", None, -1).error == (NO_AUTH if other_api else 0)

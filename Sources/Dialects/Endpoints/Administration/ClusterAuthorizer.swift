@@ -69,6 +69,12 @@ public struct ClusterAuthorizer: Sendable {
         (try? service.read { view in try checks.contains { try $0.isSecured(in: view) } }) ?? true
     }
 
+    /// Whether an API other than `api` is secured.
+    package func isAnyAPISecured(besides api: String, _ service: any CoordinationService) -> Bool {
+        (try? service.read { view in try checks.contains { try $0.api != api && $0.isSecured(in: view) } })
+            ?? true
+    }
+
     private func decide(
         _ operation: ClusterOperation, on api: String, from origin: ClientOrigin,
         _ service: any CoordinationService,

@@ -8,9 +8,19 @@ extension ClientConnection {
     /// Whether the client may change the members, given the ACL of `/zookeeper/config`.
     func mayReconfigure(under acl: [AccessEntry]) -> Bool {
         guard actor.may(.write, by: acl) else { return false }
+        // `skipACL` waives ZooKeeper's own protection, but not that of another API.
+        if endpoint.settings.skipsACLs,
+            !endpoint.settings.authorizer.isAnyAPISecured(
+                besides: ZooKeeperAdministrators.name, endpoint.server.service)
+        {
+            return true
+        }
         // An entry for `world:anyone` applies to every client, so it makes no administrator.
         let personal = acl.filter { $0.identity != .anyone }
-        let isNamed = actor.isSuperuser || !personal.isEmpty && actor.may(.write, by: personal)
+        // With `skipACL` any client can put itself into the ACL.
+        let isNamed: Bool =
+            hasSuperuserLogin
+            || !endpoint.settings.skipsACLs && !personal.isEmpty && actor.may(.write, by: personal)
         let decision = endpoint.settings.authorizer.authorize(
             .membership, on: ZooKeeperAdministrators.name,
             standing: isNamed && endpoint.settings.isSecured ? .administrator : .unprivileged, secret: nil,

@@ -42,10 +42,15 @@ extension ClientConnection {
         if required.contains(where: { Array($0.utf8) == identity.scheme }) { mustProveIdentity = false }
     }
 
+    private static let superuser: ClientIdentity = ClientIdentity(scheme: Array("super".utf8), id: [])
+
     func becomeSuperuser() {
         actor.isSuperuser = true
-        add(ClientIdentity(scheme: Array("super".utf8), id: []))
+        add(Self.superuser)
     }
+
+    /// Whether the client has logged in as a superuser. With `skipACL`, `actor.isSuperuser` holds for every client.
+    var hasSuperuserLogin: Bool { actor.identities.contains(Self.superuser) }
 
     /// What `whoAmI` shows: of a digest only the user.
     var shownIdentities: [ClientIdentity] {

@@ -15,7 +15,7 @@ extension ClientConnection {
     var client: ClientLabel {
         guard actor.identities.count > 1 else { return anonymousClient }
         let identity: ClientIdentity =
-            actor.isSuperuser && !hasCertificate && actor.identities[1].scheme != ClientIdentity.sasl
+            hasSuperuserLogin && !hasCertificate && actor.identities[1].scheme != ClientIdentity.sasl
             ? ClientIdentity("super", "") : loggedIdentities[1]
         return anonymousClient.naming(
             identity.id.isEmpty ? identity.scheme : identity.scheme + [UInt8(ascii: ":")] + identity.id)

@@ -75,6 +75,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
         self.address = address
         anonymousClient = ClientLabel(address: address)
         mustProveIdentity = !endpoint.settings.authentication.requiredSchemes.isEmpty
+        actor.isSuperuser = endpoint.settings.skipsACLs
         actor.identities = [ClientIdentity(scheme: Array("ip".utf8), id: Array(address.utf8))]
     }
 

@@ -24,6 +24,8 @@ public struct ZooKeeperSettings: Sendable {
     public var enforcesQuotas = false
     /// `user:base64(sha1(user:password))` of who may do everything.
     public var superDigest: [UInt8]?
+    /// Whether every client bypasses the ACLs of znodes. (`skipACL`.)
+    package var skipsACLs: Bool = false
     public var authentication = AuthenticationSettings()
     public var authorizer: ClusterAuthorizer = ClusterAuthorizer()
     /// Whether a process without a quorum serves reads to clients that ask for such a server. (`readonlymode.enabled`.)

@@ -251,6 +251,12 @@ struct ZooConfiguration {
             if let number = try number(name), number >= 0 { flags[flag] = "\(number)" }
         }
         if isTrue("enforceQuota") { flags["zookeeper-enforce-quota"] = "true" }
+        switch properties["skipACL"] {
+        case "yes"?: flags["zookeeper-skip-acl"] = "true"
+        case let other? where other.lowercased() != "no":
+            notices.append("\(path): skipACL=\(other) has no effect: only the value yes turns ACL checks off")
+        default: break
+        }
         if isTrue("reconfigEnabled") { flags["zookeeper-reconfig"] = "true" }
         if isTrue("readonlymode.enabled") { flags["zookeeper-read-only"] = "true" }
         flags["zookeeper-super-digest"] = properties["DigestAuthenticationProvider.superDigest"]

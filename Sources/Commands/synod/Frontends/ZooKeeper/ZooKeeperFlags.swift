@@ -65,6 +65,12 @@ let zooKeeperFlags: [ServerFlag] = [
             write permission on /zookeeper/config, which by default only a superuser has.
             """),
     ServerFlag(
+        name: "zookeeper-skip-acl", section: .zooKeeper, kind: .bool, standard: "false",
+        help: """
+            Do not check the ACLs of znodes for this member's ZooKeeper clients (skipACL). Every client can \
+            then read and change every znode, and can use reconfig unless another API is secured.
+            """),
+    ServerFlag(
         name: "zookeeper-mirror", section: .zooKeeper, kind: .text, standard: "",
         help: """
             Key prefix under which world-readable znodes are mirrored as etcd keys, at the same revisions. \

@@ -64,6 +64,11 @@ struct ZooKeeperFrontend: Frontend {
         }
         server.enforcesQuotas = values.isTrue("zookeeper-enforce-quota")
         server.allowsReconfiguration = values.isTrue("zookeeper-reconfig")
+        server.skipsACLs = values.isTrue("zookeeper-skip-acl")
+        if server.skipsACLs {
+            context.notices.append(
+                "ZooKeeper ACLs are not checked (skipACL): every client can read and change every znode")
+        }
         server.servesReadsAlone = values.isTrue("zookeeper-read-only")
         // By this word clients look for a server that can write again.
         if server.servesReadsAlone { server.answeredWords.append("isro") }

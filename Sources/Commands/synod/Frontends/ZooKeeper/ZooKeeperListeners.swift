@@ -102,7 +102,7 @@ final class ZooKeeperListeners: FrontDoor {
 
     func summaries(of service: any CoordinationService) -> [ListenerSummary] {
         let required = settings.server.authentication.requiredSchemes
-        let acls = settings.server.isSecured ? ["node ACLs"] : []
+        let acls = settings.server.isSecured && !settings.server.skipsACLs ? ["node ACLs"] : []
         let schemes = (required.isEmpty ? [] : [required.joined(separator: " or ")]) + acls
         let certificate =
             settings.encryption?.clientCertificates == .need ? [ListenerSummary.certificate] : []

@@ -41,7 +41,8 @@ enum ZooKey {
                 "enforceQuota", "peerType", "standaloneEnabled", "readonlymode.enabled", "reconfigEnabled",
                 "4lw.commands.whitelist", "DigestAuthenticationProvider.superDigest", "dynamicConfigFile",
                 "server.",
-                "quorumListenOnAllIPs", "admin.enableServer", "admin.serverAddress", "admin.serverPort",
+                "skipACL", "quorumListenOnAllIPs", "admin.enableServer", "admin.serverAddress",
+                "admin.serverPort",
                 "metricsProvider.className", "metricsProvider.httpHost", "metricsProvider.httpPort",
             ], .used
         ),
@@ -72,7 +73,6 @@ enum ZooKey {
                 because: "only majority quorums are supported; remove the key")
         ),
         // What somebody may miss.
-        (["skipACL"], .noted(unless: ["no"], because: "ACLs are always enforced")),
         (["audit.enable"], .noted(unless: ["false"], because: "use --audit-log=FILE or SYNOD_AUDIT_LOG")),
         (
             ["maxCnxns"],
