@@ -2,10 +2,14 @@
 
 import base64
 import hashlib
+import pathlib
+import subprocess
 
 import pytest
 from harness import zookeeper
-from harness.secured import CONSUL_TOKEN
+from harness.report import Skip
+from harness.secured import CONSUL_TOKEN, SUPERUSER, request
+from harness.servers import program, until
 from harness.session import ANYONE, Session
 
 NO_AUTH = -102
@@ -58,3 +62,97 @@ def test_skip_acl_opens_znodes_but_not_a_cluster_with_another_secured_api(other_
         session.ask("setACL", "/zookeeper/config", [(31, ("ip", "127.0.0.1"))], -1)
         # Removing a server that does not exist changes nothing.
         assert reply(session, "reconfig", None, "9", None, -1).error == (NO_AUTH if other_api else 0)
+
+
+def snapshot(member, authorization="digest any:body", query=""):
+    return request(member.admin_port, "GET", "/commands/snapshot" + query, token=authorization)
+
+
+def contents(address):
+    """Data, stat and ACL of the znodes that `saved` has created."""
+    with Session(address) as session:
+        session.ask("auth", 0, "digest", b"ann:word")
+        paths = ["/a", "/a/private", "/a/ephemeral", "/a/container", "/a/timed"]
+        found = {path: (session.ask("getData", path, False), session.ask("getACL", path)["acl"]) for path in paths}
+        return found, session.ask("create", "/a/next-", b"", ANYONE, 2)
+
+
+@pytest.fixture(scope="module")
+def saved():
+    with zookeeper.start("synod-cfg") as cluster, Session(cluster.members[0].address) as session:
+        session.create("/a", b"data")
+        session.create("/a/gone")
+        session.ask("delete", "/a/gone", -1)
+        session.ask("create", "/a/private", None, PRIVATE, 0)
+        session.ask("create", "/a/ephemeral", b"e", ANYONE, 1)
+        session.ask("createContainer", "/a/container", b"", ANYONE, 4)
+        session.ask("createTTL", "/a/timed", b"", ANYONE, 5, 3_600_000)
+        zxid = reply(session, "setACL", "/a", ANYONE, -1).zxid
+        status, body, headers = snapshot(cluster.members[0])
+        assert status == 200 and int(headers["last_zxid"], 16) == zxid and int(headers["snapshot_size"]) == len(body)
+        return body, zxid, contents(cluster.members[0].address)
+
+
+def test_synod_restores_a_snapshot(saved, tmp_path):
+    body, zxid, expected = saved
+    cluster = zookeeper.start("synod-cfg")
+    configuration = tmp_path / "zoo.cfg"
+    configuration.write_text(f"dataDir={cluster.members[0].directory}\nclientPort=2181\n")
+    pathlib.Path(cluster.members[0].directory).mkdir()
+
+    def restore(data):
+        (tmp_path / "snapshot").write_bytes(data)
+        command = [program("synod")[0], "restore", tmp_path / "snapshot", f"--zoo-cfg={configuration}"]
+        return subprocess.run(command, capture_output=True, text=True, timeout=60)
+
+    assert "truncated or damaged" in restore(body[: len(body) // 2]).stderr
+    done = restore(body)
+    assert f"revision {zxid}," in done.stdout, done
+    with cluster:
+        assert contents(cluster.members[0].address) == expected
+
+
+def test_apache_zookeeper_loads_a_snapshot(saved):
+    body, zxid, expected = saved
+    try:
+        cluster = zookeeper.start("apache", settings={"admin.enableServer": "false"})
+    except Skip as reason:
+        pytest.skip(str(reason))
+    folder = pathlib.Path(cluster.members[0].directory, "version-2")
+    folder.mkdir(parents=True)
+    (folder / f"snapshot.{zxid:x}").write_bytes(body)
+    with cluster:
+        assert contents(cluster.members[0].address) == expected
+
+
+def test_a_snapshot_needs_all_permissions_on_the_root_while_no_api_is_secured():
+    with zookeeper.start("synod-cfg") as cluster, Session(cluster.members[0].address) as session:
+        member = cluster.members[0]
+        session.ask("setACL", "/", PRIVATE, -1)
+        assert [snapshot(member, who)[0] for who in ("", "digest ann:wrong", "digest ann:word")] == [401, 403, 200]
+        assert snapshot(member, "digest ann:word", "?streaming=false")[0] == 400
+        status, body, _ = request(member.admin_port, "POST", "/commands/restore", "x")
+        assert status == 501 and b"synod restore" in body
+
+
+def test_a_snapshot_needs_an_administrator_once_an_api_is_secured():
+    digest = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).digest()).decode()
+    consul = [
+        "--listen-consul=127.0.0.1:0",
+        "--listen-consul-dns=",
+        "--consul-acl=deny",
+        f"--consul-acl-token={CONSUL_TOKEN}",
+    ]
+    for flags, administrator in (
+        ([f"--zookeeper-super-digest={digest}"], f"digest {SUPERUSER}"),
+        (consul, f"Bearer {CONSUL_TOKEN}"),
+    ):
+        with zookeeper.start("synod", admin=True, flags=flags) as cluster:
+            member = cluster.members[0]
+            assert [snapshot(member, who)[0] for who in ("", "digest super:wrong")] == [401, 403]
+            until(10, lambda: snapshot(member, administrator)[0] == 200, "the administrator is refused")  # noqa: B023
+
+
+def test_snapshots_can_be_disabled():
+    with zookeeper.start("synod-cfg", settings={"admin.snapshot.enabled": "false"}) as cluster:
+        assert snapshot(cluster.members[0])[0] == 503

@@ -50,7 +50,12 @@ SERVER = [
         "ZooKeeper's client protocol over TLS",
         "mTLS: `--zookeeper-key-store` and `--zookeeper-trust-store`. ACLs and SASL",
     ),
-    Listener("zookeeper-admin-address", "ZooKeeper AdminServer", "HTTP", UNSECURED),
+    Listener(
+        "zookeeper-admin-address",
+        "ZooKeeper AdminServer",
+        "HTTP",
+        "No TLS, and authentication only for `snapshot`. Keep it on loopback or a trusted network.",
+    ),
     Listener("zookeeper-metrics-address", "ZooKeeper metrics", "HTTP", UNSECURED),
     Listener("listen-consul", "Consul", "HTTP", "ACLs: `--consul-acl`"),
     Listener(

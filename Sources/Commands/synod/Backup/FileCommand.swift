@@ -5,6 +5,7 @@ import Glibc
 import Runtime
 import StudyCommands
 import TextForms
+import ZooKeeperDialect
 
 /// A command about one file, with flags as those of `synod serve` before or behind it.
 struct FileCommand: Sendable {
@@ -124,7 +125,8 @@ extension FileCommand {
             discussion: HelpText.wrapped(
                 """
                 FILE is a backup from synod backup, a snapshot from etcdctl snapshot save (taken from Synod \
-                or etcd), or the dataDir of an Apache ZooKeeper server. Use - to read a Synod backup from \
+                or etcd), a snapshot from ZooKeeper's AdminServer, or the dataDir of an Apache ZooKeeper \
+                server. Use - to read a Synod backup from \
                 standard input. With --to, FILE is the directory or s3://BUCKET/PREFIX of scheduled backups, \
                 and the command replays the change archive there up to a revision or a time.
 
@@ -185,6 +187,7 @@ extension FileCommand {
             let beginning = try source.read()
             if EtcdSnapshot.isOne(beginning) { return try restoreSnapshot(file, values, options) }
             try refuseSnapshotFlags(values, for: file)
+            if ApacheData.isSnapshot(beginning) { return try restoreZooKeeperSnapshot(file, options) }
             var next: [UInt8]? = beginning
             return try Restoration.restore(options) {
                 defer { next = nil }
@@ -195,6 +198,17 @@ extension FileCommand {
         } catch let error as EtcdSnapshotError {
             throw UsageError(message: "\(file) is \(error)")
         }
+    }
+
+    private static func restoreZooKeeperSnapshot(_ file: String, _ options: ServerOptions) throws
+        -> Restoration
+    {
+        guard file != "-" else {
+            throw UsageError(
+                message: "cannot restore a ZooKeeper snapshot from standard input; name a file instead")
+        }
+        var snapshot: ApacheData = try ApacheData(snapshot: file)
+        return try snapshot.restore(options) { writeAll("synod restore: \($0)\n", to: 2) }
     }
 
     private static func restoreSnapshot(

@@ -25,6 +25,7 @@ public final class ZooKeeperServer: Sendable {
     let log: ClientLog
     private let endpoints = EndpointTable<ZooKeeperEndpoint>()
     private let tasks = Mutex<[RepeatedTask]>([])
+    let isTakingSnapshot: Atomic<Bool> = Atomic(false)
     let readOnlyMode: Mutex<ReadOnlyMode>
 
     /// - Parameter background: runs large reads; the process's own pool unless given.

@@ -41,6 +41,20 @@ public struct ApacheData {
         revision = max(1, revision, Self.epochBeginning(in: directory))
     }
 
+    /// Whether a file that begins with these bytes is an uncompressed snapshot.
+    package static func isSnapshot(_ beginning: [UInt8]) -> Bool { beginning.starts(with: "ZKSN".utf8) }
+
+    /// A single snapshot, such as the AdminServer's command `snapshot` returns. Throws `ApacheDataError`.
+    package init(snapshot path: String) throws {
+        guard load(ApacheFile(path: path, zxid: 1)) else {
+            throw ApacheDataError(
+                "\(path) is a truncated or damaged ZooKeeper snapshot, or too large for this machine")
+        }
+        revision = tree.nodes.values.reduce(max(1, tree.recordedZxid)) {
+            max($0, $1.stat.modRevision, $1.stat.childRevision)
+        }
+    }
+
     private func failure(_ sentence: String) -> ApacheDataError {
         ApacheDataError((notices + [sentence]).joined(separator: "; "))
     }

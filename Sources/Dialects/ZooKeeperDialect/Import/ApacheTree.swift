@@ -13,6 +13,9 @@ struct ApacheTree {
     /// Paths that each session has had; a node says whether it still has.
     private var owned: [SessionID: Set<[UInt8]>] = [:]
 
+    /// The zxid with which ZooKeeper 3.9 ends a snapshot; 0 if the file has none.
+    private(set) var recordedZxid: Int64 = 0
+
     /// That of a server at its first start.
     init() { for (path, node) in TreeImport.builtIn { nodes[path] = node } }
 
@@ -39,6 +42,18 @@ struct ApacheTree {
         }
         let checksum = ApacheFile.checksum(UnsafeRawBufferPointer(rebasing: bytes.dropLast(reader.remaining)))
         guard try reader.long() == checksum else { throw RequestFault.malformed }
+        recordedZxid = Self.recordedZxid(in: bytes, trailerBytes: reader.remaining)
+    }
+
+    /// After the first checksum come a slash, an optional digest and an optional zxid, each with a checksum and a slash.
+    private static func recordedZxid(in bytes: UnsafeRawBufferPointer, trailerBytes: Int) -> Int64 {
+        let (slashBytes, digestBytes, zxidBytes): (Int, Int, Int) = (5, 33, 21)
+        guard [zxidBytes, digestBytes + zxidBytes].contains(trailerBytes - slashBytes) else { return 0 }
+        var reader: JuteReader = JuteReader(UnsafeRawBufferPointer(rebasing: bytes.suffix(zxidBytes)))
+        let checksum: Int64 = ApacheFile.checksum(
+            UnsafeRawBufferPointer(rebasing: bytes.dropLast(8 + slashBytes)))
+        guard let zxid: Int64 = try? reader.moment(), (try? reader.long()) == checksum else { return 0 }
+        return zxid
     }
 
     private func node(_ reader: inout JuteReader, _ lists: [Int64: [AccessEntry]]) throws -> TreeImport.Node {

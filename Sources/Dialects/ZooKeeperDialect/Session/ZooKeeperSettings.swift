@@ -38,6 +38,8 @@ public struct ZooKeeperSettings: Sendable {
         didSet { servers = ensemble.compactMap { try? EnsembleServer(line: $0[...]) } }
     }
     private(set) var servers: [EnsembleServer] = []
+    /// Whether the AdminServer offers the command `snapshot`. (`admin.snapshot.enabled`.)
+    package var servesSnapshots: Bool = true
     /// Which of the four-letter words are answered; "*" for all.
     public var answeredWords: [String] = ["srvr"]
     /// Is told sentences about clients, for the log.

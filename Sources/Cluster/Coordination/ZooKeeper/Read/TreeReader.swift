@@ -36,6 +36,11 @@ public struct TreeReader {
         return node
     }
 
+    /// Nil where there is no such node.
+    package func kind(ofNodeAt path: [UInt8]) throws -> NodeKind? {
+        try record(at: path, withData: false)?.record.kind
+    }
+
     /// `isStored`: else it is one of those that every tree has.
     func record(
         at path: [UInt8], withData: Bool

@@ -9,12 +9,18 @@ struct ApacheDirectories: Equatable, Sendable {
 
     /// Makes of them the data directory of a first member. `notice` is told what the operator should know.
     func restore(_ options: ServerOptions, notice: (String) -> Void) throws -> Restoration {
-        var found = try ApacheData(directory: data, logDirectory: log)
+        var found: ApacheData = try ApacheData(directory: data, logDirectory: log)
+        return try found.restore(options, notice: notice)
+    }
+}
+
+extension ApacheData {
+    mutating func restore(_ options: ServerOptions, notice: (String) -> Void) throws -> Restoration {
         let restored = try Restoration.restore(options) { store in
-            let (nodes, digest) = try found.fill(store)
-            return .init(revision: found.revision, entries: UInt64(nodes), digest: digest)
+            let (nodes, digest) = try fill(store)
+            return .init(revision: revision, entries: UInt64(nodes), digest: digest)
         }
-        for sentence in found.notices { notice(sentence) }
+        for sentence in notices { notice(sentence) }
         return restored
     }
 }

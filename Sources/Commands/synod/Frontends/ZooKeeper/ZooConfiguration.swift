@@ -273,6 +273,7 @@ struct ZooConfiguration {
             let host = try bindable(properties["admin.serverAddress"] ?? "127.0.0.1")
             flags["zookeeper-admin-address"] = "\(host):\(port ?? 8080)"
         }
+        if !isTrue("admin.snapshot.enabled", standard: true) { flags["zookeeper-admin-snapshot"] = "false" }
         guard let provider = properties["metricsProvider.className"] else { return }
         switch provider.split(separator: ".").last {
         case "PrometheusMetricsProvider":

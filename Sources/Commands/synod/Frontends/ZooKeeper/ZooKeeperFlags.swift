@@ -87,9 +87,12 @@ let zooKeeperFlags: [ServerFlag] = [
         name: "zookeeper-admin-address", section: .zooKeeper, kind: .text, standard: "",
         help: """
             Addresses to listen on for ZooKeeper's AdminServer, as IP:PORT separated by commas. It serves \
-            /commands and /metrics over HTTP, without TLS or authentication.
+            /commands and /metrics over HTTP, without TLS. Only the command snapshot requires authentication.
             """,
         emptyMeansNone: true),
+    ServerFlag(
+        name: "zookeeper-admin-snapshot", section: .zooKeeper, kind: .bool, standard: "true",
+        help: "Serve the command snapshot on ZooKeeper's AdminServer (admin.snapshot.enabled)."),
     ServerFlag(
         name: "zookeeper-metrics-address", section: .zooKeeper, kind: .text, standard: "",
         help: """

@@ -69,6 +69,7 @@ struct ZooKeeperFrontend: Frontend {
             context.notices.append(
                 "ZooKeeper ACLs are not checked (skipACL): every client can read and change every znode")
         }
+        server.servesSnapshots = values.isTrue("zookeeper-admin-snapshot")
         server.servesReadsAlone = values.isTrue("zookeeper-read-only")
         // By this word clients look for a server that can write again.
         if server.servesReadsAlone { server.answeredWords.append("isro") }

@@ -20,7 +20,8 @@ enum ZooKey {
 
     /// Keys that are true or false. Java takes every other word for false, so that `yes` would switch a protection off.
     static let truthValues: Set<String> = [
-        "admin.enableServer", "admin.forceHttps", "admin.needClientAuth", "admin.portUnification",
+        "admin.enableServer", "admin.snapshot.enabled", "admin.forceHttps", "admin.needClientAuth",
+        "admin.portUnification",
         "allowSaslFailedClients",
         "audit.enable", "client.portUnification", "digest.enabled", "emulate353TTLNodes",
         "enforce.auth.enabled",
@@ -42,6 +43,7 @@ enum ZooKey {
                 "4lw.commands.whitelist", "DigestAuthenticationProvider.superDigest", "dynamicConfigFile",
                 "server.",
                 "skipACL", "quorumListenOnAllIPs", "admin.enableServer", "admin.serverAddress",
+                "admin.snapshot.enabled",
                 "admin.serverPort",
                 "metricsProvider.className", "metricsProvider.httpHost", "metricsProvider.httpPort",
             ], .used
@@ -73,6 +75,10 @@ enum ZooKey {
                 because: "only majority quorums are supported; remove the key")
         ),
         // What somebody may miss.
+        (
+            ["admin.restore.enabled"],
+            .noted(unless: ["false"], because: "restore a snapshot with synod restore")
+        ),
         (["audit.enable"], .noted(unless: ["false"], because: "use --audit-log=FILE or SYNOD_AUDIT_LOG")),
         (
             ["maxCnxns"],

@@ -9,7 +9,11 @@ struct AdminAnswer {
     typealias Fields = [(name: String, value: AdminValue)]
 
     static func unknown(_ name: String) -> AdminValue {
-        .object([("command", .text(name)), ("error", .text("Unknown command: \(name)"))])
+        failure(of: name, "Unknown command: \(name)")
+    }
+
+    static func failure(of command: String, _ reason: String) -> AdminValue {
+        .object([("command", .text(command)), ("error", .text(reason))])
     }
 
     /// `argument` looks up what stands behind the question mark.

@@ -1,3 +1,4 @@
+import Endpoints
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -19,9 +20,13 @@ extension ZooKeeperServer {
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
         let (pipeline, eventLoop) = (channel.pipeline.syncOperations, channel.eventLoop)
         try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
+        let origin: ClientOrigin = ClientOrigin(of: channel, isEncrypted: false)
         try pipeline.addHandler(
             HTTPConnection(.init(patience: Self.patience, servesOne: true, background: reads)) {
-                Pages(on: $0) { head in self.page(for: head, offer, on: eventLoop) }
+                Pages(on: $0) { head in
+                    (offer == .all ? self.backupPage(for: head, from: origin, on: eventLoop) : nil)
+                        ?? self.page(for: head, offer, on: eventLoop)
+                }
             })
     }
 
