@@ -16,6 +16,8 @@ struct ServeSettings: Sendable {
     var peerEncryption: (listening: TLSSettings, dialling: TLSSettings)?
     /// Whether a new member first asks if the others have a cluster already, and joins that.
     var joinsWhatRuns = false
+    /// Asked when the member has been removed: whether the process starts over and waits to be added again.
+    var rejoinsAfterRemoval: (@Sendable () -> Bool)?
     /// Of a server that runs from Consul's configuration. A new one joins a running cluster without being added first.
     var membership: ServerMembership?
     /// Sentences for the log.

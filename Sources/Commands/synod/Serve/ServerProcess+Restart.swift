@@ -6,9 +6,9 @@ extension ServerProcess {
     /// A disk or memory that damages every new store must not make the process restart in a tight loop.
     private static let shortestRun: Duration = .seconds(2)
 
-    /// Replaces the stopped server by a new process with the same ID, arguments and environment. That process
-    /// verifies the store and repairs it. Returns an exit code if a signal or an error prevents the restart.
-    func restartToRepairStore(startedAt start: ContinuousClock.Instant, _ signals: Signals) -> Int32 {
+    /// Replaces the stopped server by a new process with the same ID, arguments and environment. Returns an
+    /// exit code if a signal or an error prevents the restart.
+    func restart(to purpose: String, startedAt start: ContinuousClock.Instant, _ signals: Signals) -> Int32 {
         let pause: Duration = max(.zero, Self.shortestRun - (ContinuousClock.now - start))
         if let signal = signals.wait(milliseconds: Int(pause / .milliseconds(1))) {
             log(.info, "stopping on signal \(signal, as: "signal")")
@@ -18,7 +18,7 @@ extension ServerProcess {
         execv(Self.runningProgram, CommandLine.unsafeArgv)
         log(
             .fatal,
-            "cannot restart: \(String(cString: strerror(errno)), as: "error"). Start the member again to repair its store"
+            "cannot restart: \(String(cString: strerror(errno)), as: "error"). Start the member again to \(purpose)"
         )
         return 1
     }

@@ -65,8 +65,13 @@ struct ServerProcess: Sendable {
         options.processMetrics = { [frontends = options.processMetrics] in
             CertificateMetrics.current() + backups.metrics + authorizer.traffic.metrics + frontends()
         }
+        let rejoins: Atomic<Bool> = Atomic(false)
         options.failed = { [log] message in
-            log(.fatal, LogLine(message))
+            if shouldRejoin(after: message) {
+                rejoins.store(true, ordering: .releasing)
+            } else {
+                log(.fatal, LogLine(message))
+            }
             kill(getpid(), failure)
         }
         options.left = { kill(getpid(), SIGTERM) }
@@ -192,6 +197,10 @@ struct ServerProcess: Sendable {
         let restarts: Bool = signal == failure && server.hasDamagedStore
         if restarts {
             log(.warning, "restarting to repair the store")
+        } else if signal == failure, rejoins.load(ordering: .acquiring) {
+            log(
+                .warning,
+                "this observer was removed from the ensemble; restarting to wait until it is added again")
         } else {
             log(
                 .info,
@@ -222,7 +231,8 @@ struct ServerProcess: Sendable {
         server.stop()
         if let scheduler { try? wait { await scheduler.finishArchive() } }
         try? loops.syncShutdownGracefully()
-        if restarts { return restartToRepairStore(startedAt: start, signals) }
+        if restarts { return restart(to: "repair its store", startedAt: start, signals) }
+        if signal == failure, rejoins.load(ordering: .acquiring) { return rejoin(startedAt: start, signals) }
         return signal == failure ? 1 : 0
     }
 

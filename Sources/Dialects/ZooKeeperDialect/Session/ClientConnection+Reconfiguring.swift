@@ -34,7 +34,8 @@ extension ClientConnection {
         _ wanted: Reconfiguration, _ status: ServiceStatus, _ node: TreeNode?
     ) throws(ZooKeeperError) -> ReconfigurationPlan {
         try ReconfigurationPlan(
-            wanted, from: ClusterConfiguration(status, node, file: endpoint.settings.servers), status
+            wanted, from: ClusterConfiguration(status, node, file: endpoint.settings.servers), status,
+            allowsSingleVoter: endpoint.settings.allowsSingleVoter
         ) {
             UInt64.random(in: 1 ... .max)
         }

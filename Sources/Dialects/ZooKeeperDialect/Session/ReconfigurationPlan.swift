@@ -21,12 +21,12 @@ struct ReconfigurationPlan: Hashable {
     /// `draw`: an id that no member ever had.
     init(
         _ wanted: Reconfiguration, from current: ClusterConfiguration, _ status: ServiceStatus,
-        draw: () -> UInt64
+        allowsSingleVoter: Bool = false, draw: () -> UInt64
     ) throws(ZooKeeperError) {
         if let version = wanted.version, version != current.version { throw .badVersion }
         let servers = try Self.servers(wanted, from: current.servers)
         let voters = servers.filter { !$0.isObserver }
-        guard voters.count >= 2 else { throw .badArguments }
+        guard voters.count >= (allowsSingleVoter ? 1 : 2) else { throw .badArguments }
         let members = MemberNumbers(status.members, known: current.servers)
         let present = voters.filter { voter in
             // Who joins gets its vote only once it is there.

@@ -32,6 +32,8 @@ public struct ZooKeeperSettings: Sendable {
     public var servesReadsAlone = false
     /// Whether clients with the right may change who the members are. (`reconfigEnabled`.)
     public var allowsReconfiguration = false
+    /// Whether a reconfiguration may leave a single voter. (`standaloneEnabled=false`.)
+    package var allowsSingleVoter: Bool = false
     /// The servers in the operator's file, a line `server.N=HOST:PORT:ELECTIONPORT[:ROLE][;[ADDRESS:]CLIENTPORT]` each. Clients
     /// see the ports of elections and of clients in `/zookeeper/config`; members know neither of each other.
     public var ensemble: [String] = [] {

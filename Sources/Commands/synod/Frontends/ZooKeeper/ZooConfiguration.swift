@@ -23,6 +23,9 @@ struct ZooConfiguration {
     /// The lines of its servers.
     private(set) var ensemble: [String] = []
 
+    /// Whether this server's own line makes it an observer.
+    private(set) var isObserver: Bool = false
+
     /// Where Apache's server would keep its data by this file.
     var apacheDirectories: ApacheDirectories {
         ApacheDirectories(data: properties["dataDir"] ?? "", log: properties["dataLogDir"])
@@ -159,6 +162,7 @@ struct ZooConfiguration {
             throw fail("all servers are observers; at least one must be a participant")
         }
         noteRole(own)
+        isObserver = own?.isObserver ?? false
         // As at Apache's, a server that is alone is an ensemble where the file says so, and can grow.
         let mayGrow =
             own?.peerURLs.contains { ["0.0.0.0", "::"].contains($0.host) } == false

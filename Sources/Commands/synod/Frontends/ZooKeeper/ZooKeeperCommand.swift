@@ -42,9 +42,15 @@ enum ZooKeeperCommand {
                 settings.notices = file.notices + settings.notices
                 // Nothing in the file tells a server that joins from one that begins.
                 settings.joinsWhatRuns = true
+                let isReconfigurable: Bool = file.isTrue("reconfigEnabled")
+                if isReconfigurable { settings.rejoinsAfterRemoval = { isObserver(in: path) } }
                 settings.adjust(ZooKeeperFrontend.self) { frontend in
                     frontend.installation.initialConfiguration = JavaProperties.hidingSecrets(in: text)
                     frontend.server.ensemble = file.ensemble
+                    frontend.server.allowsSingleVoter = !file.isTrue("standaloneEnabled", standard: true)
+                    if isReconfigurable {
+                        frontend.dynamicFile = file.properties["dynamicConfigFile"].map(DynamicFile.init)
+                    }
                     frontend.inheritance = inheritance
                     frontend.installation.initLimit = file.initLimit
                     frontend.installation.syncLimit = file.syncLimit
@@ -56,6 +62,15 @@ enum ZooKeeperCommand {
         } catch {
             serve.fail(error)
         }
+    }
+
+    /// Reads the files again, because the dynamic one changes while the server runs.
+    private static func isObserver(in path: String) -> Bool {
+        let file: ZooConfiguration? = try? ZooConfiguration(
+            text: ProcessInput.contents(path), path: path,
+            flags: JVMFlags.properties(in: ProcessInput.environment),
+            .system)
+        return file?.isObserver ?? false
     }
 }
 

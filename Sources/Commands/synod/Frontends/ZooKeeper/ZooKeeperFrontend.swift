@@ -35,6 +35,8 @@ struct ZooKeeperFrontend: Frontend {
     var installation = Installation()
     /// What the member begins with, where Apache's server was alone in its place.
     var inheritance: ApacheDirectories?
+    /// Rewritten when the members change.
+    var dynamicFile: DynamicFile?
     private var info: @Sendable (String) -> Void = { _ in }
 
     var isWanted: Bool { needsAddresses && !addresses.isEmpty || !secureAddresses.isEmpty }

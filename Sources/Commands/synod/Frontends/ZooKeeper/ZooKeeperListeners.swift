@@ -127,6 +127,11 @@ final class ZooKeeperListeners: FrontDoor {
         slot.server.lookAfterTree(on: loop, servesClients: !listeners.isEmpty)
         guard !listeners.isEmpty else { return }
         slot.server.lookAfterQuorum(on: loop)
+        if let file: DynamicFile = settings.dynamicFile {
+            slot.server.followEnsemble(on: loop) { [notice = settings.server.notice] (lines: [UInt8]) in
+                do throws(UsageError) { try file.replace(with: lines) } catch { notice(error.message) }
+            }
+        }
         for listener in listeners { try await listener.accept() }
     }
 
