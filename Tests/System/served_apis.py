@@ -44,7 +44,7 @@ def only_chosen_ports():
     peer, zookeeper = free_port(), free_port()
     with folder() as path, Terminal(
             path, places.synod(), "serve", "--apis=zookeeper", f"--listen-zookeeper=127.0.0.1:{zookeeper}",
-            f"--listen-peer-urls=http://127.0.0.1:{peer}") as server:
+            f"--listen-peer-urls=http://127.0.0.1:{peer}", "--listen-console=") as server:
         server.wait("ready to serve")
         ports = listening_ports(server.process.pid)
         expect(ports == {peer, zookeeper}, f"it listens on {ports}")
@@ -66,7 +66,7 @@ def wrong_choices():
 
 def startup_table():
     for mix, consul, warns in [(Mix(), "none", False), (Mix(consul="deny"), r"ACL \(default deny\)", True)]:
-        with Secured(mix) as server:
+        with Secured(mix, flags=["--listen-console="]) as server:
             until(30, lambda: "ready to serve" in server.log(), "the server is not ready")
             log, ports = server.log(), dict(server.ports, peers=server.members[0].peer_port)
             expect(re.search(r"listener +address +TLS +authentication$", log, re.MULTILINE), "the table has no heading")
