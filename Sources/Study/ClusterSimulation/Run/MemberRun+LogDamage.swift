@@ -170,7 +170,9 @@ extension MemberRun {
         let voting: [ProcessID] = configuration.voters.filter {
             // A member may not know yet that a chosen configuration has given it its vote back.
             let isRestored: Bool = configuration.epoch > 1 && configuration.disk(of: $0) == disks.disk(of: $0)
-            return roster.present.contains($0)
+            // A wiped member that had joined later starts as a newcomer, and does not know that it has lost a vote.
+            let isWiped: Bool = configuration.epoch > 1 && configuration.disk(of: $0) != nil && !isRestored
+            return roster.present.contains($0) && !isWiped
                 && cluster[$0]?.member.map { isRestored || !$0.replica.hasLostItsVote } == true
         }
         let lost: [LostVotes] = voting.compactMap { cluster[$0]?.member?.replica.lostVotes }
