@@ -76,7 +76,9 @@ extension Cell {
         let limit: Instant = clock.now + TimeSpan(timeout)
         if let sequencer: Sequencer = try await handle.tryAcquire(shared: shared) { return sequencer }
         guard clock.now < limit else { throw timedOut }
-        return try await clock.race({ try await handle.acquire(shared: shared) }) {
+        return try await clock.race {
+            try await handle.acquire(shared: shared)
+        } until: {
             try await clock.wait(until: limit)
             throw timedOut
         }
@@ -92,7 +94,9 @@ extension Cell {
             var acquired: Sequencer = try await acquire(handle, shared: shared, timeout: timeout)
             acquired.lifetime = nil
             let sequencer: Sequencer = acquired
-            return try await host.clock.race({ try await body(sequencer) }) {
+            return try await host.clock.race {
+                try await body(sequencer)
+            } until: {
                 for await _ in handle.events {}
                 try Task.checkCancellation()
                 throw await self.host.end

@@ -12,7 +12,8 @@ extension EtcdClient {
         isolation: isolated (any Actor)? = #isolation,
         _ body: nonisolated(nonsending) @escaping () async throws -> Result
     ) async throws -> Result {
-        try await withRequiredResult(of: { (_: Void) in try await body() }, isolation: isolation) { body in
+        let run: nonisolated(nonsending) (()) async throws -> Result = { _ in try await body() }
+        return try await withRequiredResult(of: run, isolation: isolation) { body in
             try await self.register(service, at: address, leaseSeconds: ttl.leaseSeconds) {
                 try await body(())
             }
