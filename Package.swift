@@ -531,7 +531,7 @@ let settings: [SwiftSetting] =
 let unoptimised =
     (part == .server
         ? [
-            "synod", "AdminCLI", "ConsulCLI", "ChubbyCLI", "ScheduledBackups", "StudyCommands", "Lab",
+            "synod", "AdminCLI", "ScheduledBackups", "StudyCommands", "Lab",
             "RunSolver",
         ] : [])
     + (Context.environment["SYNOD_UNOPTIMIZED"] ?? "").split(separator: ",").map(String.init)
@@ -543,6 +543,16 @@ let fuzzRuntime: String? = part == .server ? Context.environment["SYNOD_FUZZ_RUN
 /// The Makefile sets `SYNOD_TESTABLE_RELEASE=1`, so that the release binary and the Swift tests share one build.
 let isReleaseTestable: Bool = Context.environment["SYNOD_TESTABLE_RELEASE"] != nil
 
+/// The Makefile's release optimizes these targets for size, which keeps the binary below 50 MB. None limits the server's
+/// throughput. Other builds get no such flag, because it would keep a package from depending on a tag.
+let optimizedForSize: [String] =
+    isReleaseTestable
+    ? [
+        "AdminAPI", "ConsulAgent", "ConsulCLI", "ChubbyCLI", "CommandSupport", "ChubbyProxy", "EtcdProtobuf",
+        "GroupProtobuf",
+        "SpaceTime", "GroupSimulation", "SnapshotSimulation", "Exploration", "Impossibility",
+    ] : []
+
 /// By default, a second process would check the declarations of an unoptimized module again.
 let withoutOptimization: [String] = ["-Onone", "-no-emit-module-separately-wmo"]
 
@@ -551,7 +561,11 @@ func swiftSettings(of floor: Floor) -> [SwiftSetting] {
         return settings + [.unsafeFlags(["-sanitize=fuzzer"])]
     }
     var flags: [String] = []
-    if unoptimised.contains(floor.name) { flags += withoutOptimization + ["-assert-config", "Release"] }
+    if unoptimised.contains(floor.name) {
+        flags += withoutOptimization + ["-assert-config", "Release"]
+    } else if optimizedForSize.contains(floor.name) {
+        flags.append("-Osize")
+    }
     // With a section for each function, the linker leaves out those that only the tests call.
     if isReleaseTestable { flags += ["-enable-testing", "-Xfrontend", "-function-sections"] }
     return flags.isEmpty ? settings : settings + [.unsafeFlags(flags, .when(configuration: .release))]
