@@ -49,7 +49,14 @@ class Node(Agent):
         return next((each["Status"] for each in self.api.get(f"health/node/{node}") if each["CheckID"] == "serfHealth"), None)
 
     def voters(self) -> list[str]:
-        return sorted(each["Node"] for each in self.api.get("operator/raft/configuration")["Servers"] if each["Voter"])
+        """Empty while the first use of the API waits for the version of a member that has just been added."""
+        try:
+            servers = self.api.get("operator/raft/configuration")["Servers"]
+        except AssertionError as error:
+            if "not all members understand this request yet" not in str(error):
+                raise
+            return []
+        return sorted(each["Node"] for each in servers if each["Voter"])
 
 
 class Site(contextlib.ExitStack):
