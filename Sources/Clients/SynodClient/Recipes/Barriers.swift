@@ -1,6 +1,6 @@
 import Automata
 
-// `NAME/released` holds the revision of the last contender that may pass. Whoever finds `parties` later contenders raises it.
+// `NAME/released` holds the revision of the last contender that may pass. The contender that completes a group raises it.
 extension EtcdClient {
     /// Waits until `parties` callers are waiting at the barrier, and then runs `body`.
     ///

@@ -7,8 +7,8 @@ import Simulation
 /// Damages a copy of a running member's files, and recovers from that copy as a start would. The start may be refused.
 /// If it is not, it must pass the checks of a real start.
 ///
-/// Damage to a member costs it a vote or a store, so a run has room for little. Trials reach the damage that is
-/// dangerous only at one moment or in one place.
+/// Real damage costs a member its vote or its store, so one run can inject only a few such faults. Damaging copies
+/// covers the faults that matter only at one moment or at one offset.
 struct TrialStart {
     let process: ProcessID
     /// The member's own files, which a trial never changes.
