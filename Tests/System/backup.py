@@ -226,8 +226,14 @@ def killed_directory(folder: str, _: object) -> str:
     with source:
         fill(source)
         member = source.leader()
-        revision = [member.gateway.put(f"late/{number}", "x") for number in range(300)][-1]
-        member.kill()
+        # The two followers alone are a quorum. With one frozen, every acknowledged write is in the leader's WAL.
+        frozen = next(other for other in source.members if other is not member)
+        frozen.signal(signal.SIGSTOP)
+        try:
+            revision = [member.gateway.put(f"late/{number}", "x") for number in range(300)][-1]
+            member.kill()
+        finally:
+            frozen.signal(signal.SIGCONT)
         refused = run("backup", path, f"--data-dir={member.directory}")
         expect(refused.returncode == 1 and "--wal-dir" in refused.stderr, f"without its log: {refused.stderr}")
         expect(not os.path.exists(path), "there is a backup without the log")

@@ -77,7 +77,10 @@ final class TestThread: @unchecked Sendable {
         }
         threads.append(
             TestThread { while !watch.isDone.load(ordering: .relaxed) { try store.synchronize() } })
-        for number in 1..<UInt8(120) { try round(number) }
+        for number in 1..<UInt8(120) {
+            try round(number)
+            if number % 20 == 0 { watch.waitForRead() }
+        }
         watch.isDone.store(true, ordering: .relaxed)
         for thread in threads { try thread.join() }
         #expect(watch.inconsistencies.load(ordering: .relaxed) == 0)
@@ -110,7 +113,10 @@ final class TestThread: @unchecked Sendable {
                 }
             }
         }
-        for number in 1..<UInt32(100_000) { try round(number) }
+        for number in 1..<UInt32(100_000) {
+            try round(number)
+            if number % 20_000 == 0 { watch.waitForRead() }
+        }
         watch.isDone.store(true, ordering: .relaxed)
         for reader in readers { try reader.join() }
         #expect(watch.inconsistencies.load(ordering: .relaxed) == 0)
@@ -153,7 +159,10 @@ final class TestThread: @unchecked Sendable {
         }
         threads.append(
             TestThread { while !watch.isDone.load(ordering: .relaxed) { try store.synchronize() } })
-        for number in 1..<UInt8(30) { try round(number) }
+        for number in 1..<UInt8(30) {
+            try round(number)
+            if number % 10 == 0 { watch.waitForRead() }
+        }
         watch.isDone.store(true, ordering: .relaxed)
         for thread in threads { try thread.join() }
         #expect(watch.inconsistencies.load(ordering: .relaxed) == 0)
@@ -185,5 +194,11 @@ final class TestThread: @unchecked Sendable {
         let isDone = Atomic<Bool>(false)
         let inconsistencies = Atomic<Int>(0)
         let reads = Atomic<Int>(0)
+
+        /// On a busy machine the writer can finish before any reader has run. Gives up if all readers have failed.
+        func waitForRead() {
+            let (before, deadline) = (reads.load(ordering: .relaxed), ContinuousClock.now + .seconds(60))
+            while reads.load(ordering: .relaxed) == before, ContinuousClock.now < deadline { sched_yield() }
+        }
     }
 }

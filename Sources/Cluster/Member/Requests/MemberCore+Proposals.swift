@@ -119,7 +119,9 @@ extension MemberCore {
                 origin: origin, payload: payload, begun: now, deadline: now + settings.limits.requestTimeout,
                 isHeld: isHeld))
         guard !isHeld else { return }
-        newProposals.append(Proposal(id: ProposalID(process: me, number: number), payload: payload))
+        var proposal: Proposal = Proposal(id: ProposalID(process: me, number: number), payload: payload)
+        if case .own(.expireLeases) = origin { proposal.isBoundToLeader = true }
+        newProposals.append(proposal)
     }
 
     /// A proposal that is lost on the way to the leader is not sent again, so that it waits here until there is a way.

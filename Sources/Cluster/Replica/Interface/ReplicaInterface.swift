@@ -95,6 +95,13 @@ public struct ReadID: Hashable, Sendable {
 public struct Proposal: Hashable, Sendable {
     public var id: ProposalID
     public var payload: Payload
+    /// The payload is a decision of the current leader, such as the expiry of a lease. It takes effect before a later
+    /// leader has chosen anything of its own, or never. A process that does not lead refuses it.
+    ///
+    /// Phase 1 recovers any entry that some acceptor holds, even after other leaders have served without it. The leader
+    /// therefore proposes such a payload only in the first slot that is not chosen. The next leader either recovers it
+    /// there or puts its own no-op in that slot. Later proposals wait, to keep their order.
+    public var isBoundToLeader: Bool = false
 
     @inlinable public init(id: ProposalID, payload: Payload) {
         self.id = id

@@ -19,6 +19,16 @@ struct HeldProposals: Hashable, Sendable {
         self.bytes += bytes
     }
 
+    /// Takes the proposals up to the first that must wait until all slots before its own are chosen.
+    mutating func takeProposable(isLogChosen: Bool) -> [Entry] {
+        let end: Int =
+            held.dropFirst(isLogChosen ? 1 : 0).firstIndex(where: \.proposal.isBoundToLeader) ?? count
+        let entries: [Entry] = held[..<end].map { Entry.payload($0.proposal.id, $0.proposal.payload) }
+        held.removeFirst(end)
+        bytes -= entries.reduce(0) { $0 + $1.sizeHint }
+        return entries
+    }
+
     mutating func takeAll() -> [Held] {
         defer { self = HeldProposals() }
         return held

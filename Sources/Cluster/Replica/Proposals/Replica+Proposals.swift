@@ -8,6 +8,13 @@ extension Replica {
         if isLeader {
             propose(proposals, from: Origin(process: me, incarnation: incarnation), &outputs)
         } else if let leader, servesClients {
+            var proposals: [Proposal] = proposals
+            if proposals.contains(where: \.isBoundToLeader) {
+                for proposal in proposals where proposal.isBoundToLeader {
+                    outputs.append(.refuseProposal(proposal.id, .notLeader))
+                }
+                proposals.removeAll(where: \.isBoundToLeader)
+            }
             let free = max(0, settings.entriesInFlightLimit - outstanding.count)
             for proposal in proposals.dropFirst(free) {
                 outputs.append(.refuseProposal(proposal.id, .busy))
@@ -78,7 +85,7 @@ extension Replica {
         if chosenUpTo > appliedUpTo.advanced(by: settings.unappliedEntriesLimit) { free = 0 }
         var entries: [Entry] = []
         entries.reserveCapacity(proposals.count)
-        let isHolding = cannotPropose
+        var isHolding: Bool = cannotPropose || !leadership!.held.isEmpty
         var refused: [ProposalID] = []
         for proposal in proposals {
             // A payload above the limit may travel when nothing else does.
@@ -90,6 +97,7 @@ extension Replica {
             free -= 1
             freeBytes -= entry.sizeHint
             if origin.process == me { outstanding.append(proposal.id.number) }
+            if proposal.isBoundToLeader { isHolding = true }
             if isHolding {
                 leadership!.held.append(proposal, from: origin, bytes: entry.sizeHint)
             } else {
@@ -107,8 +115,9 @@ extension Replica {
 
     mutating func proposeHeld(_ outputs: inout [ReplicaOutput]) {
         guard !leadership!.held.isEmpty, !cannotPropose else { return }
-        let held = leadership!.held.takeAll()
-        propose(held.map { Entry.payload($0.proposal.id, $0.proposal.payload) }, &outputs)
+        let isLogChosen: Bool = entriesInFlight == 0
+        let entries: [Entry] = leadership!.held.takeProposable(isLogChosen: isLogChosen)
+        if !entries.isEmpty { propose(entries, &outputs) }
     }
 
     func refuse(
