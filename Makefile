@@ -1,9 +1,9 @@
 # run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs | reference
-# Also long-tests, client-tests, faults, torture, bit-flips, fuzz, overload, agent-fleet and upgrade, and the targets that these depend on.
+# Also long-tests, client-tests, faults, torture, bit-flips, migrations, fuzz, overload, agent-fleet and upgrade, and the targets that these depend on.
 # `check` and `test` never change tracked files; `format` and `reference` do.
 
 .DEFAULT_GOAL := run
-.PHONY: run package test tests long-tests client-tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips group-faults fuzz overload agent-fleet upgrade format docs reference bootstrap release release-tests
+.PHONY: run package test tests long-tests client-tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips migrations group-faults fuzz overload agent-fleet upgrade format docs reference bootstrap release release-tests
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
@@ -72,7 +72,7 @@ long-tests: tests release
 	$(SHIPPED) python3 -u Tests/System/examples.py
 	$(SHIPPED) python3 -u Tests/System/simulation.py
 	$(SHIPPED) python3 -u Tests/System/documented_commands.py --long
-	SYNOD_LONG_TESTS=1 $(SHIPPED) scripts/pytest Tests/System/test_lab_solver.py
+	SYNOD_LONG_TESTS=1 $(SHIPPED) scripts/pytest Tests/System/test_lab_solver.py Tests/System/test_manual_tasks.py
 	SYNOD_LONG_TESTS=1 .build/debug/synodPackageTests.xctest --testing-library swift-testing --no-parallel
 
 # The Swift client as users get it, with its traits and the example service. Then its recipes under CLIENT_SEEDS seeds of
@@ -169,6 +169,13 @@ FLIP_PAIRS ?= 100
 bit-flips: release
 	@scripts/bootstrap test
 	$(SHIPPED) PYTHONPATH=Tests/System python3 -m torture flips --flips $(FLIPS) --pairs $(FLIP_PAIRS) $(TORTURE)
+
+# MIGRATIONS live migrations under faults, then a Kubernetes control plane with a store of 1 GB and an ensemble with 100,000 znodes.
+MIGRATIONS ?= 100
+migrations: release
+	@scripts/bootstrap test
+	SYNOD_TEST_MIGRATIONS=$(MIGRATIONS) SYNOD_TEST_STORE_MB=1000 SYNOD_TEST_ZNODES=100000 $(SHIPPED) scripts/pytest -q -s \
+		Tests/System/test_migrate_faults.py Tests/System/test_migrate_kubernetes.py Tests/System/test_migrate_zookeeper.py
 
 # Groups on sockets, of three and five members, in every order, and the replicated maps, GROUP_SECONDS each. Takes root.
 GROUP_SECONDS ?= 60

@@ -300,6 +300,13 @@ let floors: [Floor] = [
         uses: ["AdminAPI", "CommandSupport", "Coordination", "Runtime", "TLS", "TextForms"],
         external: [nioHTTP1]),
     Floor(
+        level: 9, name: "Migration", in: .commands,
+        uses: [
+            "AdminAPI", "AdminCLI", "Automata", "CommandSupport", "ConsulCLI", "ConsulDialect",
+            "Coordination",
+            "EtcdDialect", "ProtobufWire", "Runtime", "SynodClient", "TLS", "TextForms", "ZooKeeperDialect",
+        ], external: [nio, nioPosix, nioHTTP1]),
+    Floor(
         level: 8, name: "ScheduledBackups", in: .commands,
         uses: ["Automata", "CCrypto", "CommandSupport", "Coordination", "Endpoints", "TLS", "WriteAheadLog"],
         external: [nioHTTP1]),
@@ -323,7 +330,7 @@ let command = Floor(
         "GRPC", "HTTP", "TLS", "Endpoints", "EtcdDialect", "ZooKeeperDialect", "ConsulDialect", "Hosting",
         "ChubbyProtocol", "ChubbyDialect", "GroupService", "StudyCommands", "CommandSupport", "ConsulCLI",
         "ConsulAgent", "ChubbyCLI", "ChubbyProxy", "AdminAPI", "AdminCLI", "ScheduledBackups",
-        "TextForms", "CLinux", "CJemalloc", "CResolver", "CYaml",
+        "Migration", "TextForms", "CLinux", "CJemalloc", "CResolver", "CYaml",
     ],
     external: [nio, nioPosix, nioHTTP1, arguments])
 
@@ -532,7 +539,6 @@ let unoptimised =
     (part == .server
         ? [
             "synod", "AdminCLI", "ScheduledBackups", "StudyCommands", "Lab",
-            "RunSolver",
         ] : [])
     + (Context.environment["SYNOD_UNOPTIMIZED"] ?? "").split(separator: ",").map(String.init)
 
@@ -548,9 +554,9 @@ let isReleaseTestable: Bool = Context.environment["SYNOD_TESTABLE_RELEASE"] != n
 let optimizedForSize: [String] =
     isReleaseTestable
     ? [
-        "AdminAPI", "ConsulAgent", "ConsulCLI", "ChubbyCLI", "CommandSupport", "ChubbyProxy", "EtcdProtobuf",
-        "GroupProtobuf",
-        "SpaceTime", "GroupSimulation", "SnapshotSimulation", "Exploration", "Impossibility",
+        "AdminAPI", "ConsulAgent", "ConsulCLI", "ChubbyCLI", "CommandSupport", "ChubbyProxy", "Migration",
+        "EtcdProtobuf", "GroupProtobuf",
+        "SpaceTime", "GroupSimulation", "SnapshotSimulation", "Exploration", "Impossibility", "RunSolver",
     ] : []
 
 /// By default, a second process would check the declarations of an unoptimized module again.

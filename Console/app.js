@@ -98,6 +98,7 @@ async function checkHealth() {
   if (session && !session.needsLogin) {
     try {
       const health = await get('health', {}, 4);
+      if (health.readOnly) message = 'The cluster is read-only because of a migration. Its data can be behind that of the active cluster.';
       if (health.alarms.length) message = `The ${[...new Set(health.alarms)].join(' and ')} alarm is raised, so the cluster refuses most writes.`;
       if (!health.hasQuorum) message = `No quorum: ${health.member || 'this member'} has no leader. Its data may be outdated, and writes fail.`;
     } catch (error) {

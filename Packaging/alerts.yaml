@@ -61,6 +61,13 @@ groups:
           description: >-
             The member's newest scheduled backup is more than two intervals old, or it has none. Run synod admin doctor,
             which shows why the latest attempt failed.
+      - alert: SynodMigrationLags
+        expr: synod_migration_lag_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not keep up with the cluster that it follows"
+          description: Run synod migrate status, which shows the reason.
       - alert: SynodArchiveIsBehind
         expr: time() - synod_archive_last_success_timestamp_seconds > 3 * (synod_archive_interval_seconds > 0) + 60
         for: 5m

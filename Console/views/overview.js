@@ -6,13 +6,21 @@ import {API_NAMES, duration, number, plural, size} from '../format.js';
 const SAMPLE_MILLISECONDS = 2000;
 
 /** @param {any} status */
+function migrationFacts({migration, standby}) {
+  const facts = standby ? [`standby ${standby.state}, ${size(standby.backlogBytes)} behind`] : [];
+  if (!migration || migration.phase === 'finished') return facts;
+  const lag = migration.lagSeconds === null ? '' : `, lag ${duration(migration.lagSeconds)}`;
+  return [`migration from ${migration.from}: ${migration.phase}${lag}`, ...facts];
+}
+
+/** @param {any} status */
 function healthLine(status) {
   const voters = `${status.healthyVoters} of ${plural(status.voters, 'voter')} up`;
   const [kind, title] = {healthy: ['passing', 'Healthy'], degraded: ['warning', 'Degraded']}[String(status.health)] || ['critical', 'No quorum'];
   const facts = kind === 'critical' ? [voters, 'writes fail']
     : [`leader ${status.leader}`, voters, `survives ${plural(status.failureTolerance, 'more failure')}`];
   const alarms = status.alarms.map((/** @type {any} */ alarm) => `${alarm.alarm} alarm on ${alarm.member}`);
-  return h('p', {class: 'health ' + kind}, h('strong', {}, title), h('span', {}, text([...alarms, ...facts].join(' · '))),
+  return h('p', {class: 'health ' + kind}, h('strong', {}, title), h('span', {}, text([...alarms, ...facts, ...migrationFacts(status)].join(' · '))),
     h('span', {class: 'muted'}, `revision ${number(status.revision)}`));
 }
 

@@ -54,6 +54,13 @@ def rare_run(seed):
     expect(code == 0, text[-3000:])
 
 
+def migrations(runs):
+    code, text = simulate("migration", "--runs", runs)
+    found = re.search(r"0 failures; (\d+) fences, (\d+) aborted", text)
+    expect(code == 0 and found and int(found[1]) > runs and 0 < int(found[2]) < runs, text[-3000:])
+    return text.strip()
+
+
 def multicasts(runs):
     code, text = simulate("multicast", "--runs", runs)
     expect(code == 0, f"exit code {code}:\n{text}")
@@ -130,6 +137,7 @@ def main():
         ("members wait if one is wiped, another has a torn last write and neither knows of the replacement", rare_run, 67002136),
         ("members wait if one that joined later is wiped and another has a torn last write", rare_run, 68009407),
         ("the expiry of a lease does not take effect after the next leader has renewed the lease", rare_run, 68006625),
+        ("in a migration only one side accepts writes, and none is lost", migrations, 200),
         ("a seed has the same trace twice", replay, 5, 7),
         ("what was found is there for programs", as_json),
         ("Ctrl-C ends a sweep with what it has found so far", interrupted),

@@ -21,6 +21,8 @@ CASES = [
     ("SynodBackupIsOverdue", {"synod_backup_last_success_timestamp_seconds": 0, "synod_backup_interval_seconds": 3600}),
     (None, {"synod_backup_last_success_timestamp_seconds": 4000, "synod_backup_interval_seconds": 3600}),
     (None, {"synod_backup_last_success_timestamp_seconds": 0, "synod_backup_interval_seconds": 0}),
+    ("SynodMigrationLags", {"synod_migration_lag_seconds": 61}),
+    (None, {"synod_migration_lag_seconds": 3}),
     ("SynodArchiveIsBehind", {"synod_archive_last_success_timestamp_seconds": 10000, "synod_archive_interval_seconds": 10}),
     (None, {"synod_archive_last_success_timestamp_seconds": "0+60x180", "synod_archive_interval_seconds": 10}),
     (None, {"synod_archive_last_success_timestamp_seconds": 0, "synod_archive_interval_seconds": 0}),

@@ -1,17 +1,23 @@
 """Runs the commands of every task in the README and the manual, and checks the output that the page shows."""
 
+import os
 import shutil
 from pathlib import Path
 
 import pytest
-from harness import manual_pages, manual_shell, places
+from harness import consul, manual_pages, manual_shell, places
 
 ROOT = Path(places.ROOT)
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 # On these pages a block of commands either runs or says why it cannot.
 TASK_PAGES = [
     page for page in PAGES if page.parent.name in ("operations", "migrating") or page.name == "getting-started.md"]
-TASKS = [task for page in PAGES for task in manual_pages.tasks(page)]
+IS_LONG = "SYNOD_LONG_TESTS" in os.environ
+# These start three servers of another product. With SYNOD_LONG_TESTS, only they run.
+LONG_SECTIONS = [("zookeeper.md", "migrate-without-downtime"), ("consul.md", "migrate-without-downtime")]
+TASKS = [
+    task for page in PAGES for task in manual_pages.tasks(page)
+    if IS_LONG == any((each.page.name, each.anchor) in LONG_SECTIONS for each in manual_pages.with_prerequisites(task))]
 
 
 def name(page):
@@ -25,6 +31,8 @@ def shell():
     # The path of pytest's own folder is too long for a Unix socket.
     folder = Path(places.scratch("manual"))
     with manual_shell.Shell(folder) as started:
+        if IS_LONG:
+            (folder / "bin/consul").symlink_to(consul.program())
         yield started
     shutil.rmtree(folder)
 

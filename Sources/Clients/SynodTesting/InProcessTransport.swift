@@ -92,6 +92,8 @@ private final class InProcessStream: CallStream {
 
     func send(_ message: [UInt8]) { cluster.server.withLock { $0.receive(message, on: end) } }
 
+    func cancel() { close(.cancelled) }
+
     func giveUp(_ reason: String) { close(.lost(reason)) }
 
     func next() async throws(AttemptFailure) -> [[UInt8]] {

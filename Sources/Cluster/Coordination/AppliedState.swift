@@ -76,6 +76,14 @@ enum MetaKey: UInt8 {
     case countedSlot = 6
     /// See `StoreLineage`.
     case lineage = 7
+    /// See `MigrationRecord`.
+    case migration = 8
+    /// Followed by the number of a part of a `MigrationBatch`.
+    case stagedPart = 9
+    /// See `StandbySlot`.
+    case standby = 10
+    /// Followed by the entry's number.
+    case standbyEntry = 11
 
     var bytes: [UInt8] { [rawValue] }
 

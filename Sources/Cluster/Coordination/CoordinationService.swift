@@ -119,6 +119,8 @@ public enum ServiceError: Error, Hashable, Sendable {
     case changeInProgress
     case stopped
     case corrupt
+    /// The cluster follows another one, or has handed over to its standby.
+    case readOnly
     case unsupportedForLearner
     /// Some member would not know what to do with it: the cluster is being upgraded.
     case notUnderstoodByAll
@@ -235,8 +237,15 @@ public struct ServiceStatus: Sendable {
     public var isLearner = false
     /// Alarms raised, by member.
     public var alarms: [Alarm] = []
+    /// The cluster follows another one, or has handed over to its standby.
+    public var isReadOnly: Bool = false
+    /// The ID of the cluster that this one follows or has replaced; 0 if there is none.
+    public var sourceClusterID: UInt64 = 0
 
     public init() {}
+
+    /// Some clients refuse a server whose cluster ID changes, so they go on seeing that of a migration's source.
+    public var clusterIDForClients: UInt64 { sourceClusterID == 0 ? clusterID : sourceClusterID }
 }
 
 public struct Alarm: Hashable, Sendable {

@@ -424,6 +424,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             status.membersWithoutVote.append(status.memberID)
         }
         status.alarms = state.member.alarms
+        (status.isReadOnly, status.sourceClusterID) = (state.member.isReadOnly, state.member.sourceClusterID)
         return status
     }
 

@@ -7,7 +7,7 @@ import TLS
 import TextForms
 
 /// Sends requests to the admin API of one member.
-struct AdminClient {
+package struct AdminClient {
     private enum Target {
         case directory(String)
         /// An abstract socket, by the name that `/proc/net/unix` lists.
@@ -21,6 +21,10 @@ struct AdminClient {
     private var headers: [(String, String)] = []
 
     private init(_ target: Target) { self.target = target }
+
+    package init(_ url: ServerURL, encryption: TLSCaller?, authorization: String?) {
+        (target, headers) = (.network(url, encryption), authorization.map { [("Authorization", $0)] } ?? [])
+    }
 
     init(_ flags: [String: String]) throws {
         guard let endpoint: String = flags["endpoint"] else {
@@ -89,7 +93,7 @@ struct AdminClient {
                 + directories.sorted().map { "\n  --data-dir=" + printable($0) }.joined())
     }
 
-    func send(
+    package func send(
         _ method: HTTPMethod, _ route: String, _ parameters: [String: String?] = [:],
         patienceSeconds: Int64 = 30
     )
@@ -108,7 +112,7 @@ struct AdminClient {
         return response
     }
 
-    func stream(
+    package func stream(
         _ method: HTTPMethod, _ route: String, _ parameters: [String: String?] = [:], patienceSeconds: Int64,
         into write: @escaping ([UInt8]) throws -> Void
     ) throws {

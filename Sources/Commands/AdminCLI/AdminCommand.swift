@@ -3,14 +3,29 @@ import CommandSupport
 import Glibc
 import TextForms
 
-/// `synod admin`.
-package enum AdminCommand {
-    package static let abstract: String = "Inspect and maintain a cluster, whichever APIs it serves."
+/// `synod admin` or `synod migrate`.
+package struct AdminCommand: Sendable {
+    package static let admin: AdminCommand = AdminCommand(
+        program: "admin", abstract: "Inspect and maintain a cluster, whichever APIs it serves.",
+        all: AdminSubcommand.all)
+    package static let migrate: AdminCommand = AdminCommand(
+        program: "migrate",
+        abstract: "Follow a running etcd, ZooKeeper, Consul or Synod cluster, and take over from it.",
+        all: AdminSubcommand.migration)
+    package static let standbyFlagNames: [String] = AdminSubcommand.standbyFlags.map(\.name)
 
-    package static var subcommands: [String] { AdminSubcommand.all.map(\.name) }
+    private let program: String
+    package let abstract: String
+    private let all: [AdminSubcommand]
+
+    package var subcommands: [String] { all.map(\.name) }
 
     /// Returns the exit code: 1 if the operation failed, 2 if the command line is wrong.
-    package static func run(_ arguments: [String]) -> Int32 {
+    ///
+    /// - Parameter prepare: may change the flags of the named command, or run it and return its exit code.
+    package func run(
+        _ arguments: [String], prepare: (String, inout [String: String]) throws -> Int32? = { _, _ in nil }
+    ) -> Int32 {
         signal(SIGPIPE, SIG_IGN)
         let asksForHelp: Bool =
             arguments.isEmpty || arguments == ["help"]
@@ -19,9 +34,11 @@ package enum AdminCommand {
             let known: [String] =
                 asksForHelp
                 ? arguments.filter { !["-h", "-help", "--help", "help"].contains($0) } : arguments
-            let (flags, words): ([String: String], [String]) = try parse(known)
+            let parsed: (flags: [String: String], words: [String]) = try parse(known)
+            let words: [String] = parsed.words
+            var flags: [String: String] = parsed.flags
             guard
-                let command: AdminSubcommand = AdminSubcommand.all.first(where: {
+                let command: AdminSubcommand = all.first(where: {
                     words.starts(with: $0.words)
                 })
             else {
@@ -35,22 +52,23 @@ package enum AdminCommand {
             }
             let operands: [String] = Array(words.dropFirst(command.words.count))
             try command.check(flags: flags.keys.sorted(), operands: operands)
+            if let code: Int32 = try prepare(command.name, &flags) { return code }
             return try command.run(
                 AdminInvocation(flags: flags, operands: operands, client: try AdminClient(flags)))
         } catch let error as UsageError {
-            writeAll("synod admin: \(error.message)\n", to: 2)
+            writeAll("synod \(program): \(error.message)\n", to: 2)
             return error.exitCode
         } catch {
-            writeAll("synod admin: \((error as? AdminFailure)?.message ?? "\(error)")\n", to: 2)
+            writeAll("synod \(program): \((error as? AdminFailure)?.message ?? "\(error)")\n", to: 2)
             return 1
         }
     }
 
     /// Flags may stand before, between and after the words. Everything after `--` is a word.
-    private static func parse(_ arguments: [String]) throws(UsageError) -> (
+    private func parse(_ arguments: [String]) throws(UsageError) -> (
         flags: [String: String], words: [String]
     ) {
-        let known: [ServerFlag] = AdminSubcommand.sharedFlags + AdminSubcommand.all.flatMap(\.flags)
+        let known: [ServerFlag] = AdminSubcommand.sharedFlags + all.flatMap(\.flags)
         let end: Int = arguments.firstIndex(of: "--") ?? arguments.count
         var (flags, words): ([String: String], [String]) = ([:], [])
         var rest: [String] = Array(arguments[..<end])
@@ -63,7 +81,7 @@ package enum AdminCommand {
         return (flags, words + arguments[end...].dropFirst())
     }
 
-    private static func unknown(_ words: [String]) -> UsageError {
+    private func unknown(_ words: [String]) -> UsageError {
         let family: [String] = subcommands.filter { $0.hasPrefix("\(words.first ?? "") ") }
         let hint: String =
             family.isEmpty
@@ -71,13 +89,13 @@ package enum AdminCommand {
             : "; expected \(family.joined(separator: ", "))"
         let problem: String =
             words.isEmpty ? "name a command" : "unknown command \"\(words.prefix(2).joined(separator: " "))\""
-        return UsageError(message: "\(problem)\(hint); see synod admin --help", exitCode: 2)
+        return UsageError(message: "\(problem)\(hint); see synod \(program) --help", exitCode: 2)
     }
 
-    private static var overview: String {
-        let commands: [String] = AdminSubcommand.all.map { HelpText.entry($0.name, $0.abstract, column: 19) }
+    private var overview: String {
+        let commands: [String] = all.map { HelpText.entry($0.name, $0.abstract, column: 19) }
         return """
-            usage: synod admin COMMAND [flags]
+            usage: synod \(program) COMMAND [flags]
 
             \(HelpText.wrapped(abstract + " Without --data-dir or --endpoint, the command uses the only member that runs on this machine."))
 
@@ -87,7 +105,7 @@ package enum AdminCommand {
             flags:
             \(AdminSubcommand.help(for: AdminSubcommand.sharedFlags))
 
-            Run synod admin COMMAND --help for the arguments of a command.
+            Run synod \(program) COMMAND --help for the arguments of a command.
             """
     }
 }

@@ -19,6 +19,9 @@ extension AdminInvocation {
             for alarm in status["alarms"].list {
                 print("alarm: \(alarm["alarm"].cell) on \(printable(alarm["member"].cell))")
             }
+            if status["migration"]["phase"].text != "finished" || status["standby"] != .null {
+                for line in Self.migrationLines(status) { print(line) }
+            }
             print("")
             printTable(
                 ["MEMBER", "ROLE", "STATE", "LAG", "RELEASE", "IN USE", "FILE", "QUOTA", "LAST BACKUP"],

@@ -1,8 +1,9 @@
 import CommandSupport
 import TextForms
 
-/// One command of `synod admin`. `all` is the only list of them.
+/// One command of `synod admin` or `synod migrate`. `all` and `migration` are the only lists of them.
 struct AdminSubcommand: Sendable {
+    var program: String = "admin"
     let name: String
     /// As the usage line shows them. Optional ones are in brackets.
     var operands: [String] = []
@@ -28,7 +29,7 @@ struct AdminSubcommand: Sendable {
         .option("json", .bool, "Print JSON instead of text."),
     ]
 
-    private static let yes: ServerFlag = .option("yes", .bool, "Do not ask for confirmation.")
+    static let yes: ServerFlag = .option("yes", .bool, "Do not ask for confirmation.")
     private static let limit: ServerFlag = .option("limit", .unsigned, "Maximum number of rows, up to 10000.")
 
     private static let api: ServerFlag = .option(
@@ -144,7 +145,7 @@ struct AdminSubcommand: Sendable {
         ) { try $0.setLogLevel() },
     ]
 
-    private var usage: String { (["synod admin", name] + operands).joined(separator: " ") }
+    private var usage: String { (["synod", program, name] + operands).joined(separator: " ") }
 
     var help: String {
         "usage: \(usage) [flags]\n\n\(HelpText.wrapped(abstract))\n\nflags:\n\(Self.help(for: flags + Self.sharedFlags))"
@@ -158,7 +159,7 @@ struct AdminSubcommand: Sendable {
         let allowed: [String] = (flags + Self.sharedFlags).map(\.name)
         if let stray: String = given.first(where: { !allowed.contains($0) }) {
             throw UsageError(
-                message: "\(name) does not take --\(stray); see synod admin \(name) --help", exitCode: 2)
+                message: "\(name) does not take --\(stray); see synod \(program) \(name) --help", exitCode: 2)
         }
         guard (operands.count { !$0.hasPrefix("[") }...operands.count).contains(found.count) else {
             throw UsageError(message: "usage: \(usage)", exitCode: 2)

@@ -100,8 +100,12 @@ struct Subcommand: Sendable {
                 name: "serve", abstract: "Start a server. Takes etcd's flags and Synod's own.",
                 run: { ServeCommand(personality: .synod).run($0) }),
             Subcommand(
-                name: "admin", abstract: AdminCommand.abstract, subcommands: AdminCommand.subcommands,
-                run: { AdminCommand.run($0) }),
+                name: "admin", abstract: AdminCommand.admin.abstract,
+                subcommands: AdminCommand.admin.subcommands,
+                run: { AdminCommand.admin.run($0) }),
+            Subcommand(
+                name: "migrate", abstract: AdminCommand.migrate.abstract,
+                subcommands: AdminCommand.migrate.subcommands, run: { MigrateCommand.run($0) }),
             Subcommand(
                 name: "leave", abstract: LeaveCommand.configuration.abstract,
                 run: { LeaveCommand.run(arguments: $0) }),

@@ -42,6 +42,7 @@ extension AdminFailure {
             switch refusal {
             case .noSpace: .conflict("the store is full, or a storage quota has been reached")
             case .corrupt: AdminFailure(ServiceError.corrupt)
+            case .readOnly: .conflict(LedgerRefusal.readOnlyReason)
             case .rulesChanged, .userMissing: .conflict("etcd's users or roles have changed meanwhile")
             case .permissionDenied: .denied("your roles do not allow this write")
             default: .conflict("the write was refused: \(refusal)")

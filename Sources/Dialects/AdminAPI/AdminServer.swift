@@ -30,6 +30,7 @@ package final class AdminServer: Sendable {
     let service: any CoordinationService
     let host: any AdminHost
     let downloads: ReadPool = ReadPool(.singleton, limit: 2)
+    let standbyReads: ReadPool = ReadPool(.singleton, limit: 1)
     private let authorizer: ClusterAuthorizer
     /// One scan of the store and one password hash run at a time, so that they cannot crowd out client requests.
     private let scans: ReadPool = ReadPool(.singleton, limit: 1)
@@ -74,15 +75,21 @@ package final class AdminServer: Sendable {
         var event: AuditEvent = AuditEvent(
             api: "admin", action: route.path + arguments.summary, address: client.origin.address)
         do {
-            event.caller = try await authorize(route.operation, head, client)
+            if route.operation == .replication {
+                arguments.standbySecret = try authorizeStandby(head.headers.first(name: "authorization"))
+                event.caller = "the standby cluster"
+            } else {
+                event.caller = try await authorize(route.operation, head, client)
+            }
+            arguments.isFromLocalSocket = client.origin.localAdministrator != nil
             arguments.client = client.origin.label.naming(
                 (event.caller == AuditEvent.anonymous ? "admin" : "admin:\(event.caller)").utf8)
             let response: AdminJSON? = try await route.handler?(self, arguments)
-            if route.operation != .inspection { authorizer.audit.succeeded(event) }
+            if route.isAudited { authorizer.audit.succeeded(event) }
             return response
         } catch {
             let failure: AdminFailure = AdminFailure(error)
-            if route.operation != .inspection || failure.status == 403 {
+            if route.isAudited || failure.status == 403 {
                 authorizer.audit.failed(event, because: failure.message)
             }
             throw failure

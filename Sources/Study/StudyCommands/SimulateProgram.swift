@@ -14,7 +14,8 @@ struct SimulateProgram {
                 set: { $0.options.isRestless = true }),
         ]
         return OptionTable(
-            own + SimulateSweep.rows, commands: ["members", "snapshots", "programs", "multicast"])
+            own + SimulateSweep.rows,
+            commands: ["members", "snapshots", "programs", "multicast", "migration"])
     }
 
     static var usage: String {
@@ -26,6 +27,7 @@ struct SimulateProgram {
                                  [--interruption N|every]
                simulate multicast [--kind KIND] [--seed N | --runs COUNT --from N]
                                   [--trace]
+               simulate migration [--seed N | --runs COUNT --from N] [--trace]
 
         Run clusters of Synod's production code in simulated time. Without a command,
         the runs stress the consensus protocol with crashes, network partitions, lost
@@ -37,6 +39,7 @@ struct SimulateProgram {
           snapshots  Simulate the Chandy-Lamport and Lai-Yang snapshot algorithms.
           programs   Simulate snapshots and rollbacks while processes join and leave.
           multicast  Simulate the multicast and group membership protocols.
+          migration  Simulate the cutover of a live migration.
 
         options:
         \(table.help)
@@ -54,6 +57,9 @@ struct SimulateProgram {
         if arguments.first == "members" {
             return SimulateMembers.run(
                 Array(arguments.dropFirst()), say: say, complain: Console.complain)
+        }
+        if arguments.first == "migration" {
+            return SimulateMigration.run(Array(arguments.dropFirst()), say: say, complain: Console.complain)
         }
         if arguments.first == "multicast" {
             return MulticastProgram(say: say, complain: Console.complain).run(Array(arguments.dropFirst()))

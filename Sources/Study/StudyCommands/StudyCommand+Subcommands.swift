@@ -3,7 +3,7 @@ extension StudyCommand {
     public var subcommands: [String] {
         switch name {
         case "lab": LabCommand.names
-        case "simulate": ["members", "multicast"] + SimulateSnapshots.allCases.map(\.rawValue)
+        case "simulate": ["members", "multicast", "migration"] + SimulateSnapshots.allCases.map(\.rawValue)
         default: []
         }
     }

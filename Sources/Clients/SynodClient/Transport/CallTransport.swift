@@ -13,6 +13,7 @@ package protocol CallTransport: AnyObject, Sendable {
 /// A call with messages in both directions. One task at a time reads it, and any may send. Releasing it cancels it.
 package protocol CallStream: AnyObject, Sendable {
     func send(_ message: [UInt8])
+    func cancel()
     /// Ends the stream because its server does not respond, and sends the next calls to another.
     func giveUp(_ reason: String)
     /// All messages that have arrived, at least one. A stream that has ended throws, whatever its status.
@@ -31,7 +32,7 @@ extension ClientSettings {
     /// That of a call which begins now.
     var deadline: NIODeadline { Deadline.current ?? .now() + TimeAmount(bounding: timeout) }
 
-    func makeTransport(defaultPort: Int) throws(ClientError) -> any CallTransport {
+    package func makeTransport(defaultPort: Int) throws(ClientError) -> any CallTransport {
         guard maxConcurrentCalls > 0 else {
             throw ClientError(.invalid, "`maxConcurrentCalls` must be at least 1, not \(maxConcurrentCalls)")
         }

@@ -6,7 +6,7 @@ package struct CallStatus: Hashable, Sendable {
         case internalError, unavailable, dataLoss, unauthenticated
     }
 
-    var code: Code
+    package var code: Code
     var message: String
 
     package init(code: Code, message: String) { (self.code, self.message) = (code, message) }
@@ -25,7 +25,7 @@ package enum AttemptFailure: Error, Hashable {
     case cancelled
     case closed
 
-    var reason: String {
+    package var reason: String {
         switch self {
         case .notSent(let reason), .lost(let reason), .unreachable(let reason): reason
         case .status(let status): status.message.isEmpty ? "gRPC status \(status.code)" : status.message
@@ -46,4 +46,10 @@ package struct CallHead: Sendable {
     var isUrgent: Bool = false
     /// Whether the call counts toward ``ClientSettings/maxConcurrentCalls``.
     var isLimited: Bool = false
+}
+
+extension CallHead {
+    package init(once path: String, metadata: [(name: String, value: String)]) {
+        self.init(path: path, metadata: metadata, isRepeatable: false)
+    }
 }

@@ -12,6 +12,7 @@ public enum NewBeginning {
     public static func begin(in transaction: any OrderedTransaction) throws {
         try RestoredNumbers(reader: transaction).checkAll()
         try forgetMembers(except: nil, in: transaction)
+        try MigrationState.forget(in: transaction)
         try transaction.remove(MetaKey.configuration.bytes, in: .meta)
         try AppliedState.setSlot(slot, in: transaction)
     }

@@ -80,7 +80,10 @@ package enum CellOutcome: SpaceOutcome, Hashable {
                     .overLimit,
                     "the cluster's store is full, or the write exceeds a storage quota (--api-quota-bytes, --prefix-quota-bytes)"
                 )
-                : CellRefusal(.unavailable, "the cluster refuses commands: \(refusal)"))
+                : CellRefusal(
+                    .unavailable,
+                    refusal == .readOnly
+                        ? LedgerRefusal.readOnlyReason : "the cluster refuses commands: \(refusal)"))
     }
 
     package var operation: String? { nil }

@@ -26,7 +26,7 @@ public struct KeyValueSpace: Space {
         }
     ]
 
-    private var writer: VersionWriter
+    var writer: VersionWriter
 
     public static func compactRevision(in reader: any OrderedReader) throws -> Int64 {
         try LedgerState.compactRevision(in: reader)

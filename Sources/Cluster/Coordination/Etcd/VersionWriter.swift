@@ -90,6 +90,34 @@ struct VersionWriter: Sendable {
         return previous
     }
 
+    /// Writes an event of another server. After a compaction there, the key's earlier versions may be unknown here.
+    mutating func copy(_ event: Change, in turn: inout Turn) throws {
+        try turn.allowance?.spend(5)
+        guard turn.skip(to: event.revision) else { return }
+        let current: Version? = try findNewest(event.key, in: turn.transaction)
+        let position: HistoryPosition = turn.nextPosition
+        let version: Version =
+            event.kind == .delete
+            ? Version(tombstoneAt: position)
+            : Version(
+                position: position, createRevision: event.created, version: event.version, lease: event.lease)
+        IndexKey.append(position, to: &indexKey)
+        try indexKey.withUnsafeBytes { key in
+            try version.withIndexValue { try turn.transaction.put($0, for: key, in: .index) }
+        }
+        turn.journal(event.kind, event.key, of: .keyValue)
+        try turn.record(event, in: &record)
+        if current == nil, event.kind == .put {
+            try KeyCounts.Stretches.onCreated(event.key, in: turn.transaction, &turn.counted[.keyValue])
+        } else if current != nil, event.kind == .delete {
+            try KeyCounts.Stretches.onDeleted(event.key, in: turn.transaction, &turn.counted[.keyValue])
+        }
+        if current?.lease ?? 0 != event.lease {
+            try moveAttachment(
+                of: event.key, from: current?.lease ?? 0, to: event.lease, in: turn.transaction)
+        }
+    }
+
     /// The version of a key that lives; leaves what its versions begin with in `indexKey`.
     private mutating func findNewest(
         _ key: [UInt8], in transaction: any OrderedTransaction

@@ -16,6 +16,7 @@ public struct Ledger: Sendable {
     /// The latest version of the commands of each that has been applied, as far as the store tells; 0 for none.
     private var applied: [UInt8]
     private var isSettled = false
+    package internal(set) var migration: MigrationState
 
     /// Reads revision, compaction and alarms from the store.
     public init(_ families: [any Space.Type] = Ledger.families, from reader: any OrderedReader) throws {
@@ -24,6 +25,7 @@ public struct Ledger: Sendable {
             "in history the ids 0 and 1 stand for changes of the unmarked family")
         revision = try LedgerReader(reader).revision()
         state = try LedgerState(from: reader)
+        migration = try MigrationState(from: reader)
         self.families = families
         spaces = try families.map { try $0.init(from: reader) }
         ids = families.map { $0.id }
@@ -54,6 +56,60 @@ public struct Ledger: Sendable {
     }
 
     public mutating func apply(
+        _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, in turn: inout Turn
+    ) throws -> any SpaceOutcome {
+        if space == .ledger, version == MigrationCommand.version {
+            return try apply(try MigrationCommand(payload: payload), in: &turn)
+        }
+        if migration.isInUse, try concernsData(payload, version: version, of: space) {
+            if migration.isReadOnly { return refuse(payload, version: version, of: space, .readOnly) }
+            // The standby has no alarms of ours, so it must not get what they refuse.
+            let isRefused: Bool = alarms.contains {
+                $0.kind == .corrupt || $0.kind == .noSpace && takesRoom(payload, version: version, of: space)
+            }
+            if !isRefused, migration.standby?.isLost == false {
+                try migration.standby?.append(
+                    Command(space: space, version: version, payload: [UInt8](payload)), in: turn)
+            }
+        }
+        return try execute(payload, version: version, of: space, in: &turn)
+    }
+
+    /// False for the commands about this cluster's own members and alarms.
+    private func concernsData(_ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID) throws
+        -> Bool
+    {
+        try ActingCommand.open(payload, version: version, of: space) { payload, version, space, _ in
+            guard LedgerCommand.isEncoded(in: payload, version: version, of: space) else {
+                return space != .ledger || version != ComparisonCommand.currentVersion
+            }
+            return try !LedgerCommand(decoding: payload, version: version).isExempt
+        }
+    }
+
+    /// Applies a change of a migration's source, although the cluster is read-only.
+    mutating func apply(_ item: MigrationItem, in turn: inout Turn) throws {
+        try item.payload.withUnsafeBytes { (payload: UnsafeRawBufferPointer) in
+            guard item.version == 0 else {
+                _ = try execute(payload, version: UInt8(clamping: item.version), of: item.spaceID, in: &turn)
+                return
+            }
+            turn.begin(after: revision, state)
+            defer { (revision, state) = (turn.revision, turn.state) }
+            guard item.spaceID != .ledger else {
+                var decoder: CommandDecoder = CommandDecoder(payload)
+                return try turn.advance(to: try decoder.signedNumber())
+            }
+            let index: Int = try index(of: item.spaceID, 0)
+            try spaces[index].applyCopy(payload, in: &turn)
+            // As after a restart, where the stored rows tell.
+            if try FamilyTable.holdsAny(of: item.spaceID, in: turn.transaction) {
+                applied[index] = max(applied[index], 1)
+            }
+        }
+    }
+
+    private mutating func execute(
         _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, in turn: inout Turn
     ) throws -> any SpaceOutcome {
         turn.begin(after: revision, state)
@@ -102,7 +158,8 @@ public struct Ledger: Sendable {
 
     /// Whether such a command has been applied: then every member understands it, as it would have stopped there.
     public func hasApplied(version: UInt8, of space: SpaceID) -> Bool {
-        ids.firstIndex(of: space).map { version <= applied[$0] } ?? false
+        if space == .ledger { return migration.isInUse && version <= MigrationCommand.version }
+        return ids.firstIndex(of: space).map { version <= applied[$0] } ?? false
     }
 
     /// Whether the command may make the store grow; one that is unknown may.
@@ -116,7 +173,10 @@ public struct Ledger: Sendable {
         if LedgerCommand.isEncoded(in: payload, version: version, of: space) {
             return (try? LedgerCommand(decoding: payload, version: version))?.takesRoom ?? true
         }
-        if space == .ledger { return false }
+        if space == .ledger {
+            return version == MigrationCommand.version
+                && (try? MigrationCommand(payload: payload))?.takesRoom == true
+        }
         guard let index = try? index(of: space, version) else { return true }
         return type(of: spaces[index]).takesRoom(payload, version: version)
     }
@@ -133,6 +193,9 @@ public struct Ledger: Sendable {
     private func refused(
         _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, _ refusal: LedgerRefusal
     ) -> any SpaceOutcome {
+        if space == .ledger, version == MigrationCommand.version {
+            return MigrationOutcome(refused: refusal, revision: revision)
+        }
         guard !LedgerCommand.isEncoded(in: payload, version: version, of: space),
             let index = try? index(of: space, version)
         else { return LedgerOutcome.refused(refusal, revision: revision) }
@@ -246,6 +309,10 @@ public struct Ledger: Sendable {
 
 extension Space {
     public mutating func settle(in turn: inout Turn) throws {}
+
+    public mutating func applyCopy(_ payload: UnsafeRawBufferPointer, in turn: inout Turn) throws {
+        throw UnknownCommand(space: Self.id, version: 0)
+    }
 
     public mutating func execute(
         _ payload: UnsafeRawBufferPointer, version: UInt8, in turn: inout Turn

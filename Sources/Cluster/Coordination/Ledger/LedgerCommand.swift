@@ -68,7 +68,12 @@ public enum LedgerRefusal: Error, Hashable, Sendable {
     case leaseNotFound, leaseExists, leaseTooLong
     /// An alarm is raised that forbids it.
     case noSpace, corrupt
+    /// The cluster follows another one, or has handed over to its standby.
+    case readOnly
     /// Users are bound, and nobody knows whose command it is; the rules have changed since its user was recognised; the
     /// rules forbid it.
     case userMissing, rulesChanged, permissionDenied
+
+    package static let readOnlyReason: String =
+        "the cluster is read-only because of a migration; see synod migrate status"
 }

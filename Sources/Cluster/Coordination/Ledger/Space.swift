@@ -77,6 +77,9 @@ public protocol Space: Sendable {
         _ payload: UnsafeRawBufferPointer, version: UInt8, in turn: inout Turn
     ) throws -> any SpaceOutcome
 
+    /// Takes over state from the product that a migration follows, with that product's numbers.
+    mutating func applyCopy(_ payload: UnsafeRawBufferPointer, in turn: inout Turn) throws
+
     /// A lease is at its end; what is attached to it goes, in one revision.
     mutating func ended(_ lease: LeaseID, in turn: inout Turn) throws
 

@@ -71,6 +71,19 @@ public struct Turn {
         sub = 0
     }
 
+    /// Makes `revision` that of the next change, which must follow. False if the store is past it.
+    mutating func skip(to revision: Int64) -> Bool {
+        guard revision >= nextRevision else { return false }
+        if revision > nextRevision { (revisionBefore, sub) = (revision - 1, 0) }
+        return true
+    }
+
+    /// Raises the store's revision. History defines that revision, so it gets a change that no client can see.
+    mutating func advance(to revision: Int64) throws {
+        guard revision > self.revision, skip(to: revision) else { return }
+        try record(Change(.delete, [0], of: ActingCommand.space))
+    }
+
     /// There is something to remove physically: `Space.removeCompacted` is called between batches.
     mutating func requestCompaction() { consequences.hasCompacted = true }
 
@@ -123,6 +136,8 @@ public struct Consequences: Sendable {
     public var hasChangedMembers = false
     /// There may be something to remove physically.
     public var hasCompacted = false
+    /// A migration has copied a snapshot, whose changes do not tell which keys are new.
+    public var hasLoadedSnapshot: Bool = false
     /// What members want to know of each other's stores, and say of them.
     public var comparisons: [ComparisonCommand] = []
 

@@ -34,26 +34,7 @@ package struct TreeImport {
     }
 
     package mutating func add(_ node: Node, at path: [UInt8], to transaction: any OrderedTransaction) throws {
-        var (record, tally, stat) = (NodeRecord(), ChildTally(), node.stat)
-        for zxid in [stat.createRevision, stat.modRevision, stat.childRevision] {
-            try ImportedNumber.check(zxid, "zxid")
-        }
-        for time in [stat.createTime, stat.modTime] { try ImportedNumber.check(time, "timestamp") }
-        for counter in [stat.version, stat.accessVersion, stat.childCount, node.createdChildren] {
-            try ImportedNumber.check(counter, "node version")
-        }
-        if case .timed(let ttl) = node.kind { try ImportedNumber.check(ttl, "node TTL") }
-        if node.kind != .ephemeral { stat.owner = nil }
-        (record.kind, record.owner, record.access) = (node.kind, stat.owner, node.access)
-        (record.createRevision, record.modRevision) = (stat.createRevision, stat.modRevision)
-        (record.createTime, record.modTime) = (stat.createTime, stat.modTime)
-        (record.version, record.accessVersion) = (stat.version, stat.accessVersion)
-        // The members of the other cluster are not those of this one.
-        record.data = path == BuiltInNodes.configuration ? [] : node.data
-        (tally.created, tally.count, tally.revision) = (
-            node.createdChildren, stat.childCount, stat.childRevision
-        )
-        record.hasTally = tally.created > 0 || tally.count > 0
+        let (record, tally): (NodeRecord, ChildTally) = try node.rows(at: path)
         try TreeTable.nodes.put(record.encoded, for: TreePath.key(of: path), in: transaction)
         if record.hasTally { try TreeTable.tallies.put(tally.encoded, for: path, in: transaction) }
         try TreeSpace.keep(.created, path, record, in: transaction)
@@ -67,6 +48,15 @@ package struct TreeImport {
     package mutating func add(
         _ session: SessionID, milliseconds: Int64, password: [UInt8], to transaction: any OrderedTransaction
     ) throws -> Bool {
+        var turn = Turn(in: transaction)
+        return try Self.adopt(
+            session, SessionRecord(milliseconds: milliseconds, password: password), &state, in: &turn)
+    }
+
+    static func adopt(
+        _ session: SessionID, _ record: SessionRecord, _ state: inout TreeState, in turn: inout Turn
+    ) throws -> Bool {
+        let transaction: any OrderedTransaction = turn.transaction
         if session.short == session {
             state.lastSession = max(state.lastSession, session.rawValue)
         } else {
@@ -75,9 +65,7 @@ package struct TreeImport {
             }
             try TreeTable.adopted.put(session.tableKey, for: session.short.tableKey, in: transaction)
         }
-        let record = SessionRecord(milliseconds: milliseconds, password: password)
         try record.write(of: session, to: transaction)
-        var turn = Turn(in: transaction)
         try turn.grant(
             session.lease(over: record.attachment), for: .milliseconds(UInt64(record.milliseconds)))
         return true
@@ -103,5 +91,32 @@ package struct TreeImport {
             throw StoreError(.damaged, "a lease belongs to no session")
         }
         return SessionID(id.withUnsafeBytes { $0.bigEndian(Int64.self, at: 0) })
+    }
+}
+
+extension TreeImport.Node {
+    /// Throws `CheckpointError` for a number out of range.
+    func rows(at path: [UInt8]) throws -> (NodeRecord, ChildTally) {
+        var (record, tally, stat) = (NodeRecord(), ChildTally(), self.stat)
+        for zxid in [stat.createRevision, stat.modRevision, stat.childRevision] {
+            try ImportedNumber.check(zxid, "zxid")
+        }
+        for time in [stat.createTime, stat.modTime] { try ImportedNumber.check(time, "timestamp") }
+        for counter in [stat.version, stat.accessVersion, stat.childCount, createdChildren] {
+            try ImportedNumber.check(counter, "node version")
+        }
+        if case .timed(let ttl) = kind { try ImportedNumber.check(ttl, "node TTL") }
+        if kind != .ephemeral { stat.owner = nil }
+        (record.kind, record.owner, record.access) = (kind, stat.owner, access)
+        (record.createRevision, record.modRevision) = (stat.createRevision, stat.modRevision)
+        (record.createTime, record.modTime) = (stat.createTime, stat.modTime)
+        (record.version, record.accessVersion) = (stat.version, stat.accessVersion)
+        // The members of the other cluster are not those of this one.
+        record.data = path == BuiltInNodes.configuration ? [] : data
+        (tally.created, tally.count, tally.revision) = (
+            createdChildren, stat.childCount, stat.childRevision
+        )
+        record.hasTally = tally.created > 0 || tally.count > 0
+        return (record, tally)
     }
 }

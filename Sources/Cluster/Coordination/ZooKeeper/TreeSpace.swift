@@ -23,7 +23,7 @@ public struct TreeSpace: Space {
         for table in TreeTable.compared { try hash.combine(table, in: reader) }
     }
 
-    private var state: TreeState
+    var state: TreeState
 
     public init(from reader: any OrderedReader) throws { state = try TreeState(from: reader) }
 

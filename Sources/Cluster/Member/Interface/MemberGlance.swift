@@ -17,6 +17,8 @@ public struct MemberGlance: Sendable {
     public fileprivate(set) var compactRevision: Int64 = -1
     /// Raised, by member.
     public fileprivate(set) var alarms: [Alarm] = []
+    public fileprivate(set) var isReadOnly: Bool = false
+    public fileprivate(set) var sourceClusterID: UInt64 = 0
     public fileprivate(set) var pendingProposals = 0
     public fileprivate(set) var leases = 0
     /// Whether there is something to write to the store, and it may be written.
@@ -37,6 +39,8 @@ extension MemberCore {
         glance.revision = applier.ledger.revision
         glance.compactRevision = applier.ledger.compactRevision
         if glance.alarms != applier.ledger.alarms { glance.alarms = applier.ledger.alarms }
+        glance.isReadOnly = applier.ledger.migration.isReadOnly
+        glance.sourceClusterID = applier.ledger.migration.sourceClusterID
         glance.pendingProposals = proposals.count
         glance.leases = leases.count
         let mayWrite =

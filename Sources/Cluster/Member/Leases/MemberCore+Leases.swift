@@ -63,7 +63,7 @@ extension MemberCore {
     }
 
     mutating func expireLeases(_ outputs: inout [MemberOutput]) {
-        guard !room.isLogFull else { return }
+        guard !room.isLogFull, !applier.ledger.migration.isReadOnly else { return }
         // A member without the lease's state machine would exit, or would keep the data that ends with the
         // lease. The lease stays due, and expires once that member is upgraded or removed.
         let expired = leases.takeExpired(leaseLeader, now: now).filter {

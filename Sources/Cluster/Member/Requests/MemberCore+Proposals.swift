@@ -16,6 +16,10 @@ extension MemberCore {
         }
         switch request {
         case .command(let payload): onCommand(payload, client, &outputs)
+        // Another cluster accepts writes and counts the time of leases.
+        case .linearizableRead where applier.ledger.migration.isFenced,
+            .renewLease where applier.ledger.migration.isReadOnly:
+            outputs.append(.answer(client, .failure(.readOnly)))
         case .linearizableRead: newReaders.append(.client(client))
         case .read(let revision):
             revisionWaiters.add(client, revision, until: now + settings.limits.requestTimeout)

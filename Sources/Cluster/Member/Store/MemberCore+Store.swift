@@ -17,9 +17,12 @@ extension MemberCore {
 
     mutating func onApplied(_ batch: AppliedBatch, _ outputs: inout [MemberOutput]) {
         isBatchAway = false
+        let wasReadOnly: Bool = applier.ledger.migration.isReadOnly
         applier.adopt(batch)
         onStoreHasRoom(&outputs)
         for change in batch.consequences.leases { leases.follow(change, now: now) }
+        // No lease could be renewed here until now, so each gets its full time, as after an election.
+        if wasReadOnly, !applier.ledger.migration.isReadOnly, isLeading { leases.promote(now: now) }
         if batch.consequences.hasCompacted { compaction.hasWork = true }
         for result in batch.results { settle(result, &outputs) }
         for change in batch.changes { settle(change, &outputs) }
@@ -82,7 +85,7 @@ extension MemberCore {
         let ledger = applier.ledger
         let revision = compaction.compactor.due(
             revision: ledger.revision, compacted: ledger.compactRevision, now: now, isLeading: isLeading)
-        guard let revision else { return }
+        guard let revision, !ledger.migration.isReadOnly else { return }
         outputs.append(.report(.compacts(before: revision)))
         for command in ledger.compactions(at: revision) { propose(command, .compact) }
     }

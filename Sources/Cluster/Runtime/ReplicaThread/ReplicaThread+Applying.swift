@@ -85,6 +85,7 @@ extension ReplicaThread {
 
     private func publishEvents(_ batch: AppliedBatch) {
         instruments.tallies.note(batch.consequences.changes)
+        if batch.consequences.hasLoadedSnapshot { countTallies() }
         let revision = member.glance.revision
         guard revision != batch.revisionBefore else { return }
         let bytes = feed.isWatched ? batch.consequences.changes.reduce(0) { $0 + $1.byteCount } : 0

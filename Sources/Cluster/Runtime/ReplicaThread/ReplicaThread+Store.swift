@@ -31,7 +31,7 @@ extension ReplicaThread {
     }
 
     /// Counts in the background what there is at this moment; what is applied later is added as it comes.
-    private func countTallies() {
+    func countTallies() {
         let beginning = instruments.tallies.begin()
         guard let view = try? store.store.openView() else { return }
         NIOThreadPool.singleton.submit { [instruments] _ in

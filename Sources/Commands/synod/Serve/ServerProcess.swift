@@ -3,6 +3,7 @@ import CommandSupport
 import Endpoints
 import Glibc
 import LMDBStore
+import Migration
 import NIOCore
 import NIOPosix
 import Runtime
@@ -62,8 +63,10 @@ struct ServerProcess: Sendable {
         let archive: ArchiveQueue? = archiveSeconds > 0 ? ArchiveQueue() : nil
         options.archive = archive?.add
         let authorizer: ClusterAuthorizer = makeAuthorizer(auditFile: auditFile)
+        let follower: MigrationFollower = MigrationFollower()
         options.processMetrics = { [frontends = options.processMetrics] in
-            CertificateMetrics.current() + backups.metrics + authorizer.traffic.metrics + frontends()
+            CertificateMetrics.current() + backups.metrics + follower.metrics + authorizer.traffic.metrics
+                + frontends()
         }
         let rejoins: Atomic<Bool> = Atomic(false)
         options.failed = { [log] message in
@@ -178,6 +181,10 @@ struct ServerProcess: Sendable {
             return true
         }
         guard open(waitingForCluster: false) else { return 1 }
+        let hasConsulACLs: Bool = settings.frontends.contains {
+            ($0 as? ConsulFrontend)?.server.access.isOn == true
+        }
+        follower.start(on: server, needsConsulTokens: hasConsulACLs, log: log)
         var signal = waitUntilPublished(server, signals, for: Self.doorPatience)
         if signal == nil {
             guard open(waitingForCluster: true) else { return 1 }
@@ -194,6 +201,7 @@ struct ServerProcess: Sendable {
             signal = signals.wait()
         }
         scheduler?.stop()
+        follower.stop()
         let restarts: Bool = signal == failure && server.hasDamagedStore
         if restarts {
             log(.warning, "restarting to repair the store")

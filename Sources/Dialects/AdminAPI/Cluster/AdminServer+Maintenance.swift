@@ -36,7 +36,7 @@ extension AdminServer {
         case .refused(.futureRevision, _):
             throw AdminFailure.invalid(
                 "revision \(revision) is in the future; the current revision is \(current)")
-        case .refused(.ledger(.corrupt), _): throw ServiceError.corrupt
+        case .refused(.ledger(let refusal), _): throw AdminFailure(refusal: refusal)
         default: throw AdminFailure.conflict("the compaction was refused: \(outcome)")
         }
         return ["compactRevision": Int(try service.read { try KeyValueReader($0).compactRevision() })]

@@ -16,6 +16,7 @@ struct ClusterSurvey: Sendable {
 
     let status: ServiceStatus
     let members: [Member]
+    var migration: MigrationStatus?
 
     init(status: ServiceStatus, members: [Member]) {
         var status: ServiceStatus = status
@@ -62,6 +63,7 @@ struct ClusterSurvey: Sendable {
                 ["alarm": $0.kind.adminName, "member": label(of: $0.member)] as AdminJSON
             },
             "members": members.map(json(of:)),
+            "migration": migration?.json["migration"], "standby": migration?.json["standby"],
         ]
     }
 
@@ -83,7 +85,8 @@ struct ClusterSurvey: Sendable {
     /// Errors come first.
     var findings: [AdminJSON] {
         let own: [Finding] =
-            quorumFindings + alarmFindings + members.flatMap(findings(about:)) + setupFindings
+            quorumFindings + alarmFindings + (migration?.findings ?? []) + members.flatMap(findings(about:))
+            + setupFindings
         let all: [AdminJSON] = own.map(\.json) + members.flatMap { $0.report["findings"].list }
         return all.filter { $0["severity"].text == "error" } + all.filter { $0["severity"].text != "error" }
     }
@@ -193,7 +196,9 @@ extension AdminServer {
             for member in status.members { group.addTask { await self.survey(member, status) } }
             return await group.reduce(into: []) { $0.append($1) }
         }
-        return ClusterSurvey(status: status, members: members)
+        var survey: ClusterSurvey = ClusterSurvey(status: status, members: members)
+        survey.migration = try? migrationStatus()
+        return survey
     }
 
     private func survey(_ member: ServiceMember, _ status: ServiceStatus) async -> ClusterSurvey.Member {

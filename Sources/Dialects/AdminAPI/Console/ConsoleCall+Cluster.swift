@@ -8,7 +8,7 @@ extension ConsoleCall {
         let status: ServiceStatus = server.service.status
         return [
             "member": status.members.first { $0.id == status.memberID }?.label,
-            "hasQuorum": server.mayHaveQuorum,
+            "hasQuorum": server.mayHaveQuorum, "readOnly": status.isReadOnly,
             "revision": Int(status.revision), "alarms": status.alarms.map(\.kind.adminName),
         ]
     }

@@ -7,6 +7,9 @@ struct AdminArguments: Sendable {
     private let query: QueryParameters
     /// Who makes the request, for the change history.
     var client: ClientLabel = ClientOrigin.unknown.label
+    var isFromLocalSocket: Bool = false
+    /// What a standby cluster has presented.
+    var standbySecret: String = ""
 
     /// Throws for a parameter that the route does not take or that is repeated.
     init(uri: String, allowing names: [String]) throws(AdminFailure) {

@@ -11,7 +11,7 @@ package struct AdminFailure: Error, Equatable, Sendable {
     static func conflict(_ message: String) -> AdminFailure { AdminFailure(status: 409, message) }
     static func unavailable(_ message: String) -> AdminFailure { AdminFailure(status: 503, message) }
 
-    init(_ error: any Error) {
+    package init(_ error: any Error) {
         if let failure = error as? AdminFailure {
             self = failure
         } else if let error = error as? ServiceError {
@@ -46,6 +46,7 @@ package struct AdminFailure: Error, Equatable, Sendable {
         case .changeInProgress: "another membership change is in progress; try again"
         case .stopped: "the member is stopping"
         case .corrupt: "the CORRUPT alarm is raised; see docs/operations/disaster.md"
+        case .readOnly: LedgerRefusal.readOnlyReason
         case .unsupportedForLearner: "this member is a learner; use a voting member"
         case .notUnderstoodByAll: "a member runs an older release that does not support the request"
         case .commandTooLarge: "the request is too large"

@@ -1,3 +1,4 @@
+import Coordination
 import Endpoints
 import NIOHTTP1
 
@@ -20,6 +21,11 @@ struct AdminRoute: Sendable {
     ) {
         (self.method, self.path, self.operation) = (method, path, operation)
         (self.parameters, self.handler) = (parameters, handler)
+    }
+
+    /// Reports are not audited, and neither are the requests that a standby repeats as long as it follows.
+    var isAudited: Bool {
+        operation != .inspection && !["standby/log", "standby/acknowledge", "standby/release"].contains(path)
     }
 
     static let all: [AdminRoute] = [
@@ -58,6 +64,30 @@ struct AdminRoute: Sendable {
             try await $0.perform(
                 .setLogLevel($1.required("level")), on: $0.member(named: $1.required("member")))
         },
+        AdminRoute(.GET, "migration", .inspection) { server, _ in try server.migrationStatus().json },
+        AdminRoute(.POST, "migration/start", .migration, MigrationSource.parameters) {
+            try await $0.startMigration($1)
+        },
+        AdminRoute(.POST, "migration/verify", .migration, ["timeout"]) {
+            try await $0.requestOfMigration($1, isCutover: false)
+        },
+        AdminRoute(.POST, "migration/cutover", .migration, ["timeout", "force"]) {
+            try await $0.requestOfMigration($1, isCutover: true)
+        },
+        AdminRoute(.POST, "migration/abort", .migration) { server, _ in try await server.abortMigration() },
+        AdminRoute(.POST, "standby/attach", .migration, ["limit-bytes"]) { try await $0.attachStandby($1) },
+        AdminRoute(.GET, "standby/log", .replication, ["after", "wait"]) { try await $0.standbyLog($1) },
+        AdminRoute(.GET, "standby/digests", .replication) { server, _ in try await server.standbyDigests() },
+        AdminRoute(.POST, "standby/acknowledge", .replication, ["number"]) {
+            try await $0.changeStandby(.acknowledge, $1)
+        },
+        AdminRoute(.POST, "standby/fence", .replication, ["number"]) {
+            try await $0.changeStandby(.fence, $1)
+        },
+        AdminRoute(.POST, "standby/release", .replication, ["number"]) {
+            try await $0.changeStandby(.release, $1)
+        },
+        AdminRoute(.POST, "standby/detach", .replication) { try await $0.changeStandby(.detach, $1) },
     ]
 
     static func find(_ head: HTTPRequestHead) throws(AdminFailure) -> AdminRoute {

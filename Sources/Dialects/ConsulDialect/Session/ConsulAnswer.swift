@@ -53,6 +53,7 @@ struct ConsulFault: Error {
         case .notUnderstoodByAll:
             self.init("not all members understand this request yet, the cluster is being upgraded")
         case .corrupt: self.init("the members' stores differ (alarm CORRUPT)")
+        case .readOnly: self.init(LedgerRefusal.readOnlyReason)
         case .stopped: self.init("the server is shutting down")
         case .notLeader: self.init("this server is not the leader; send the request to the leader")
         case .unsuitableTransferee: self.init("cannot transfer leadership: the target is not a voting member")
@@ -84,6 +85,7 @@ struct ConsulFault: Error {
                     + "storage quota (--api-quota-bytes, --prefix-quota-bytes); delete data or raise the quota"
             )
         case .corrupt: self.init(ServiceError.corrupt)
+        case .readOnly: self.init(ServiceError.readOnly)
         case .leaseNotFound: self.init("the session's lease does not exist")
         case .leaseExists: self.init("the session's lease already exists")
         case .leaseTooLong: self.init("the session's TTL is too long")

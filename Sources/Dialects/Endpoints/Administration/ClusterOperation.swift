@@ -13,6 +13,9 @@ public enum ClusterOperation: String, Sendable {
     /// Reports that name the keys, locks and listeners of all APIs.
     case inspection = "inspecting the cluster"
     case undo = "undoing changes"
+    case migration = "a migration"
+    /// A request of the attached standby cluster, which presents its own secret.
+    case replication = "replication to a standby"
     case shutdown = "stopping a member"
     /// Creates or changes an API's own administrators: etcd's users and roles, or Consul's first token. An
     /// anonymous caller could otherwise make itself an administrator of the other APIs this way.

@@ -77,6 +77,9 @@ enum OperatorPages {
         {
             return respondHealth("ALARM \(alarm.kind.name)", endpoint, connection)
         }
+        if status.isReadOnly, !excluded.contains("MIGRATION") {
+            return respondHealth("MIGRATION", endpoint, connection)
+        }
         if !isSerializable, status.leaderID == 0 {
             return respondHealth("RAFT NO LEADER", endpoint, connection)
         }

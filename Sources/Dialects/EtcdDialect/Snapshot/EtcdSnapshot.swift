@@ -87,15 +87,13 @@ public final class EtcdSnapshot {
             }
             waiting.removeAll(keepingCapacity: true)
         }
-        if let keys = try file.bucket("key") {
-            try file.visit(keys) { entry in
-                waiting.append(try Self.event(entry))
-                if waiting.count >= Self.batch { try write() }
-            }
+        try visitEvents { event, sub in
+            waiting.append((event, sub))
+            if waiting.count >= Self.batch { try write() }
         }
         try write()
-        let compacted = try metaRevision("scheduledCompactRev")
-        let revision = max(history.revision, compacted, try metaRevision(SnapshotBucket.revisionKey)) + bump
+        let compacted = try compactRevision()
+        let revision = try revision(lastEvent: history.revision) + bump
         try store.write { transaction in
             try visitLeases { try history.add($0, seconds: $1, to: transaction) }
             try addUsers(history, transaction)
@@ -103,6 +101,23 @@ public final class EtcdSnapshot {
                 revision: revision, compactedAt: marksCompacted ? revision : compacted, in: transaction)
         }
         return (revision, history.events)
+    }
+
+    /// In the order of their revisions, each with its place within the revision.
+    package func visitEvents(_ body: (Change, UInt32) throws -> Void) throws {
+        guard let keys = try file.bucket("key") else { return }
+        try file.visit(keys) { entry in
+            let (event, sub): (Change, UInt32) = try Self.event(entry)
+            try body(event, sub)
+        }
+    }
+
+    /// -1 if nothing was compacted.
+    package func compactRevision() throws -> Int64 { try metaRevision("scheduledCompactRev") }
+
+    /// Compaction may have removed the events of the last revision.
+    package func revision(lastEvent: Int64) throws -> Int64 {
+        max(lastEvent, try compactRevision(), try metaRevision(SnapshotBucket.revisionKey))
     }
 
     public func summary() throws -> Summary {
@@ -166,7 +181,7 @@ public final class EtcdSnapshot {
         return revision
     }
 
-    private func visitLeases(_ body: (LeaseID, _ seconds: Int64) throws -> Void) throws {
+    package func visitLeases(_ body: (LeaseID, _ seconds: Int64) throws -> Void) throws {
         guard let leases = try file.bucket("lease") else { return }
         try file.visit(leases) { entry in
             var (id, seconds): (Int64, Int64) = (0, 0)
@@ -183,19 +198,29 @@ public final class EtcdSnapshot {
     }
 
     private func addUsers(_ history: HistoryImport, _ transaction: any OrderedTransaction) throws {
-        var (isEnabled, revision) = (false, Int64(0))
+        let copy: UserCopy = try users()
+        // A store without users is one that earlier versions know.
+        guard !copy.isEmpty else { return }
+        for user in copy.users {
+            try history.add(
+                user: user.name, passwordHash: user.passwordHash, roles: user.roles, to: transaction)
+        }
+        for role in copy.roles { try history.add(role: role.name, role.permissions, to: transaction) }
+        try history.set(rulesEnabled: copy.isEnabled, revision: copy.revision, in: transaction)
+    }
+
+    package func users() throws -> UserCopy {
+        var copy: UserCopy = UserCopy()
         if let rules = try file.bucket("auth") {
             try file.visit(rules) { entry in
-                if entry.key.elementsEqual("authEnabled".utf8) { isEnabled = entry.value.first == 1 }
+                if entry.key.elementsEqual("authEnabled".utf8) { copy.isEnabled = entry.value.first == 1 }
                 if entry.key.elementsEqual("authRevision".utf8) {
-                    revision = Int64(bitPattern: entry.value.reduce(0) { $0 << 8 | UInt64($1) })
+                    copy.revision = Int64(bitPattern: entry.value.reduce(0) { $0 << 8 | UInt64($1) })
                 }
             }
         }
-        var isAnybodyThere = false
         if let users = try file.bucket("authUsers") {
             try file.visit(users) { entry in
-                isAnybodyThere = true
                 var (hash, roles, hasPassword): ([UInt8], [[UInt8]], Bool) = ([], [], true)
                 var reader = ProtobufReader(entry.value)
                 while let field = try reader.nextField() {
@@ -210,14 +235,11 @@ public final class EtcdSnapshot {
                     default: try reader.skip()
                     }
                 }
-                try history.add(
-                    user: [UInt8](entry.key), passwordHash: hasPassword ? hash : nil, roles: roles,
-                    to: transaction)
+                copy.users.append(([UInt8](entry.key), hasPassword ? hash : nil, roles))
             }
         }
         if let roles = try file.bucket("authRoles") {
             try file.visit(roles) { entry in
-                isAnybodyThere = true
                 var permissions: [KeyPermission] = []
                 var reader = ProtobufReader(entry.value)
                 while let field = try reader.nextField() {
@@ -230,12 +252,9 @@ public final class EtcdSnapshot {
                         permissions.append(permission)
                     }
                 }
-                try history.add(role: [UInt8](entry.key), permissions, to: transaction)
+                copy.roles.append(([UInt8](entry.key), permissions))
             }
         }
-        // A store without users is one that earlier versions know.
-        if isAnybodyThere || isEnabled {
-            try history.set(rulesEnabled: isEnabled, revision: revision, in: transaction)
-        }
+        return copy
     }
 }

@@ -124,6 +124,7 @@ extension EtcdFault {
         case .unsuitableChange, .changeInProgress: self = .unhealthy
         case .stopped: self = .stopped
         case .corrupt: self = .corrupt
+        case .readOnly: self = .etcd(.unavailable, LedgerRefusal.readOnlyReason)
         case .unsupportedForLearner: self = .unsupportedForLearner
         case .notUnderstoodByAll: self = .notUnderstoodByAll
         case .commandTooLarge: self = .requestTooLarge
@@ -155,6 +156,7 @@ extension EtcdFault {
         case .leaseTooLong: self = .leaseTooLong
         case .noSpace: self = .noSpace
         case .corrupt: self = .corrupt
+        case .readOnly: self = .etcd(.failedPrecondition, LedgerRefusal.readOnlyReason)
         case .userMissing: self = .userNameEmpty
         case .rulesChanged: self = .authRevisionOld
         case .permissionDenied: self = .permissionDenied

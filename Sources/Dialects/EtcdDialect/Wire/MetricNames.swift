@@ -153,6 +153,16 @@ enum MetricNames {
         "certificate_expiry_days": .init(
             "synod_certificate_expiry_days",
             "Days until the TLS certificates loaded from each file expire. Negative after they have expired."),
+        "read_only": .init(
+            "synod_read_only",
+            "1 while the cluster follows another one or has handed over to its standby, otherwise 0."),
+        "migration_lag_seconds": .init(
+            "synod_migration_lag_seconds",
+            "Time since a following cluster last had all changes of its source. 0 if it follows none or is still loading."
+        ),
+        "standby_backlog_bytes": .init(
+            "synod_standby_backlog_bytes",
+            "Size of the changes that the standby cluster has not acknowledged."),
         "backup_interval_seconds": .init(
             "synod_backup_interval_seconds",
             "Interval between this member's scheduled backups, or 0 if it takes none."),

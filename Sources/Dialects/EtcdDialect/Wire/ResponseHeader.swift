@@ -10,7 +10,7 @@ struct ResponseHeader: Hashable {
     init() {}
 
     init(_ status: ServiceStatus) {
-        clusterID = status.clusterID
+        clusterID = status.clusterIDForClients
         memberID = status.memberID
         term = status.ballotRound
     }

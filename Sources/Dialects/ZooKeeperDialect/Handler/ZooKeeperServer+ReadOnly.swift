@@ -6,15 +6,24 @@ extension ZooKeeperServer {
     /// Milliseconds between two looks at whether there is a leader.
     private static var interval: Int64 { 200 }
 
-    /// Begins to serve reads alone whenever there is no quorum, if the operator wants that.
+    /// Begins to serve reads alone whenever there is no quorum, if the operator wants that, and disconnects the clients of a
+    /// cluster that hands over to its standby.
     public func lookAfterQuorum(on eventLoop: any EventLoop) {
-        guard settings.servesReadsAlone else { return }
         let interval = TimeAmount.milliseconds(Self.interval)
         keep(
             eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [self] _ in
-                lookAtQuorum(at: TrafficRecord.clock)
+                if settings.servesReadsAlone { lookAtQuorum(at: TrafficRecord.clock) }
+                guard service.status.isReadOnly, isMigrating else { return }
+                for endpoint in allEndpoints {
+                    endpoint.eventLoop.execute {
+                        if self.isMigrating { endpoint.endConnections(readOnly: false) }
+                    }
+                }
             })
     }
+
+    /// Another cluster keeps the sessions. Clients are disconnected, as during an election, so that they try the next server.
+    var isMigrating: Bool { (try? service.read { try MigrationState(from: $0).isReadOnly }) ?? false }
 
     /// `now`: milliseconds, on the clock of `TrafficRecord`.
     func lookAtQuorum(at now: Int64) {

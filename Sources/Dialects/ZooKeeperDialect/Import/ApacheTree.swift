@@ -16,6 +16,9 @@ struct ApacheTree {
     /// The zxid with which ZooKeeper 3.9 ends a snapshot; 0 if the file has none.
     private(set) var recordedZxid: Int64 = 0
 
+    /// What transactions have changed, for a caller that sets it. Each path says whether it had a node before.
+    var touched: (paths: [[UInt8]: Bool], sessions: Set<SessionID>)?
+
     /// That of a server at its first start.
     init() { for (path, node) in TreeImport.builtIn { nodes[path] = node } }
 
@@ -26,6 +29,14 @@ struct ApacheTree {
         self.init()
         var reader = JuteReader(bytes)
         try reader.header("ZKSN")
+        try readContents(&reader)
+        let checksum = ApacheFile.checksum(UnsafeRawBufferPointer(rebasing: bytes.dropLast(reader.remaining)))
+        guard try reader.long() == checksum else { throw RequestFault.malformed }
+        recordedZxid = Self.recordedZxid(in: bytes, trailerBytes: reader.remaining)
+    }
+
+    /// The sessions, ACLs and nodes, as a snapshot file holds them and as a leader sends them.
+    mutating func readContents(_ reader: inout JuteReader) throws {
         for _ in 0..<max(0, try reader.int()) {
             let session = SessionID(try reader.long())
             sessions[session] = Int64(try reader.int())
@@ -40,9 +51,6 @@ struct ApacheTree {
             let node = try node(&reader, lists)
             put(node, at: path.isEmpty ? TreePath.root : path)
         }
-        let checksum = ApacheFile.checksum(UnsafeRawBufferPointer(rebasing: bytes.dropLast(reader.remaining)))
-        guard try reader.long() == checksum else { throw RequestFault.malformed }
-        recordedZxid = Self.recordedZxid(in: bytes, trailerBytes: reader.remaining)
     }
 
     /// After the first checksum come a slash, an optional digest and an optional zxid, each with a checksum and a slash.
@@ -120,7 +128,9 @@ struct ApacheTree {
     mutating func apply(_ header: Header, _ reader: inout JuteReader) throws {
         guard let kind = Kind(rawValue: header.type) else { throw RequestFault.unknownOpcode }
         switch kind {
-        case .createSession: sessions[header.session] = Int64(try reader.int())
+        case .createSession:
+            sessions[header.session] = Int64(try reader.int())
+            touched?.sessions.insert(header.session)
         case .closeSession:
             // From 3.6 on it names its nodes, which a snapshot may lack already.
             for path in (try? reader.paths()) ?? [] where !path.isEmpty { remove(path, at: header.zxid) }
@@ -130,11 +140,13 @@ struct ApacheTree {
         case .setData, .reconfigure:
             let (path, data, version) = (try reader.path(), try reader.buffer(), Int64(try reader.int()))
             guard var node = nodes[path] else { return }
+            touch(path)
             (node.data, node.stat.version) = (data, version)
             (node.stat.modRevision, node.stat.modTime) = (header.zxid, header.time)
             nodes[path] = node
         case .setAccess:
             let (path, access, version) = (try reader.path(), try reader.accessEntries(), try reader.int())
+            touch(path)
             nodes[path]?.access = access
             nodes[path]?.stat.accessVersion = Int64(version)
         case .multi: try applyTogether(header, &reader)
@@ -181,6 +193,7 @@ struct ApacheTree {
     /// The session is over, and its nodes go.
     mutating func end(_ session: SessionID, at zxid: Int64) {
         sessions[session] = nil
+        touched?.sessions.insert(session)
         for path in owned.removeValue(forKey: session) ?? [] where nodes[path]?.stat.owner == session {
             remove(path, at: zxid)
         }
@@ -189,12 +202,20 @@ struct ApacheTree {
     /// Those of nodes that would never go, as faults of Apache's server have left them behind.
     var lostOwners: [SessionID] { owned.keys.filter { sessions[$0] == nil } }
 
+    private mutating func touch(_ path: [UInt8]) {
+        guard touched?.paths.keys.contains(path) == false else { return }
+        let exists: Bool = nodes[path] != nil
+        touched?.paths[path] = exists
+    }
+
     private mutating func put(_ node: TreeImport.Node, at path: [UInt8]) {
+        touch(path)
         nodes[path] = node
         if let owner = node.stat.owner { owned[owner, default: []].insert(path) }
     }
 
     private mutating func remove(_ path: [UInt8], at zxid: Int64) {
+        touch(path)
         if let owner = nodes.removeValue(forKey: path)?.stat.owner { owned[owner]?.remove(path) }
         changeParent(of: path, at: zxid) { _ in }
     }
@@ -202,6 +223,7 @@ struct ApacheTree {
     private mutating func changeParent(of path: [UInt8], at zxid: Int64, _ count: (inout Int64) -> Void) {
         let path = TreePath.parent(of: path)
         guard var parent = nodes[path] else { return }
+        touch(path)
         parent.stat.childRevision = max(parent.stat.childRevision, zxid)
         count(&parent.createdChildren)
         nodes[path] = parent

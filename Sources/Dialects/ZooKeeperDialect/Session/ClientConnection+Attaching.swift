@@ -7,6 +7,7 @@ extension ClientConnection {
             note(.handshake, "was disconnected: its first request is not a handshake")
             return end()
         }
+        guard !endpoint.server.isMigrating else { return end() }
         phase = .attaching(request)
         if endpoint.server.isReadOnly { return attachReadOnly(request) }
         // What the client has seen elsewhere it must find here.
@@ -24,6 +25,7 @@ extension ClientConnection {
     /// A quorum was asked, so what the client has seen beyond this revision was in a cluster that is no more, as before a
     /// restore. Its session there is over, and once it is told so it begins anew.
     func onCaughtUp(_ request: ConnectRequest) {
+        guard !endpoint.server.isMigrating else { return end() }
         guard request.lastZxidSeen > endpoint.revision, request.session != nil else { return attach(request) }
         refuse(
             request,

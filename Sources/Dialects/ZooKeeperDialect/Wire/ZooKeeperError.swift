@@ -82,6 +82,7 @@ extension ZooKeeperError {
         case .leaseTooLong: self = .badArguments
         case .noSpace: self = .quotaExceeded
         case .corrupt: self = .dataInconsistency
+        case .readOnly: self = .notReadOnly
         // etcd's users do not bind ZooKeeper's clients; were they to, this is what it would be.
         case .userMissing, .rulesChanged, .permissionDenied: self = .noAuthority
         }

@@ -1,0 +1,43 @@
+/// What every command needs to know of the `MigrationRecord` and the `StandbySlot`.
+package struct MigrationState: Sendable {
+    private var phase: MigrationRecord.Phase?
+    package private(set) var sourceClusterID: UInt64 = 0
+    var standby: StandbySlot?
+
+    package init(from reader: any OrderedReader) throws {
+        if let record: MigrationRecord = try MigrationRecord.read(from: reader) {
+            (phase, sourceClusterID) = (record.phase, record.sourceClusterID)
+        }
+        standby = try StandbySlot.read(from: reader)
+    }
+
+    /// The cluster has handed over to its standby, or is doing so.
+    package var isFenced: Bool { standby?.isFenced == true }
+    package var isReadOnly: Bool { phase != nil && phase != .finished || isFenced }
+    var isInUse: Bool { phase != nil || standby != nil }
+
+    /// A restored cluster is independent: it follows no source and has no standby.
+    static func forget(in transaction: any OrderedTransaction) throws {
+        for key: MetaKey in [.stagedPart, .standby, .standbyEntry] {
+            try removeRows(of: key, in: transaction)
+        }
+        guard var record: MigrationRecord = try MigrationRecord.read(from: transaction), record.isSeed else {
+            return try removeRows(of: .migration, in: transaction)
+        }
+        record.isSeed = false
+        try record.write(to: transaction)
+    }
+
+    static func removeRows(of key: MetaKey, in transaction: any OrderedTransaction) throws {
+        var keys: [[UInt8]] = []
+        do {
+            let cursor: any OrderedCursor = try transaction.cursor(in: .meta)
+            var isOnRow: Bool = try cursor.seek(atOrAfter: key.bytes)
+            while isOnRow, cursor.key.first == key.rawValue {
+                keys.append([UInt8](cursor.key))
+                isOnRow = try cursor.next()
+            }
+        }
+        for key in keys { try transaction.remove(key, in: .meta) }
+    }
+}

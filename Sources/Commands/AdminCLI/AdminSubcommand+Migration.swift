@@ -1,0 +1,73 @@
+import CommandSupport
+
+extension AdminSubcommand {
+    private static let timeout: ServerFlag = .option(
+        "timeout", .unsigned,
+        "Seconds to wait for the source before giving up. The default is 30, and 300 for a cutover from ZooKeeper or Consul."
+    )
+
+    /// The commands of `synod migrate`.
+    static let migration: [AdminSubcommand] = [
+        AdminSubcommand(
+            name: "start",
+            abstract:
+                "Make an empty cluster follow a running one, or change the addresses and credentials of the source.",
+            flags: [
+                .option(
+                    "from", .text, "The source's product: etcd, zookeeper, consul, or synod for a standby."),
+                .option(
+                    "source", .text,
+                    "Addresses of all its servers, separated by commas: etcd's client URLs, ZooKeeper's quorum ports, "
+                        + "Consul's HTTP addresses or Synod's admin addresses."),
+                .option("source-cacert", .text, "Path to the CA certificates (PEM) that verify the source."),
+                .option(
+                    "source-cert", .text, "Path to the client certificate (PEM) to present to the source."),
+                .option("source-key", .text, "Path to the private key (PEM) for --source-cert."),
+                .option("source-user", .text, "Administrator of an etcd or Synod source."),
+                .option("source-password-file", .text, "Path to a file with the password of --source-user."),
+                .option(
+                    "source-token-file", .text, "Path to a file with a management token of a Consul source."),
+            ] + standbyFlags
+        ) { try $0.startMigration() },
+        AdminSubcommand(
+            name: "status", abstract: "Show the phase and the lag. Exits with 1 if there is a problem."
+        ) {
+            try $0.migrationStatus()
+        },
+        AdminSubcommand(
+            name: "verify", abstract: "Compare both sides while they run. Exits with 1 if they differ.",
+            flags: [timeout]
+        ) { try $0.requestOfMigration(isCutover: false) },
+        AdminSubcommand(
+            name: "cutover",
+            abstract: "Verify, fence the source, copy its last writes, and accept writes here.",
+            flags: [
+                yes, timeout,
+                .option(
+                    "force", .bool,
+                    "Skip the verification, and take over even if the source cannot be reached or fenced."),
+            ]
+        ) { try $0.requestOfMigration(isCutover: true) },
+        AdminSubcommand(
+            name: "abort",
+            abstract: "Stop following and lift the source's fence. On a primary, detach its standby.",
+            flags: [yes]
+        ) { try $0.abortMigration() },
+    ].map { (command: AdminSubcommand) in
+        var command: AdminSubcommand = command
+        command.program = "migrate"
+        return command
+    }
+
+    /// They apply only when `start --from=synod` creates the `--data-dir` of a standby.
+    static let standbyFlags: [ServerFlag] = [
+        .option(
+            "name", .text,
+            "For a new standby: the name of its first member, whose --data-dir the command creates."),
+        .option("initial-advertise-peer-urls", .text, "For a new standby: the peer URLs of that member."),
+        .option(
+            "backlog-bytes", .unsigned,
+            "For a new standby: how much the primary keeps for it while it is unreachable (default 536870912)."
+        ),
+    ]
+}

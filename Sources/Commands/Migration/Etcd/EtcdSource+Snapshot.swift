@@ -1,0 +1,97 @@
+import Coordination
+import EtcdDialect
+import Glibc
+import NIOCore
+
+extension EtcdSource {
+    /// Copies what a snapshot has beyond the target's revision, and replaces the users. Only a snapshot has password hashes.
+    func loadSnapshot() throws {
+        watch = nil
+        let clusterID: UInt64 = try Self.header(from: connection, target).clusterID
+        // Asked first, so that a change during the download is noticed later.
+        let access: String = try accessVersion().text
+        let snapshot: EtcdSnapshot = try download()
+
+        // The users come first, so that no key is ever readable without them.
+        var first: MigrationBatch = MigrationBatch(
+            [try snapshot.users().item(tokenKey: (0..<32).map { _ in .random(in: 0 ... .max) })],
+            position: max(1, target.position))
+        first.sourceClusterID = clusterID
+        try target.apply(first)
+
+        let (start, compacted): (Int64, Int64) = (target.position, try snapshot.compactRevision())
+        var deletions: [[UInt8]] = compacted > start ? try keysMissing(from: snapshot, at: compacted) : []
+        var batches: EventBatches = EventBatches(target)
+        func addDeletions() throws {
+            for key in exchange(&deletions, with: []) {
+                try batches.add(Change(.delete, key, of: .keyValue, at: compacted))
+            }
+        }
+        try snapshot.visitEvents { (event: Change, _: UInt32) in
+            guard event.revision > start else { return }
+            if event.revision > compacted { try addDeletions() }
+            try batches.add(event)
+        }
+        try addDeletions()
+        try batches.flush()
+
+        let revision: Int64 = try snapshot.revision(lastEvent: batches.revision)
+        var (copy, leases): (KeyValueCopy, [(id: LeaseID, seconds: Int64)]) = (KeyValueCopy(), [])
+        try snapshot.visitLeases { leases.append(($0, $1)) }
+        try copy.advance(to: revision)
+        copy.compact(at: compacted)
+        copy.set(leases: leases)
+        var last: MigrationBatch = MigrationBatch([copy.item], position: revision)
+        (last.accessVersion, last.endsLoading) = (access, true)
+        try target.apply(last)
+    }
+
+    /// The target's keys whose deletion the source has compacted away.
+    private func keysMissing(from snapshot: EtcdSnapshot, at compacted: Int64) throws -> [[UInt8]] {
+        var keys: Set<[UInt8]> = try target.scan { (reader: any OrderedReader) in
+            var query: RangeQuery = RangeQuery(range: KeyRange(key: [0], end: []))
+            query.keysOnly = true
+            return Set(try KeyValueReader(reader).range(query).keyValues.map(\.key))
+        }
+        guard !keys.isEmpty else { return [] }
+        try snapshot.visitEvents { (event: Change, _: UInt32) in
+            if event.revision <= compacted { keys.remove(event.key) }
+        }
+        return keys.sorted { $0.lexicographicallyPrecedes($1) }
+    }
+
+    /// The file has no name while it is used, so a crash leaves nothing behind.
+    private func download() throws -> EtcdSnapshot {
+        let path: String = target.server.options.dataDirectory + "/migration.snapshot"
+        func failure() -> MigrationFailure {
+            MigrationFailure("cannot write \(path): \(String(cString: strerror(errno)))")
+        }
+        guard let file: UnsafeMutablePointer<FILE> = fopen(path, "w+e") else { throw failure() }
+        defer { fclose(file) }
+        unlink(path)
+        let stream: TimedReader<[[UInt8]]> = connection.stream("Maintenance/Snapshot") { _ in }
+        do {
+            while true {
+                guard let messages: [[UInt8]] = try stream.next(within: .seconds(15)) else {
+                    throw MigrationFailure("the source has stopped sending its snapshot")
+                }
+                for message in messages {
+                    let blob: ArraySlice<UInt8> = try ProtobufFields(message[...]).bytes(3)
+                    guard
+                        blob.isEmpty
+                            || blob.withUnsafeBytes({ fwrite($0.baseAddress, $0.count, 1, file) }) == 1
+                    else {
+                        throw failure()
+                    }
+                }
+            }
+        } catch let end as EtcdConnection.Failure where end.code == nil || end.code == .ok {
+            // The checksum tells whether the stream has ended because the snapshot is complete.
+            guard fflush(file) == 0 else { throw failure() }
+            do { return try EtcdSnapshot("/proc/self/fd/\(fileno(file))") } catch {
+                throw MigrationFailure(
+                    "the download of the source's snapshot is incomplete (\(end)): it is \(error)")
+            }
+        }
+    }
+}

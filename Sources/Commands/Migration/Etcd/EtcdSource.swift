@@ -1,0 +1,188 @@
+import Coordination
+import NIOCore
+import ProtobufWire
+
+/// Follows an etcd cluster: a snapshot first, then a watch on all keys.
+///
+/// A watch shows neither leases, users nor compactions. Those are polled, and the leases are copied at the cutover.
+final class EtcdSource: SourceConnection {
+    /// A watch that delivers nothing for this long, although the source has later revisions, is started again.
+    private static let watchPatience: TimeAmount = .seconds(30)
+
+    let target: MigrationTarget
+    let connection: EtcdConnection
+    var watch: TimedReader<[[UInt8]]>?
+    /// The source has compacted events that the target lacks.
+    private var needsSnapshot: Bool = false
+    private var lastEvent: NIODeadline = .now()
+    private var revisionPolls: Interval = Interval(.milliseconds(250))
+    private var slowPolls: Interval = Interval(.seconds(5))
+
+    init(_ target: MigrationTarget, offset: Int) throws {
+        self.target = target
+        connection = try target.record.source.firstAvailable(from: offset) {
+            let connection: EtcdConnection = try EtcdConnection($0, of: target.record.source)
+            _ = try Self.header(from: connection, target)
+            return connection
+        }
+    }
+
+    /// That of a linearizable read.
+    static func header(from connection: EtcdConnection, _ target: MigrationTarget) throws -> (
+        clusterID: UInt64, revision: Int64
+    ) {
+        let position: Int64 = target.position
+        let header: ProtobufFields = try connection.call("KV/Range") { $0.write([0], as: 1) }.message(1)
+        let (clusterID, revision): (UInt64, Int64) = (UInt64(bitPattern: header.number(1)), header.number(3))
+        let known: UInt64 = target.record.sourceClusterID
+        guard known == 0 ? clusterID != target.server.status.clusterID : clusterID == known else {
+            throw MigrationFailure(
+                known == 0
+                    ? "the source is this cluster itself"
+                    : "the source has the cluster ID \(String(clusterID, radix: 16)), but the migration began with "
+                        + String(known, radix: 16))
+        }
+        guard revision >= position else {
+            throw MigrationFailure(
+                "the source is at revision \(revision), behind the target at \(position); it has lost data")
+        }
+        return (clusterID, revision)
+    }
+
+    private func pollRevision() throws -> Int64 {
+        let revision: Int64 = try Self.header(from: connection, target).revision
+        target.observe(sourcePosition: revision)
+        if revision == target.position { lastEvent = .now() }
+        return revision
+    }
+
+    func follow() throws {
+        if target.record.phase == .loading { try loadSnapshot() }
+        if slowPolls.isDue() {
+            if try accessVersion().text != target.record.accessVersion { try loadSnapshot() }
+            try followCompaction()
+        }
+        if revisionPolls.isDue() { _ = try pollRevision() }
+        try receive(within: .milliseconds(100))
+    }
+
+    /// Returns when the target has everything that the source had at the time of the call.
+    func catchUp() throws {
+        let revision: Int64 = try pollRevision()
+        while target.position < revision {
+            try receive(within: .milliseconds(100))
+            if revisionPolls.isDue() { _ = try pollRevision() }
+        }
+    }
+
+    /// Applies the events that have arrived. etcd never splits a revision over two responses.
+    func receive(within limit: TimeAmount) throws {
+        if needsSnapshot {
+            try loadSnapshot()
+            needsSnapshot = false
+        }
+        guard let messages: [[UInt8]] = try (watch ?? startWatch()).next(within: limit) else {
+            guard NIODeadline.now() < lastEvent + Self.watchPatience else {
+                throw MigrationFailure("the watch on the source has stalled at revision \(target.position)")
+            }
+            return
+        }
+        var batches: EventBatches = EventBatches(target)
+        responses: for message in messages {
+            let response: ProtobufFields = try ProtobufFields(message[...])
+            if response.number(4) != 0 {
+                needsSnapshot = response.number(5) != 0
+                guard !needsSnapshot else { break }
+                throw MigrationFailure(
+                    "the source has canceled the watch: \(String(decoding: response.bytes(6), as: UTF8.self))"
+                )
+            }
+            for event in try response.messages(11) {
+                let change: Change = Change(
+                    kind: event.number(1) == 0 ? .put : .delete, keyValue: try event.message(2).keyValue)
+                // Some releases of etcd omit a deletion at the compacted revision.
+                needsSnapshot = change.revision > batches.revision + 1
+                guard !needsSnapshot else { break responses }
+                try batches.add(change)
+            }
+        }
+        try batches.flush()
+        lastEvent = .now()
+    }
+
+    private func startWatch() -> TimedReader<[[UInt8]]> {
+        let started: TimedReader<[[UInt8]]> = connection.stream("Watch/Watch") {
+            [target] (request: inout ProtobufWriter) in
+            request.nest(as: 1) {
+                $0.write([0], as: 1)
+                $0.write([0], as: 2)
+                $0.write(target.position + 1, as: 3)
+            }
+        }
+        (watch, lastEvent) = (started, .now())
+        return started
+    }
+
+    /// No cheap call reports the compacted revision, so a binary search finds the oldest one that can be read.
+    private func followCompaction() throws {
+        func isReadable(_ revision: Int64) throws -> Bool {
+            do {
+                _ = try connection.call("KV/Range") {
+                    $0.write([0], as: 1)
+                    $0.write(revision, as: 4)
+                    $0.write(true, as: 7)
+                }
+                return true
+            } catch let failure as EtcdConnection.Failure
+                where failure.description.contains("has been compacted")
+            {
+                return false
+            }
+        }
+        var (compacted, readable): (Int64, Int64) = (
+            max(1, target.server.status.compactRevision), target.position
+        )
+        guard compacted < readable, try !isReadable(compacted) else { return }
+        while compacted + 1 < readable {
+            let middle: Int64 = (compacted + readable) / 2
+            if try isReadable(middle) { readable = middle } else { compacted = middle }
+        }
+        var copy: KeyValueCopy = KeyValueCopy()
+        copy.compact(at: readable)
+        try target.apply(MigrationBatch([copy.item]))
+    }
+
+    /// etcd 3.4 has no auth revision to ask for. The names of its users and roles do not show every change.
+    func accessVersion() throws -> (text: String, isExact: Bool) {
+        do {
+            let status: ProtobufFields = try connection.call("Auth/AuthStatus")
+            return ("\(status.number(2)) \(status.number(3))", true)
+        } catch let failure as EtcdConnection.Failure where failure.code == .unimplemented {
+            let counts: [Int] = try ["Auth/UserList", "Auth/RoleList"].map {
+                try connection.call($0).list(2).count
+            }
+            return ("\(counts)", counts == [0, 0])
+        }
+    }
+}
+
+/// Groups events into batches of whole revisions.
+struct EventBatches {
+    private let target: MigrationTarget
+    private var copy: KeyValueCopy = KeyValueCopy()
+    /// That of the last event.
+    private(set) var revision: Int64
+
+    init(_ target: MigrationTarget) { (self.target, revision) = (target, target.position) }
+
+    mutating func add(_ event: Change) throws {
+        if event.revision > revision, copy.byteCount >= MigrationTarget.batchBytes { try flush() }
+        try copy.add(event)
+        revision = max(revision, event.revision)
+    }
+
+    mutating func flush() throws {
+        guard copy.byteCount > 0 else { return }
+        try target.apply(MigrationBatch([exchange(&copy, with: KeyValueCopy()).item], position: revision))
+    }
+}

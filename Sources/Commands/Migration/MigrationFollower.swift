@@ -1,0 +1,173 @@
+import AdminAPI
+import Automata
+import Coordination
+import Glibc
+import NIOCore
+import NIOPosix
+import Runtime
+import Synchronization
+
+/// Runs the follower of a migration whenever this member is the leader of a cluster that has one.
+package final class MigrationFollower: Sendable {
+    private static let idleInterval: Duration = .milliseconds(200)
+
+    private let server: Mutex<Server?> = Mutex(nil)
+
+    package init() {}
+
+    package var metrics: [ServiceMetric] {
+        (try? server.withLock { $0 }?.read { try MigrationStatus($0, unixSeconds: time(nil)).metrics }) ?? []
+    }
+
+    /// - Parameter needsConsulTokens: Consul's ACLs are enabled on this member.
+    package func start(on started: Server, needsConsulTokens: Bool, log: Reporter) {
+        server.withLock { $0 = started }
+        Task {
+            while server.withLock({ $0 != nil }) {
+                if (try? work(of: started)) != nil {
+                    // A thread of its own, because a stalled source must not hold up large reads.
+                    let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+                    thread.start()
+                    try? await thread.runIfActive { [self] in
+                        let run: FollowerRun = FollowerRun(
+                            started, needsConsulTokens: needsConsulTokens, log: log)
+                        while let record: MigrationRecord = try work(of: started) { run.step(record) }
+                    }
+                    try? await thread.shutdownGracefully()
+                }
+                try await Task.sleep(for: Self.idleInterval)
+            }
+        }
+    }
+
+    /// It does not wait, because the source may not respond.
+    package func stop() { server.withLock { $0 = nil } }
+
+    /// Nil unless this member has something to do.
+    private func work(of started: Server) throws -> MigrationRecord? {
+        guard server.withLock({ $0 != nil }) else { return nil }
+        let status: ServiceStatus = started.status
+        guard status.isReadOnly, status.leaderID == status.memberID,
+            let record: MigrationRecord = try started.read({ try MigrationRecord.read(from: $0) })
+        else { return nil }
+        return record.phase == .finished || record.isReleased ? nil : record
+    }
+}
+
+/// The host of one `MigrationPlanner`, for as long as this member stays the leader.
+private final class FollowerRun {
+    private static let retryDelay: TimeAmount = .milliseconds(250)
+    /// A problem is replicated, so its length is bounded.
+    private static let maxProblemCharacters: Int = 1000
+
+    private let server: Server
+    private let needsConsulTokens: Bool
+    private let log: Reporter
+    private var planner: MigrationPlanner = MigrationPlanner()
+    private var target: MigrationTarget?
+    private var source: (any SourceConnection)?
+    private var closing: (attempt: UInt64, changes: ClosingChanges)?
+    private var failures: Int = 0
+    private var warnings: Interval = Interval(.seconds(30))
+
+    init(_ server: Server, needsConsulTokens: Bool, log: Reporter) {
+        (self.server, self.needsConsulTokens, self.log) = (server, needsConsulTokens, log)
+    }
+
+    private var now: Instant { Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds) }
+
+    func step(_ record: MigrationRecord) {
+        if target?.isSuperseded(by: record) == true {
+            (planner, target, source) = (MigrationPlanner(), nil, nil)
+        }
+        let action: MigrationPlanner.Action = planner.next(record, at: now)
+        do {
+            planner.onOutcome(try perform(action, record), of: action, at: now)
+        } catch {
+            let reason: String = String(MigrationFailure(error).description.prefix(Self.maxProblemCharacters))
+            (target, source, failures) = (nil, nil, failures + 1)
+            planner.onOutcome(.failed(reason), of: action, at: now)
+            if warnings.isDue() {
+                log(.warning, "the migration has failed and will retry: \(reason, as: "error")")
+            }
+            pause(Self.retryDelay)
+        }
+    }
+
+    private func perform(_ action: MigrationPlanner.Action, _ record: MigrationRecord) throws
+        -> MigrationPlanner.Outcome
+    {
+        if case .claim(let problem) = action {
+            target = try MigrationTarget(server, record, problem: problem)
+            return .done
+        }
+        guard let target else { throw MigrationFailure("the follower has no claim") }
+        switch action {
+        case .wait, .claim: break
+        case .follow:
+            try connection(to: target).follow()
+            try report("", to: target)
+            return target.takeCaughtUp() ? .done : .pending("the target does not catch up with the source")
+        case .verify:
+            let result: MigrationResult = try connection(to: target).verify()
+            _ = target.takeCaughtUp()
+            return .compared(result)
+        case .fence(let attempt):
+            guard let obstacle: String = try connection(to: target).fence(attempt: attempt) else { break }
+            try report(obstacle, to: target)
+            return .pending(obstacle)
+        case .drain: closing = (record.attempt, try connection(to: target).drain())
+        case .release(let attempt, let isLast):
+            let hasFence: Bool = kind(of: record) == .synod || kind(of: record) == .etcd && attempt > 0
+            if hasFence { try connection(to: target).release(attempt: attempt, isLast: isLast) }
+        case .propose(let kind, let result): try propose(kind, result, record, to: target)
+        }
+        return .done
+    }
+
+    private func report(_ problem: String, to target: MigrationTarget) throws {
+        target.problem = problem
+        try target.reportIfDue()
+    }
+
+    private func propose(
+        _ action: MigrationCommand.Action, _ result: MigrationResult, _ record: MigrationRecord,
+        to target: MigrationTarget
+    ) throws {
+        var command: MigrationCommand = MigrationCommand(action)
+        command.record.result = result
+        guard action == .finish else { return try target.propose(command) }
+        let changes: ClosingChanges =
+            try closing.flatMap { $0.attempt == record.attempt ? $0.changes : nil }
+            ?? closingWithoutSource(record)
+        command.record.result.text = ([result.text] + changes.notices).joined(separator: "\n")
+        try target.apply(MigrationBatch(changes.items), by: command)
+        source = nil
+        log(.info, "the migration has finished, and the cluster accepts writes: \(result.text, as: "result")")
+    }
+
+    private func kind(of record: MigrationRecord) -> SourceKind? { SourceKind(rawValue: record.source.kind) }
+
+    private func closingWithoutSource(_ record: MigrationRecord) throws -> ClosingChanges {
+        switch kind(of: record) {
+        case .etcd?: EtcdSource.closing(leases: nil)
+        case .zookeeper?: try ZooKeeperSource.closing(at: record.position, isComplete: false)
+        case .consul?: try ConsulSource.closingWithoutSnapshot(at: record.position)
+        case .synod?, nil: ClosingChanges()
+        }
+    }
+
+    private func connection(to target: MigrationTarget) throws -> any SourceConnection {
+        if let source { return source }
+        let opened: any SourceConnection =
+            switch kind(of: target.record) {
+            case .etcd?: try EtcdSource(target, offset: failures)
+            case .zookeeper?: try ZooKeeperSource(target)
+            case .consul?: try ConsulSource(target, offset: failures, needsTokens: needsConsulTokens)
+            case .synod?: try PrimarySource(target, offset: failures)
+            case nil: throw MigrationFailure("this release cannot follow \(target.record.source.kind)")
+            }
+        source = opened
+        return opened
+    }
+}

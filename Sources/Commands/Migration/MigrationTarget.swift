@@ -1,0 +1,112 @@
+import AdminAPI
+import Coordination
+import Glibc
+import NIOCore
+import NIOPosix
+import Runtime
+
+/// This cluster, as its follower sees it under one claim.
+final class MigrationTarget {
+    /// A source collects about this much for one batch, so that most batches are a single command.
+    static let batchBytes: Int = 768 << 10
+    private static let partBytes: Int = 1 << 20
+
+    let server: Server
+    private(set) var record: MigrationRecord
+    /// What the follower waits for.
+    var problem: String = ""
+    private let claim: UInt64 = .random(in: 1 ... .max)
+    /// The oldest position of the source that the target has not reached, and when the source had it.
+    private var goal: (position: Int64, unixMilliseconds: Int64)?
+    private var sourcePosition: Int64 = 0
+    private var currentUnixMilliseconds: Int64
+    private var hasCaughtUp: Bool = false
+    private var reports: Interval = Interval(.seconds(1))
+
+    init(_ server: Server, _ record: MigrationRecord, problem: String) throws {
+        (self.server, self.record) = (server, record)
+        currentUnixMilliseconds = record.report.currentUnixMilliseconds
+        var command: MigrationCommand = MigrationCommand(.claim)
+        command.record.report.problem = problem
+        try propose(command)
+    }
+
+    var position: Int64 { record.position }
+
+    /// An operator or another follower has ended this claim.
+    func isSuperseded(by record: MigrationRecord) -> Bool { record.follower != claim }
+
+    func propose(_ command: MigrationCommand) throws {
+        var command: MigrationCommand = command
+        command.record.follower = claim
+        let answer: ServiceAnswer
+        do {
+            answer = try server.call(
+                .command(command.command), on: MultiThreadedEventLoopGroup.singleton.any())
+        } catch {
+            throw MigrationFailure(
+                "this cluster has not accepted a change of the source: \(AdminFailure(error).message)")
+        }
+        if case .outcome(MigrationOutcome.refused(let reason), _) = answer { throw MigrationFailure(reason) }
+        record = try server.read { try MigrationRecord.read(from: $0) } ?? record
+    }
+
+    /// Applies the batch atomically, whatever its size. `command` is `apply` or `finish`.
+    func apply(_ batch: MigrationBatch, by command: MigrationCommand = MigrationCommand(.apply)) throws {
+        var (rest, last): (ArraySlice<UInt8>, MigrationCommand) = (batch.encoded[...], command)
+        while rest.count > Self.partBytes {
+            var part: MigrationCommand = MigrationCommand(.stage, number: last.number)
+            part.bytes = Array(rest.prefix(Self.partBytes))
+            try propose(part)
+            (rest, last.number) = (rest.dropFirst(Self.partBytes), last.number + 1)
+        }
+        last.bytes = Array(rest)
+        try propose(last)
+        noteProgress()
+    }
+
+    /// Reads a view of the store, for as long as it takes.
+    func scan<Value>(_ body: (any OrderedReader) throws -> Value) throws -> Value {
+        do {
+            let view: any OrderedView = try server.openView()
+            defer { view.close() }
+            return try body(view)
+        } catch let error as StoreError {
+            server.note(failedReading: error)
+            throw error
+        }
+    }
+
+    // MARK: Lag
+
+    private static var unixMilliseconds: Int64 {
+        var now: timespec = timespec()
+        clock_gettime(CLOCK_REALTIME, &now)
+        return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
+    }
+
+    /// The source has just said that this is its latest change.
+    func observe(sourcePosition: Int64) {
+        self.sourcePosition = sourcePosition
+        if goal == nil { goal = (sourcePosition, Self.unixMilliseconds) }
+        noteProgress()
+    }
+
+    private func noteProgress() {
+        guard let reached = goal, position >= reached.position, record.phase != .loading else { return }
+        (goal, currentUnixMilliseconds) = (nil, reached.unixMilliseconds)
+        hasCaughtUp = Self.unixMilliseconds - reached.unixMilliseconds < 1000
+    }
+
+    /// Whether the target has been less than a second behind since the last call.
+    func takeCaughtUp() -> Bool { exchange(&hasCaughtUp, with: false) }
+
+    func reportIfDue() throws {
+        guard problem != record.report.problem || reports.isDue() else { return }
+        var command: MigrationCommand = MigrationCommand(.report)
+        command.record.report.behind = max(0, sourcePosition - position)
+        command.record.report.currentUnixMilliseconds = currentUnixMilliseconds
+        command.record.report.problem = problem
+        try propose(command)
+    }
+}

@@ -1,0 +1,102 @@
+import AdminAPI
+import AdminCLI
+import CommandSupport
+import Coordination
+import TextForms
+
+/// Follows another Synod cluster by applying the commands that its `StandbySlot` keeps.
+final class PrimarySource: SourceConnection {
+    private let target: MigrationTarget
+    private let client: AdminClient
+    private var acknowledged: Int64 = 0
+    private var acknowledgments: Interval = Interval(.seconds(1))
+
+    init(_ target: MigrationTarget, offset: Int) throws {
+        let source: MigrationSource = target.record.source
+        self.target = target
+        client = try source.firstAvailable(from: offset) { (url: ServerURL) in
+            let client: AdminClient = try source.adminClient(url, authorization: "Standby " + source.secret)
+            do {
+                _ = try client.send(.GET, "standby/log", ["after": "\(Int.max)"], patienceSeconds: 2)
+            } catch let failure as AdminFailure where target.record.phase == .aborted && failure.status < 500
+            {}
+            return client
+        }
+    }
+
+    /// Applies the next entries, up to `end`. Returns the number of the primary's last entry.
+    @discardableResult
+    private func copy(through end: Int64 = .max, waits: Bool) throws -> Int64 {
+        let response: AdminJSON = try client.send(
+            .GET, "standby/log", ["after": "\(target.position)", "wait": "\(waits)"], patienceSeconds: 5)
+        let last: Int64 = Int64(response["last"].integer ?? 0)
+        let items: [MigrationItem] = Array(
+            try MigrationBatch(decoding: Base64.decode(response["entries"].text ?? "")[...]).items
+                .prefix(Int(end - target.position)))
+        guard items.allSatisfy(\.isKnownCommand) else {
+            throw MigrationFailure("the primary uses a command of a later release; upgrade the standby")
+        }
+        target.observe(sourcePosition: last)
+        if !items.isEmpty {
+            try target.apply(MigrationBatch(items, position: target.position + Int64(items.count)))
+        }
+        return last
+    }
+
+    @discardableResult
+    private func send(_ route: String, _ number: Int64?) throws -> AdminJSON {
+        try client.send(.POST, "standby/" + route, ["number": number.map { "\($0)" }], patienceSeconds: 5)
+    }
+
+    func follow() throws {
+        try copy(waits: target.record.report.behind == 0)
+        guard target.position > acknowledged, acknowledgments.isDue() else { return }
+        try send("acknowledge", target.position)
+        acknowledged = target.position
+    }
+
+    func verify() throws -> MigrationResult {
+        let theirs: AdminJSON = try client.send(.GET, "standby/digests", patienceSeconds: 600)
+        let last: Int64 = Int64(theirs["last"].integer ?? 0)
+        guard last >= target.position else {
+            throw MigrationFailure("the primary's member is behind the standby")
+        }
+        while target.position < last { try copy(through: last, waits: false) }
+        return try target.scan { (reader: any OrderedReader) in
+            var differences: Differences = Differences()
+            for (name, hash) in try StandbySlot.digests(of: reader) where theirs["digests"][name].text != hash
+            {
+                differences.add(Array(name.utf8), "the hashes differ")
+            }
+            return differences.result(
+                "the data of all APIs at revision \(try LedgerReader(reader).revision())")
+        }
+    }
+
+    /// The member that has applied the fence also serves the rest of the log, so its last entry is final.
+    func fence(attempt: UInt64) throws -> String? {
+        try send("fence", Int64(attempt))
+        return nil
+    }
+
+    func drain() throws -> ClosingChanges {
+        let last: Int64 = try copy(waits: false)
+        while target.position < last { try copy(waits: false) }
+        return ClosingChanges()
+    }
+
+    func release(attempt: UInt64, isLast: Bool) throws {
+        do { try send(isLast ? "detach" : "release", isLast ? nil : Int64(attempt)) } catch let failure
+            as AdminFailure
+            where isLast && failure.status == 403
+        {
+            // The standby is detached already.
+        }
+    }
+}
+
+extension MigrationSource {
+    func adminClient(_ url: ServerURL, authorization: String?) throws -> AdminClient {
+        AdminClient(url, encryption: try encryption(for: url), authorization: authorization)
+    }
+}

@@ -1,0 +1,120 @@
+import AdminAPI
+import CommandSupport
+import Coordination
+import TLS
+
+/// Carries out the actions of `MigrationPlanner` against one product. The calls block, and a connection that has thrown is
+/// not used again.
+protocol SourceConnection: AnyObject {
+    /// Copies for a short while, or for as long as the first copy takes.
+    func follow() throws
+    func verify() throws -> MigrationResult
+    /// Returns nil once the source takes no more writes, and otherwise what has to happen first.
+    func fence(attempt: UInt64) throws -> String?
+    /// Copies the rest, and returns what must take effect together with the end of the migration.
+    func drain() throws -> ClosingChanges
+    func release(attempt: UInt64, isLast: Bool) throws
+}
+
+struct ClosingChanges {
+    var items: [MigrationItem] = []
+    /// For the operator.
+    var notices: [String] = []
+}
+
+struct MigrationFailure: Error, CustomStringConvertible {
+    let description: String
+
+    init(_ description: String) { self.description = description }
+
+    init(_ error: any Error) {
+        switch error {
+        case let error as UsageError: description = error.message
+        case let error as AdminFailure: description = error.message
+        case let error as MemberCall.Failure: description = error.reason
+        default: description = "\(error)"
+        }
+    }
+}
+
+/// Collects what a verification finds. It names the first differences and counts all.
+struct Differences {
+    private static let maxListed: Int = 20
+    private static let maxNameBytes: Int = 200
+
+    private var count: Int = 0
+    private var lines: [String] = []
+
+    mutating func add(_ name: [UInt8], _ problem: String) {
+        count += 1
+        guard count <= Self.maxListed else { return }
+        let text: String = AdminJSON(key: Array(name.prefix(Self.maxNameBytes))).encoded
+        lines.append("\(text): \(problem)")
+    }
+
+    mutating func add(_ name: [UInt8], isOnSource: Bool, isOnTarget: Bool) {
+        add(name, !isOnSource ? "only on the target" : !isOnTarget ? "only on the source" : "differs")
+    }
+
+    /// - Parameter subject: what was compared.
+    func result(_ subject: String) -> MigrationResult {
+        let summary: String =
+            count == 0 ? "no differences in" : "\(count) difference\(count == 1 ? "" : "s") in"
+        return MigrationResult(
+            isSuccess: count == 0, (["\(summary) \(subject)"] + lines).joined(separator: "\n"))
+    }
+}
+
+extension MigrationSource {
+    private var usesTLS: Bool { !(caFile + certificateFile + keyFile).isEmpty }
+
+    /// An address without a scheme uses TLS if a certificate file is given.
+    package func urls() throws(UsageError) -> [ServerURL] {
+        try endpoints.split(separator: ",").map { (text: Substring) throws(UsageError) in
+            let url: ServerURL = try ServerURL(
+                text.contains("://") ? String(text) : "\(usesTLS ? "https" : "http")://\(text)")
+            guard url.isEncrypted || !usesTLS else {
+                throw UsageError(
+                    message:
+                        "--source-cacert, --source-cert and --source-key need https, but \(text) has none")
+            }
+            return url
+        }
+    }
+
+    func encryption(for url: ServerURL, protocols: [String] = []) throws -> TLSCaller? {
+        guard url.isEncrypted else { return nil }
+        let files: [String?] = [caFile, certificateFile, keyFile].map { $0.isEmpty ? nil : $0 }
+        return try TLSCaller(
+            authorities: files[0], certificate: files[1], key: files[2], protocols: protocols)
+    }
+
+    /// The password or token; empty if there is none.
+    func password() throws -> String {
+        passwordFile.isEmpty ? "" : String(try ProcessInput.contents(passwordFile).prefix { !$0.isNewline })
+    }
+
+    /// Throws for an address or file that can never work.
+    package func check() throws {
+        for url in try urls() { _ = try encryption(for: url) }
+        _ = try password()
+    }
+
+    /// Tries every address, beginning with the one at `offset`.
+    func firstAvailable<Connection>(from offset: Int = 0, _ connect: (ServerURL) throws -> Connection) throws
+        -> Connection
+    {
+        let all: [ServerURL] = try urls()
+        var reasons: [String] = []
+        for index in all.indices {
+            let url: ServerURL = all[(index + offset) % all.count]
+            do { return try connect(url) } catch {
+                let (address, reason): (String, String) = (
+                    "\(url.host):\(url.port)", MigrationFailure(error).description
+                )
+                reasons.append(reason.contains(address) ? reason : "\(address): \(reason)")
+            }
+        }
+        throw MigrationFailure(reasons.sorted().joined(separator: "; "))
+    }
+}

@@ -1,0 +1,49 @@
+import AdminAPI
+import AdminCLI
+import CommandSupport
+import Coordination
+import Runtime
+import TextForms
+
+/// Creates the data directory of a standby's first member from a backup of the primary.
+package enum StandbySeed {
+    /// The primary keeps its changes from before the backup on, so the standby can continue exactly where the backup ends.
+    package static func create(
+        _ options: ServerOptions, following source: MigrationSource, backlogBytes: String?
+    ) throws
+        -> Restoration
+    {
+        let login: [UInt8] = Array("\(source.user):\(try source.password())".utf8)
+        let authorization: String? =
+            source.user.isEmpty ? nil : "Basic " + String(decoding: Base64.encode(login), as: UTF8.self)
+        let (url, client): (ServerURL, AdminClient) = try source.firstAvailable { (url: ServerURL) in
+            let client: AdminClient = try source.adminClient(url, authorization: authorization)
+            _ = try client.send(.GET, "migration", patienceSeconds: 10)
+            return (url, client)
+        }
+        let attached: AdminJSON = try client.send(.POST, "standby/attach", ["limit-bytes": backlogBytes])
+        var record: MigrationRecord = MigrationRecord()
+        (record.source, record.phase, record.isSeed) = (source, .following, true)
+        // The secret replaces the administrator's password.
+        (record.source.user, record.source.passwordFile, record.source.secret) = (
+            "", "", attached["secret"].text ?? ""
+        )
+        record.sourceClusterID = UInt64(attached["clusterID"].text ?? "", radix: 16) ?? 0
+        do {
+            return try Restoration.restore(options) {
+                try client.stream(.GET, "backup", patienceSeconds: 60, into: $0)
+            } then: { (store: any OrderedStore, contents: Restoration.Contents) in
+                guard let slot: StandbySlot = try store.read({ try StandbySlot.read(from: $0) }),
+                    slot.secret == record.source.secret
+                else { throw UsageError(message: "the standby was detached while its backup was taken") }
+                record.position = Int64(slot.last)
+                try store.write { try record.write(to: $0) }
+                return contents
+            }
+        } catch {
+            _ = try? source.adminClient(url, authorization: "Standby " + record.source.secret).send(
+                .POST, "standby/detach")
+            throw error
+        }
+    }
+}

@@ -1,0 +1,95 @@
+import Coordination
+
+/// The products that a cluster can follow.
+package enum SourceKind: String, CaseIterable, Sendable {
+    case etcd, zookeeper, consul, synod
+}
+
+/// What one member knows of a migration into its cluster, and of its cluster's standby.
+package struct MigrationStatus: Sendable {
+    /// A follower that is further behind is reported by `synod admin doctor`.
+    private static let maxLagSeconds: Int = 30
+
+    private let record: MigrationRecord?
+    private let slot: StandbySlot?
+    private let revision: Int64
+    private let unixSeconds: Int
+
+    package init(_ reader: any OrderedReader, unixSeconds: Int) throws {
+        (record, slot) = (try MigrationRecord.read(from: reader), try StandbySlot.read(from: reader))
+        (revision, self.unixSeconds) = (try LedgerReader(reader).revision(), unixSeconds)
+    }
+
+    /// Nil unless the cluster follows its source.
+    private var lagSeconds: Int? {
+        guard let record, ![.finished, .aborted].contains(record.phase),
+            record.report.currentUnixMilliseconds > 0
+        else {
+            return nil
+        }
+        return max(0, unixSeconds - Int(record.report.currentUnixMilliseconds / 1000))
+    }
+
+    package var metrics: [ServiceMetric] {
+        let isReadOnly: Bool = record.map { $0.phase != .finished } == true || slot?.isFenced == true
+        return [
+            ServiceMetric(name: "read_only", value: .gauge(isReadOnly ? 1 : 0)),
+            ServiceMetric(name: "migration_lag_seconds", value: .gauge(Double(lagSeconds ?? 0))),
+            ServiceMetric(name: "standby_backlog_bytes", value: .gauge(Double(slot?.bytes ?? 0))),
+        ]
+    }
+
+    var json: AdminJSON {
+        let standby: AdminJSON? = slot.map { (slot: StandbySlot) in
+            [
+                "state": slot.isLost ? "lost" : slot.isFenced ? "fenced" : "attached",
+                "backlogBytes": Int(slot.bytes), "limitBytes": Int(slot.limitBytes),
+            ]
+        }
+        return ["revision": Int(revision), "migration": record.map(json(of:)), "standby": standby]
+    }
+
+    private func json(of record: MigrationRecord) -> AdminJSON {
+        let lines: [String] = record.result.text.split(separator: "\n").map(String.init)
+        let result: AdminJSON = [
+            "request": Int(record.result.request), "success": record.result.isSuccess, "summary": lines.first,
+            "details": Array(lines.dropFirst()),
+        ]
+        return [
+            "from": record.source.kind, "source": record.source.endpoints, "phase": "\(record.phase)",
+            "position": Int(max(0, record.position)), "behind": Int(record.report.behind),
+            "lagSeconds": lagSeconds,
+            "problem": record.report.problem.isEmpty ? nil : record.report.problem,
+            "sourceReleased": record.isReleased, "result": record.result.request == 0 ? nil : result,
+        ]
+    }
+
+    var findings: [Finding] {
+        var findings: [Finding] = []
+        if let record, record.phase == .aborted {
+            findings.append(
+                Finding(
+                    .warning, "migration", "The migration was aborted, so this cluster stays read-only.",
+                    remedy: "Resume it with synod migrate start, or delete the members' data directories."))
+        } else if let record,
+            !record.report.problem.isEmpty && record.phase != .fencing || lagSeconds ?? 0 > Self.maxLagSeconds
+        {
+            let reason: String =
+                record.report.problem.isEmpty ? "it is \(lagSeconds ?? 0) s behind" : record.report.problem
+            findings.append(
+                Finding(
+                    .warning, "migration", "The cluster does not keep up with its source: \(reason).",
+                    remedy: "Check the source and the network. See docs/migrating/live.md."))
+        }
+        if let slot, slot.isLost || slot.isFenced {
+            findings.append(
+                Finding(
+                    .error, "standby",
+                    slot.isLost
+                        ? "The standby has fallen more than \(byteSize(Int(slot.limitBytes))) behind, and cannot catch up."
+                        : "This cluster has handed over to its standby, and refuses requests.",
+                    remedy: "See docs/operations/standby.md."))
+        }
+        return findings
+    }
+}

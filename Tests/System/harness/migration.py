@@ -1,0 +1,86 @@
+"""Runs `synod migrate` against the members of a test cluster."""
+
+import json
+import subprocess
+import threading
+import time
+from typing import Any
+
+from . import places
+from .gateway import Gateway, GatewayError
+from .servers import Cluster, Member, until
+
+PATIENCE = 90
+
+
+def command(member: Member, *words: str) -> list[str]:
+    return [places.synod(), "migrate", *words, f"--data-dir={member.directory}"]
+
+
+def migrate(member: Member, *words: str, code: int | None = 0) -> str:
+    """Everything that the command prints."""
+    done = subprocess.run(command(member, *words), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=400)
+    assert code is None or done.returncode == code, done
+    return done.stdout + done.stderr
+
+
+def begin(member: Member, *words: str) -> subprocess.Popen[str]:
+    """Runs the command in the background."""
+    return subprocess.Popen(
+        command(member, *words), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+def status(member: Member) -> dict[str, Any]:
+    """Empty while the member does not answer or has no migration."""
+    text = migrate(member, "status", "--json", code=None)
+    return (json.loads(text)["migration"] or {}) if text.startswith("{") else {}
+
+
+def wait_until_following(member: Member, seconds: float = PATIENCE) -> None:
+    def follows() -> bool:
+        found = status(member)
+        return found.get("phase") == "following" and not found["problem"] and found["lagSeconds"] in (0, 1, 2, 3)
+
+    try:
+        until(seconds, follows, "the cluster does not follow")
+    except AssertionError as error:
+        raise AssertionError(f"{error}: {status(member)}") from None
+
+
+def start(member: Member, kind: str, addresses: str, *flags: str, seconds: float = PATIENCE) -> None:
+    migrate(member, "start", f"--from={kind}", f"--source={addresses}", *flags, code=None)
+    wait_until_following(member, seconds)
+
+
+class EtcdWriters:
+    """While it is open, one thread for each member puts new keys.
+
+    `acknowledged[side]` has the key, the revision, and the times of the request and the response of each successful put."""
+
+    def __init__(self, pause: float = 0.01, **sides: Cluster) -> None:
+        self.pause, self.is_over = pause, threading.Event()
+        self.acknowledged: dict[str, list[tuple[str, int, float, float]]] = {side: [] for side in sides}
+        self.threads = [
+            threading.Thread(target=self.write, args=(side, member), daemon=True)
+            for side, cluster in sides.items() for member in cluster.members]
+
+    def write(self, side: str, member: Member) -> None:
+        gateway, number = Gateway("127.0.0.1", member.client_port, timeout=1), 0
+        while not self.is_over.wait(self.pause):
+            key, sent, number = f"load/{side}/{member.name}/{number}", time.monotonic(), number + 1
+            try:
+                revision = gateway.put(key, "x")
+            except (OSError, GatewayError):
+                continue
+            self.acknowledged[side].append((key, revision, sent, time.monotonic()))
+        gateway.close()
+
+    def __enter__(self) -> "EtcdWriters":
+        for thread in self.threads:
+            thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.is_over.set()
+        for thread in self.threads:
+            thread.join()

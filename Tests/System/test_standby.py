@@ -1,0 +1,112 @@
+"""A Synod cluster that follows another one, with all four APIs."""
+
+import signal
+
+import pytest
+from harness import migration
+from harness.admin import findings
+from harness.four_apis import APIS, Writers, client
+from harness.gateway import GatewayError
+from harness.migration import PATIENCE, migrate
+from harness.secured import ETCD_PASSWORD, Mix, Secured, request
+from harness.servers import until
+from harness.zookeeper import opens_sessions
+from test_scheduled_backups import synod
+from test_store_repair import metric
+
+
+class Standby(Secured):
+    """Its first member is created from the primary, and the others join it."""
+
+    def __init__(self, source, *options, size=1, flags=()):
+        super().__init__(Mix(), size=size, flags=flags)
+        first = self.members[0]
+        own = [f"--name={first.name}", f"--initial-advertise-peer-urls={first.peer_url}"]
+        assert "created the standby" in migrate(first, "start", "--from=synod", f"--source={source}", *own, *options)
+        first.told = own[1:]
+        for member in self.members[1:]:
+            member.told = [f"--join=127.0.0.1:{first.peer_port}"]
+
+    def wait_ready(self, timeout=PATIENCE, members=None):
+        for member in self.members:
+            migration.wait_until_following(member)
+
+
+def addresses(cluster):
+    return ",".join(f"127.0.0.1:{member.ports['admin']}" for member in cluster.members)
+
+
+def counters(member):
+    found = {api: int(client(api, member).read("load")["key"]) for api in APIS if api != "chubby"}
+    endpoint = f"--endpoints=127.0.0.1:{member.ports['chubby']}"
+    return found | {"chubby": int(synod("chubby", "cat", endpoint, "/ls/local/load/key").stdout)}
+
+
+def test_a_standby_follows_all_apis_and_takes_over_without_a_loss():
+    with Secured(Mix(), size=3) as primary:
+        old = primary.leader()
+        with Writers(old) as writers, Standby(addresses(primary), size=3) as standby:
+            new = standby.members[0]
+            with pytest.raises(GatewayError, match="read-only"):
+                new.gateway.put("own", "x")
+            assert not opens_sessions(f"127.0.0.1:{new.ports['zookeeper']}")
+            second = synod("migrate", "start", "--from=synod", f"--source={addresses(primary)}", f"--data-dir={new.directory}2")
+            assert "already has a standby" in second.stderr
+
+            leader = standby.leader()
+            leader.kill()
+            leader.start()
+            standby.wait_ready()
+            assert "no differences in the data of all APIs" in migrate(new, "verify")
+            assert "all of its writes have arrived" in migrate(new, "cutover", "--yes")
+            with pytest.raises(GatewayError, match="read-only"):
+                old.gateway.put("late", "x")
+            with pytest.raises(GatewayError, match="read-only"):
+                old.gateway.range("stale")
+            assert ("error", "standby") in findings(old)
+            for member in primary.members:
+                member.kill()
+            last = {api: len(writers.acknowledged[api]) - 1 for api in APIS}
+            found = counters(standby.leader())
+            assert all(0 < last[api] <= found[api] <= last[api] + 1 for api in APIS), (last, found)
+            assert new.gateway.put("own", "x")
+
+
+def test_a_standby_is_promoted_without_its_primary_and_needs_no_password_of_it(tmp_path):
+    (tmp_path / "password").write_text(ETCD_PASSWORD)
+    with Secured(Mix(etcd="users")) as primary:
+        old = primary.members[0]
+        primary.enable_etcd_users(lambda path, body: primary.ask("etcd", "POST", path, body))
+        with Standby(addresses(primary), "--source-user=root", f"--source-password-file={tmp_path}/password") as standby:
+            new = standby.members[0]
+            (tmp_path / "password").unlink()
+            assert request(old.ports["admin"], "GET", "/admin/v1/standby/log", token="Standby guess")[0] == 403
+            assert primary.ask("etcd", "POST", "/v3/kv/put", {"key": "YQ=="}, primary.etcd_token)[0] == 200
+            migrate(new, "verify")
+            old.signal(signal.SIGSTOP)
+            until(PATIENCE, lambda: metric(new, "synod_migration_lag_seconds") >= 3, "the lag does not grow")
+            assert "accepts writes after revision 2" in migrate(new, "cutover", "--yes", "--force")
+            assert standby.ask("etcd", "POST", "/v3/kv/put", {"key": "YQ=="}, primary.etcd_token)[0] == 200
+
+
+def test_a_primary_keeps_a_bounded_backlog_and_can_detach_its_standby():
+    with Secured(Mix()) as primary, Standby(addresses(primary), "--backlog-bytes=1048576") as standby:
+        old, new = primary.members[0], standby.members[0]
+        new.kill()
+        old.gateway.put("kept", "x" * 500_000)
+        old.kill()
+        old.start()
+        primary.wait_ready()
+        assert metric(old, "synod_standby_backlog_bytes") > 500_000
+        new.start()
+        until(PATIENCE, lambda: metric(old, "synod_standby_backlog_bytes") == 0, "the standby acknowledges nothing")
+        assert new.gateway.range("kept")["count"] == "1"
+
+        new.kill()
+        for _ in range(3):
+            old.gateway.put("dropped", "x" * 500_000)
+        assert "standby lost" in migrate(old, "status", code=1) and metric(old, "synod_standby_backlog_bytes") == 0
+        new.start()
+        until(PATIENCE, lambda: "no longer has" in (migration.status(new).get("problem") or ""), "the loss is not reported")
+        assert "no migration and no standby" in migrate(old, "abort", "--yes")
+        assert "aborted" in migrate(new, "abort", "--yes")
