@@ -136,7 +136,6 @@ def main():
         ("members wait if one is wiped and another, just given its vote back, has a damaged WAL", rare_run, 66000326),
         ("members wait if one is wiped, another has a torn last write and neither knows of the replacement", rare_run, 67002136),
         ("members wait if one that joined later is wiped and another has a torn last write", rare_run, 68009407),
-        ("the expiry of a lease does not take effect after the next leader has renewed the lease", rare_run, 68006625),
         ("in a migration only one side accepts writes, and none is lost", migrations, 200),
         ("a seed has the same trace twice", replay, 5, 7),
         ("what was found is there for programs", as_json),

@@ -182,7 +182,7 @@ final class ConsulSource: SourceConnection {
             differences.add(name, isOnSource: source.keys[name] != nil, isOnTarget: isStored)
         }
         return differences.result(
-            "\(source.keys.values.count { $0.modified <= index }) keys at index \(index)")
+            "\(counted(source.keys.values.count { $0.modified <= index }, "key")) at index \(index)")
     }
 
     // MARK: The cutover

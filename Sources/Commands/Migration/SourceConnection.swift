@@ -37,6 +37,8 @@ struct MigrationFailure: Error, CustomStringConvertible {
     }
 }
 
+func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
+
 /// Collects what a verification finds. It names the first differences and counts all.
 struct Differences {
     private static let maxListed: Int = 20
@@ -58,8 +60,7 @@ struct Differences {
 
     /// - Parameter subject: what was compared.
     func result(_ subject: String) -> MigrationResult {
-        let summary: String =
-            count == 0 ? "no differences in" : "\(count) difference\(count == 1 ? "" : "s") in"
+        let summary: String = count == 0 ? "no differences in" : "\(counted(count, "difference")) in"
         return MigrationResult(
             isSuccess: count == 0, (["\(summary) \(subject)"] + lines).joined(separator: "\n"))
     }

@@ -44,7 +44,8 @@ import Testing
         let members = ["a": 27_890, "b": 27_891].mapValues { "http://127.0.0.1:\($0)" }
         // The executable adds these. `scripts/reference` checks that a running server reports them.
         let ofExecutable: [String] =
-            ["certificate_expiry_days"] + MetricNames.service.keys.filter { $0.hasPrefix("chubby_") }
+            ["certificate_expiry_days", "read_only", "migration_lag_seconds", "standby_backlog_bytes"]
+            + MetricNames.service.keys.filter { $0.hasPrefix("chubby_") }
         var servers: [Server] = []
         defer { for server in servers { server.stop() } }
         for (name, url) in members {

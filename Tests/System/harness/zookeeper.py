@@ -116,6 +116,8 @@ class Apache(_Serving):
         self.members = [_ApacheMember(self, index) for index in range(size)]
 
     def find_jars(self, more):
+        if folder := os.environ.get("SYNOD_TEST_ZOOKEEPER_JARS"):
+            return os.path.join(folder, "*")
         return class_path("zookeeper", "slf4j-simple", *more)
 
     def command(self, path):

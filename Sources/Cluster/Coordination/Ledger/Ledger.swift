@@ -61,7 +61,7 @@ public struct Ledger: Sendable {
         if space == .ledger, version == MigrationCommand.version {
             return try apply(try MigrationCommand(payload: payload), in: &turn)
         }
-        if migration.isInUse, try concernsData(payload, version: version, of: space) {
+        if migration.affectsCommands, try concernsData(payload, version: version, of: space) {
             if migration.isReadOnly { return refuse(payload, version: version, of: space, .readOnly) }
             // The standby has no alarms of ours, so it must not get what they refuse.
             let isRefused: Bool = alarms.contains {

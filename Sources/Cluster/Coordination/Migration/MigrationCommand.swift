@@ -118,7 +118,7 @@ package struct MigrationCommand: CodedMessage {
         do { try self.init(decoding: [UInt8](payload)[...]) } catch { throw CommandDecodingError.malformed }
     }
 
-    var takesRoom: Bool { [.stage, .apply, .attach].contains(action) }
+    var takesRoom: Bool { [.stage, .apply, .attach].contains(action) || action == .finish && !bytes.isEmpty }
 
     package mutating func fields(_ coder: inout some FieldCoder) {
         coder.code(1, "action", &action)

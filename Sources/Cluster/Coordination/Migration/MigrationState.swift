@@ -1,20 +1,22 @@
 /// What every command needs to know of the `MigrationRecord` and the `StandbySlot`.
 package struct MigrationState: Sendable {
-    private var phase: MigrationRecord.Phase?
-    package private(set) var sourceClusterID: UInt64 = 0
+    package let sourceClusterID: UInt64
+    /// The cluster has handed over to its standby, or is doing so.
+    package let isFenced: Bool
+    package let isReadOnly: Bool
+    /// Whether a command may be refused, or must be kept for a standby.
+    let affectsCommands: Bool
+    /// Whether every member has applied a `MigrationCommand`, or will.
+    let isInUse: Bool
     var standby: StandbySlot?
 
     package init(from reader: any OrderedReader) throws {
-        if let record: MigrationRecord = try MigrationRecord.read(from: reader) {
-            (phase, sourceClusterID) = (record.phase, record.sourceClusterID)
-        }
+        let record: MigrationRecord? = try MigrationRecord.read(from: reader)
         standby = try StandbySlot.read(from: reader)
+        (sourceClusterID, isFenced) = (record?.sourceClusterID ?? 0, standby?.isFenced == true)
+        isReadOnly = isFenced || record != nil && record?.phase != .finished
+        (affectsCommands, isInUse) = (isReadOnly || standby != nil, record != nil || standby != nil)
     }
-
-    /// The cluster has handed over to its standby, or is doing so.
-    package var isFenced: Bool { standby?.isFenced == true }
-    package var isReadOnly: Bool { phase != nil && phase != .finished || isFenced }
-    var isInUse: Bool { phase != nil || standby != nil }
 
     /// A restored cluster is independent: it follows no source and has no standby.
     static func forget(in transaction: any OrderedTransaction) throws {

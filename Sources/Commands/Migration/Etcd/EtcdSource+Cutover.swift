@@ -31,7 +31,7 @@ extension EtcdSource {
             try receive(within: .milliseconds(1))
             _ = try Self.header(from: connection, target)
         }
-        return differences.result("\(count) keys at revision \(revision)")
+        return differences.result("\(counted(count, "key")) at revision \(revision)")
     }
 
     private static func compare(_ theirs: [KeyValue], _ ours: [KeyValue], into differences: inout Differences)

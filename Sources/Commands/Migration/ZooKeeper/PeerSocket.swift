@@ -51,7 +51,8 @@ final class PeerSocket {
         }
         let inbound: Inbound = Inbound(stream)
         self.channel = channel
-        reader = TimedReader(cancel: { channel.close(promise: nil) }) {
+        let close: @Sendable () -> Void = { channel.close(promise: nil) }
+        reader = TimedReader(cancel: close) {
             channel.read()
             guard let bytes: ByteBuffer = try await inbound.iterator.next() else { throw Closed() }
             return bytes

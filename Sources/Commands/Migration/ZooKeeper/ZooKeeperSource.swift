@@ -92,7 +92,7 @@ final class ZooKeeperSource: SourceConnection {
             }
         }
         return differences.result(
-            "\(second.mirror.nodeCount) znodes and \(second.mirror.sessionCount) sessions at zxid \(Self.text(target.position))"
+            "\(second.mirror.nodeCount) znodes and \(counted(second.mirror.sessionCount, "session")) at zxid \(Self.text(target.position))"
         )
     }
 

@@ -20,6 +20,8 @@ package struct MigrationRun {
         case release(UInt64)
     }
 
+    private typealias Message = (number: UInt64, follower: Int, request: Request)
+
     private struct Follower {
         var planner: MigrationPlanner = MigrationPlanner()
         var claim: UInt64 = 0
@@ -31,7 +33,7 @@ package struct MigrationRun {
         var goal: (last: UInt64, digests: [String]?) = (0, nil)
     }
 
-    private static let faultySteps: Int = 1500
+    private static let faultySteps: Int = 3000
     private static let calmSteps: Int = 20_000
     private static let entriesPerRead: Int = 200
 
@@ -43,7 +45,7 @@ package struct MigrationRun {
     private var isSourceDown: Bool = false
     private var followers: [Follower] = Array(repeating: Follower(), count: 3)
     private var leaders: [Int] = [0]
-    private var network: [(number: UInt64, follower: Int, request: Request)] = []
+    private var network: [Message] = []
     private var requests: UInt64 = 0
     private var records: [MigrationRecord]
     private var acknowledged: [[UInt8]] = []
@@ -84,12 +86,12 @@ package struct MigrationRun {
         now = now + .milliseconds(20)
         switch random.index(100) {
         case 0..<30: try act(random.element(leaders), isFaulty: isFaulty)
-        case 30..<70 where !network.isEmpty:
-            // Taking the newest request most of the time leaves the others delayed for long.
-            let isDelaying: Bool = isFaulty && random.index(4) > 0
-            let index: Int = isDelaying ? network.count - 1 : random.index(network.count)
-            let isAwaited: Bool = followers[network[index].follower].awaited == network[index].number
-            if isAwaited || !isFaulty || random.index(10) == 0 { try deliver(network.remove(at: index)) }
+        case 30..<70:
+            for message in random.shuffled(network)
+            where !isFaulty || random.index(isDelayed(message) ? 60 : 2) == 0 {
+                network.removeAll { $0.number == message.number }
+                try deliver(message)
+            }
         case 70..<80: _ = try writeToSource()
         case 80..<83: try writeToTarget()
         case 83..<86: try operate(isFaulty: isFaulty)
@@ -101,6 +103,12 @@ package struct MigrationRun {
         case 95 where isFaulty: followers[random.index(followers.count)] = Follower(seen: records.count - 1)
         default: break
         }
+    }
+
+    /// A request whose sender has given up lingers. So does the end of a cutover, which most attempts are not to reach.
+    private func isDelayed(_ message: Message) -> Bool {
+        if case .target(let command) = message.request, command.action == .finish { return true }
+        return followers[message.follower].awaited != message.number
     }
 
     // MARK: Clients and the operator
@@ -189,13 +197,13 @@ package struct MigrationRun {
         followers[index].planner.onOutcome(outcome, of: action, at: now)
     }
 
-    private mutating func fail(_ message: (number: UInt64, follower: Int, request: Request)) {
+    private mutating func fail(_ message: Message) {
         if followers[message.follower].awaited == message.number {
             finish(message.follower, .failed("no response"))
         }
     }
 
-    private mutating func deliver(_ message: (number: UInt64, follower: Int, request: Request)) throws {
+    private mutating func deliver(_ message: Message) throws {
         let (index, isAwaited): (Int, Bool) = (
             message.follower, followers[message.follower].awaited == message.number
         )

@@ -67,7 +67,7 @@ import Testing
         }
     }
 
-    private static func next(
+    static func next(
         _ machine: StateMachine, from values: inout BoundaryValues, in reader: any OrderedReader
     ) throws -> Command {
         let revision = try LedgerReader(reader).revision()
