@@ -2,6 +2,8 @@
 """Runs etcd_differential.py and etcd_access.py between PyPI's etcd 3.5.1 and a server, in an environment of the tree's own.
 
     differential.py [--server synod]
+
+SYNOD_TEST_ETCD names the binary of an etcd 3.7 to compare with instead.
 """
 
 import argparse
@@ -41,9 +43,9 @@ def main():
     parser.add_argument("--server", choices=KINDS, default="synod")
     options = parser.parse_args()
     report = Report("differential")
-    report.check("answers differ from etcd 3.5.1's in nothing but ids, times and addresses",
+    report.check("answers differ from etcd's in nothing but ids, times and addresses",
                  compare, options.server, "etcd_differential.py", "requests", 800)
-    report.check("users are let in where etcd 3.5.1 lets them in, but for what later versions have closed",
+    report.check("users are let in where etcd lets them in, but for what later versions have closed",
                  compare, options.server, "etcd_access.py", "cells", 1600)
     return report.close()
 

@@ -17,6 +17,7 @@ import json
 import os
 import queue
 import random
+import re
 import shutil
 import socket
 import subprocess
@@ -64,6 +65,20 @@ UNCOMPARED = {
 }
 #: Fields that etcd 3.6 added, so the reference lacks them. Tests/System/test_etcd_37.py checks their values.
 ADDED_LATER = {"storageVersion", "dbSizeQuota", "downgradeInfo", "hash_revision"}
+#: Where etcd 3.5.1 and 3.7.1 disagree, Synod follows one of them. These requests are compared only with that one.
+AS_IN_37 = r"grpc (Downgrade 2 .*|RoleGet root there)|http POST /v3/maintenance/downgrade "
+AS_IN_35 = "|".join([
+    # 3.7 refuses a permission with an empty key or range. Programs that have granted such ones keep working.
+    r"grpc (RoleGrantPermission (0 b'' .*|1 b'z' b'y')|RoleGet (after)?)",
+    # 3.7 responds with hashes that it has kept from its last compactions.
+    r"grpc HashKV hash( below)?",
+    # 3.7 sends no response to these.
+    r"grpc Watch progress of no watch|http POST /v3/watch not JSON",
+    # The texts of Go's newer protobuf library.
+    r"grpc (Status (with an alarm|corrupt)|raw .* cut short)",
+    # The newer gateway library, and a parameter in the type of the metrics page.
+    r"http (POST /v3/kv/range (null|unknown enumeration)|(GET|PUT|DELETE) /v3/kv/\w+ |POST /v3/(kv/)?nonsense |GET /metrics )",
+])
 REVISIONS = {"revision", "create_revision", "mod_revision", "compact_revision", "rev"}
 
 
@@ -81,6 +96,7 @@ class Server:
         self.base = 0
         self.hidden = set()
         self.seed = 0
+        self.is_beside_37 = False
 
     def begin(self):
         """Forgets what was before, so that a difference in one group of requests does not show in all others."""
@@ -96,7 +112,13 @@ class Server:
 
     def record(self, name, outcome):
         self.requests += 1
-        self.lines.append(f"{name} => {json.dumps(outcome, sort_keys=True)}")
+        if re.fullmatch(AS_IN_35 if self.is_beside_37 else AS_IN_37, name):
+            return
+        text = json.dumps(outcome, sort_keys=True)
+        if self.is_beside_37:
+            # An error of the gateway keeps the field `error` of 3.5 beside `message`.
+            text = re.sub(r'"error": ("(?:[^"\\]|\\.)*"), (?="message": \1)', "", text)
+        self.lines.append(f"{name} => {text}")
 
     # gRPC
 
@@ -1034,7 +1056,8 @@ def test_gateway(s):
     s.web_stream("", "/v3/watch", {"create_request": {"key": b64("j/w"), "start_revision": str(start)}}, 4)
     s.web_stream("now", "/v3/watch", {"create_request": {"key": b64("j/w")}}, 1)
     s.web_stream("refused", "/v3/watch", {"create_request": {"key": b64("z"), "range_end": b64("a")}}, 1)
-    s.web("not JSON", "/v3/watch", b"nonsense", text=False)
+    if not s.is_beside_37:
+        s.web("not JSON", "/v3/watch", b"nonsense", text=False)
     s.web("large", "/v3/kv/put", {"key": b64("j/l"), "value": b64("x" * (1 << 20))})
     s.web("too large", "/v3/kv/put", {"key": b64("j/l"), "value": b64("x" * 1572864)})
     s.ask("clean", "DeleteRange", delete(b"j/", range_end=b"j0"))
@@ -1160,6 +1183,9 @@ def compare(servers, options):
                 if time.time() > deadline:
                     raise
                 time.sleep(0.2)
+    is_37 = servers[0].call("Status").version.startswith("3.7.")
+    for server in servers:
+        server.is_beside_37 = is_37
     differences = 0
     for test in TESTS:
         name = test.__name__.removeprefix("test_")

@@ -71,6 +71,14 @@ def test_the_pieces_of_a_stream_add_up_to_the_range(member, options):
     assert all(sum(len(value) for number, value in piece if number == PAIR) < 1 << 20 for piece in pieces)
 
 
+def test_what_etcd_35_refused_or_left_out():
+    with Cluster("synod") as cluster:
+        gateway = cluster.members[0].gateway
+        assert gateway.call("/v3/maintenance/downgrade", {"action": "CANCEL"})["version"]
+        gateway.call("/v3/auth/role/add", {"name": "root"})
+        assert gateway.call("/v3/auth/role/get", {"role": "root"})["perm"] == [{"permType": "READWRITE", "range_end": "AA=="}]
+
+
 def test_a_stream_reads_one_revision(member):
     pieces = stream(member.client_port, KEYS, after_first=lambda: member.gateway.put("k/late", "x"))
     member.gateway.delete("k/late")

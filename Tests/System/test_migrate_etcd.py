@@ -73,8 +73,9 @@ def test_a_follower_that_the_source_has_compacted_past_recovers_and_can_be_force
         old.gateway.put("leased", "x", lease=1)
         migration.start(new, "etcd", source.endpoints)
         new.kill()
-        old.gateway.delete("deleted")
-        last = [old.gateway.put("changed", str(number)) for number in range(5)][-1]
+        # Older releases of etcd omit this deletion from a watch that begins at the compacted revision.
+        changes = [{"request_delete_range": {"key": encode("deleted")}}, {"request_put": {"key": encode("changed")}}]
+        last = int(old.gateway.call("/v3/kv/txn", {"success": changes})["header"]["revision"])
         old.gateway.call("/v3/kv/compaction", {"revision": last, "physical": True})
         new.start()
         until(PATIENCE, lambda: revision(new) == last, "the target does not recover")
@@ -86,7 +87,7 @@ def test_a_follower_that_the_source_has_compacted_past_recovers_and_can_be_force
         last = old.gateway.put("late", "x", lease=2)
         until(PATIENCE, lambda: revision(new) == last, "the target does not follow")
         old.signal(signal.SIGSTOP)
-        assert "gave up after 1 s" in migrate(new, "cutover", "--yes", "--timeout=1", code=1)
+        assert "timed out" in migrate(new, "cutover", "--yes", "--timeout=1", code=1)
         assert ("warning", "migration") in findings(new)
         assert "may still accept" in migrate(new, "cutover", "--yes", "--force")
         assert leases(new) == {1: ("3600", [encode("leased")]), 2: ("60", [encode("late")])}
@@ -95,16 +96,24 @@ def test_a_follower_that_the_source_has_compacted_past_recovers_and_can_be_force
 def test_a_cutover_is_refused_if_the_sides_differ_and_an_abort_leaves_the_source_writable():
     with Cluster("synod", 1) as target, Cluster("etcd-3.5", 1) as source:
         old, new = source.members[0], target.members[0]
-        old.gateway.put("color", "red")
+
+        def rebuild(*keys):
+            """The source loses its disk, and gets other data up to the same revision."""
+            new.signal(signal.SIGSTOP)
+            old.kill()
+            old.directory += "-new"
+            old.start()
+            source.wait_ready()
+            for key in keys:
+                old.gateway.put(key, "x")
+            new.signal(signal.SIGCONT)
+
+        for key in ("color", "last"):
+            old.gateway.put(key, "x")
         migration.start(new, "etcd", source.endpoints)
-        # The source loses its disk, and gets other data up to the same revision.
-        new.signal(signal.SIGSTOP)
-        old.kill()
-        old.directory += "-new"
-        old.start()
-        source.wait_ready()
-        old.gateway.put("shape", "round")
-        new.signal(signal.SIGCONT)
+        rebuild("color", "other")
+        until(PATIENCE, lambda: "another change" in (migration.status(new)["problem"] or ""), "the loss is not noticed")
+        rebuild("shape", "last")
         text = migrate(new, "cutover", "--yes", code=1)
         assert '"shape": only on the source' in text and '"color": only on the target' in text
         assert "aborted" in migrate(new, "abort", "--yes")
@@ -121,8 +130,18 @@ def test_wrong_settings_are_reported_and_can_be_corrected():
         assert "does not apply" in migrate(new, "start", "--from=etcd", "--source=a:1", "--source-token-file=x", code=1)
         assert "this cluster itself" in migrate(new, "start", "--from=etcd", f"--source={new.endpoint}", code=1)
         migrate(new, "abort", "--yes")
-        new.gateway.put("own", "data")
-        assert "already holds data" in migrate(new, "start", "--from=etcd", f"--source={source.endpoints}", code=1)
+        migrate(new, "start", "--from=etcd", f"--source={source.endpoints}")
+        assert "this cluster itself" in migrate(new, "start", "--from=etcd", f"--source={new.endpoint}", code=1)
+
+
+def test_only_one_of_two_targets_takes_over_and_a_used_cluster_is_refused():
+    with Cluster("etcd-3.5", 1) as source, Cluster("synod", 1) as first, Cluster("synod", 1) as second, Cluster("synod", 1) as used:
+        used.members[0].gateway.put("own", "data")
+        assert "already holds data" in migrate(used.members[0], "start", "--from=etcd", f"--source={source.endpoints}", code=1)
+        for target in (first, second):
+            migration.start(target.members[0], "etcd", source.endpoints)
+        migrate(first.members[0], "cutover", "--yes")
+        assert "another cluster has taken over" in migrate(second.members[0], "cutover", "--yes", "--timeout=3", code=1)
 
 
 def test_users_carry_over_from_a_source_with_tls_and_authentication(tmp_path):

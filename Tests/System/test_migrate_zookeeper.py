@@ -113,7 +113,7 @@ def test_an_ensemble_is_replaced_under_load_without_the_loss_of_a_session_and_mo
             with connected(source.addresses) as client:
                 client.delete("/tree/0")
                 client.set("/tree/1", b"changed")
-                stats = {path: client.exists(path) for path in ("/tree", "/tree/1", "/private")}
+                stats = {path: client.exists(path) for path in ("/tree", "/tree/1")}
             assert "no differences" in migrate(new, "verify")
 
             cutover = migration.begin(new, "cutover", "--yes")
@@ -128,8 +128,10 @@ def test_an_ensemble_is_replaced_under_load_without_the_loss_of_a_session_and_mo
         until(PATIENCE, lambda: holder.connected and waiter.connected, "the clients do not reconnect")
         assert [client.client_id for client in (holder, waiter, writer)] == sessions
         assert not any("LOST" in client.states for client in (holder, waiter, writer))
-        assert {path: writer.exists(path) for path in ("/tree", "/tree/1")} == {path: stats[path] for path in ("/tree", "/tree/1")}
+        assert {path: writer.exists(path) for path in stats} == stats
         assert writer.get("/zookeeper/quota/tree/zookeeper_stats")[0].startswith(f"count={ZNODES},".encode())
+        waiter.add_auth("digest", "ann:word")
+        assert waiter.get("/private")[0] == b"secret"
         assert not acquired.is_set()
         lock.release()
         assert acquired.wait(PATIENCE)

@@ -108,5 +108,15 @@ def test_a_primary_keeps_a_bounded_backlog_and_can_detach_its_standby():
         assert "standby lost" in migrate(old, "status", code=1) and metric(old, "synod_standby_backlog_bytes") == 0
         new.start()
         until(PATIENCE, lambda: "no longer has" in (migration.status(new).get("problem") or ""), "the loss is not reported")
+        assert "may have later writes" in migrate(new, "cutover", "--yes", "--force")
+        with pytest.raises(GatewayError, match="read-only"):
+            old.gateway.put("fenced", "x")
         assert "no migration and no standby" in migrate(old, "abort", "--yes")
-        assert "aborted" in migrate(new, "abort", "--yes")
+        old.gateway.put("detached", "x")
+
+
+def test_an_aborted_standby_detaches_itself():
+    with Secured(Mix()) as primary, Standby(addresses(primary)) as standby:
+        assert "run the command on its standby" in migrate(primary.members[0], "cutover", "--yes", code=1)
+        assert "aborted" in migrate(standby.members[0], "abort", "--yes")
+        assert "no migration and no standby" in migrate(primary.members[0], "status")

@@ -55,10 +55,17 @@ extension AdminInvocation {
         let isFinished: Bool = migration["phase"].text == "finished"
         show(status) {
             for line in [result["summary"]] + result["details"].list { print(printable(line.cell)) }
+            if !result["success"].isTrue, !result["details"].list.isEmpty {
+                print("If the differences persist, start again with a new, empty target.")
+            }
             guard isCutover else { return }
+            let revision: Int = status["revision"].integer ?? 0
+            let place: String =
+                migration["from"].text == "zookeeper"
+                ? "zxid 0x\(String(revision, radix: 16))" : "revision \(revision)"
             print(
                 isFinished
-                    ? "this cluster accepts writes after revision \(status["revision"].cell)"
+                    ? "this cluster accepts writes after \(place)"
                     : "no cutover: this cluster stays read-only")
         }
         return (isCutover ? isFinished : result["success"].isTrue) ? 0 : 1
@@ -109,10 +116,18 @@ extension AdminInvocation {
         let (migration, standby): (AdminJSON, AdminJSON) = (status["migration"], status["standby"])
         var lines: [String] = []
         if migration != .null { lines += describe(migration) }
-        if standby != .null {
+        switch standby["state"].text {
+        case nil: break
+        case "fenced"?:
+            lines.append("fenced: the standby is taking over or has done so. If it has, stop this cluster")
+        case "lost"?:
             lines.append(
-                "standby \(standby["state"].cell): \(standby["backlogBytes"].sizeCell) of at most "
-                    + "\(standby["limitBytes"].sizeCell) wait for it")
+                "standby lost: it fell more than \(standby["limitBytes"].sizeCell) behind. Run synod migrate abort, and "
+                    + "create the standby again")
+        default:
+            lines.append(
+                "standby attached: \(standby["backlogBytes"].sizeCell) of at most \(standby["limitBytes"].sizeCell) wait for it"
+            )
         }
         return lines.map(printable)
     }

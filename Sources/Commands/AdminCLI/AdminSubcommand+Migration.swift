@@ -3,7 +3,7 @@ import CommandSupport
 extension AdminSubcommand {
     private static let timeout: ServerFlag = .option(
         "timeout", .unsigned,
-        "Seconds to wait for the source before giving up. The default is 30, and 300 for a cutover from ZooKeeper or Consul."
+        "Seconds after which no further attempt begins. The default is 30, and 300 for a cutover from ZooKeeper or Consul."
     )
 
     /// The commands of `synod migrate`.

@@ -31,15 +31,21 @@ final class ConsulSource: SourceConnection {
     private var accessPolls: Interval = Interval(.seconds(5))
     /// The server that was still the leader after too many others had stopped.
     private var lastLeader: ServerURL?
-    private var voters: Int?
+    /// The leader's Raft configuration during a cutover, and the fewest voters that it has had.
+    private var configuration: (text: String, voters: Int)?
 
-    init(_ target: MigrationTarget, offset: Int, needsTokens: Bool) throws {
+    init(_ target: MigrationTarget, offset: Int, own: ConsulSettings) throws {
         let source: MigrationSource = target.record.source
         let token: String = try source.password()
-        (self.target, self.needsTokens, self.token) = (target, needsTokens, token)
+        (self.target, self.needsTokens, self.token) = (target, own.access.isOn, token)
         url = try source.firstAvailable(from: offset) {
             _ = try Self.get("status/leader", from: $0, of: source, token: token, seconds: 3)
             return $0
+        }
+        let datacenter: String = try describe(url)["Config"]?.string("Datacenter") ?? ""
+        guard datacenter == own.datacenter else {
+            throw MigrationFailure(
+                "the source is the datacenter \(datacenter), but this server is in \(own.datacenter)")
         }
     }
 
@@ -76,7 +82,7 @@ final class ConsulSource: SourceConnection {
     // MARK: Following
 
     func follow() throws {
-        (lastLeader, voters) = (nil, nil)
+        (lastLeader, configuration) = (nil, nil)
         if target.record.phase == .loading || accessPolls.isDue() {
             let access: String = try accessVersion()
             if target.record.phase == .loading || access != target.record.accessVersion {
@@ -188,45 +194,52 @@ final class ConsulSource: SourceConnection {
     // MARK: The cutover
 
     func fence(attempt: UInt64) throws -> String? {
-        if let lastLeader, try !isLeader(lastLeader) {
-            guard try stoppedServers().count >= needed() else {
-                throw MigrationFailure("Consul has elected another leader")
+        let servers: Set<ServerURL> = Set(try target.record.source.urls())
+        let running: Set<ServerURL> = servers.subtracting(try stoppedServers())
+        if let lastLeader, let configuration, try leaderConfiguration(of: lastLeader) == nil {
+            guard running.count <= configuration.voters / 2 else {
+                throw MigrationFailure("Consul has a quorum again")
             }
             return nil
         }
-        let stopped: [ServerURL] = try stoppedServers()
-        let leader: ServerURL? = try target.record.source.urls().first {
-            !stopped.contains($0) && (try? isLeader($0)) == true
+        pause(.milliseconds(20))
+        for server in running {
+            guard let text: String = try? leaderConfiguration(of: server) else { continue }
+            let voters: Int = try note(configuration: text, of: server, servers: servers.count)
+            // The leader was asked after the others had refused their connections.
+            lastLeader = running.count <= voters / 2 ? server : nil
+            guard lastLeader == nil else { return "waiting for Consul's leader to step down" }
+            return
+                "stop \(running.count - voters / 2) of Consul's \(running.count) running servers, but not the leader at "
+                + "\(server.host):\(server.port)"
         }
-        if let leader { url = leader }
-        let (needed, hasStopped): (Int, Bool) = (try needed(), stopped.count >= (try needed()))
-        if !hasStopped || leader != nil { lastLeader = hasStopped ? leader : nil }
-        pause(.milliseconds(50))
-        guard !hasStopped else {
-            guard lastLeader != nil else {
-                throw MigrationFailure("Consul's leader has gone before its followers")
-            }
-            return "waiting for Consul's leader to step down"
+        guard lastLeader != nil else {
+            throw MigrationFailure("Consul has no leader, so its last writes are unknown")
         }
-        return "stop \(needed) of Consul's \(voters ?? 0) servers"
-            + (leader.map { ", but not the leader at \($0.host):\($0.port)" }
-                ?? " when they have elected a leader")
+        return "waiting for Consul's leader to step down"
     }
 
-    /// How many servers must stop so that the others are no quorum.
-    private func needed() throws -> Int {
-        let count: Int = try voters ?? JSONReader.value(in: try get("status/peers").body).elements.count
-        voters = count
-        guard count > 1 else {
+    /// Autopilot removes servers that have stopped, which makes the quorum smaller. Returns the number of voters.
+    private func note(configuration text: String, of leader: ServerURL, servers: Int) throws -> Int {
+        if let configuration, configuration.text == text { return configuration.voters }
+        let voters: Int = text.ranges(of: "Suffrage:Voter").count
+        guard voters > 1 else {
             throw MigrationFailure(
                 "a single Consul server cannot be fenced; stop its clients and use --force")
         }
-        guard try Set(target.record.source.urls()).count == count else {
-            throw MigrationFailure(
-                "--source must list the HTTP addresses of all \(count) servers; run synod migrate start again"
-            )
+        guard servers >= voters else {
+            throw MigrationFailure("--source must list the HTTP addresses of all \(voters) servers")
         }
-        return count - count / 2
+        // Consul takes no snapshot while its last log entry is a change of the configuration. This write changes nothing.
+        var call: MemberCall = MemberCall(
+            url: leader, encryption: try target.record.source.encryption(for: leader))
+        call.patienceSeconds = 1
+        _ = try? call.send(.DELETE, "/v1/kv/synod-migration?cas=1", headers: [("X-Consul-Token", token)]) {
+            _ in
+        }
+        let fewest: Int = min(voters, configuration?.voters ?? voters)
+        (configuration, url) = ((text, fewest), leader)
+        return fewest
     }
 
     /// Those whose machines refuse a connection. One that does not respond may still be voting.
@@ -239,16 +252,23 @@ final class ConsulSource: SourceConnection {
         }.map(\.self)
     }
 
-    private func isLeader(_ server: ServerURL) throws -> Bool {
-        try JSONReader.value(in: try get("agent/self", from: server, seconds: 2).body)["Stats"]?["consul"]?
-            .string("leader") == "true"
+    private func describe(_ server: ServerURL) throws -> JSONValue {
+        try JSONReader.value(in: try get("agent/self", from: server, seconds: 2).body)
+    }
+
+    /// Nil unless the server is the leader.
+    private func leaderConfiguration(of server: ServerURL) throws -> String? {
+        let statistics: JSONValue? = try describe(server)["Stats"]
+        guard statistics?["consul"]?.string("leader") == "true" else { return nil }
+        return statistics?["raft"]?.string("latest_configuration") ?? ""
     }
 
     func drain() throws -> ClosingChanges {
         let (copy, index): (ConsulSnapshotCopy, Int64) = try snapshot(
             "snapshot?stale", from: lastLeader ?? url)
         let items: [MigrationItem] = [try MigrationItem(advancingTo: index)] + (try stage(copy))
-        return ClosingChanges(items: items + copy.sessions.map(MigrationItem.init), notices: copy.notices)
+        return ClosingChanges(
+            items: items + copy.sessions.map(MigrationItem.init), position: index, notices: copy.notices)
     }
 
     static func closingWithoutSnapshot(at index: Int64) throws -> ClosingChanges {

@@ -1,5 +1,6 @@
 import AdminAPI
 import Automata
+import ConsulDialect
 import Coordination
 import Glibc
 import NIOCore
@@ -19,8 +20,8 @@ package final class MigrationFollower: Sendable {
         (try? server.withLock { $0 }?.read { try MigrationStatus($0, unixSeconds: time(nil)).metrics }) ?? []
     }
 
-    /// - Parameter needsConsulTokens: Consul's ACLs are enabled on this member.
-    package func start(on started: Server, needsConsulTokens: Bool, log: Reporter) {
+    /// - Parameter consul: this member's settings, which must suit a Consul source.
+    package func start(on started: Server, consul: ConsulSettings, log: Reporter) {
         server.withLock { $0 = started }
         Task {
             while server.withLock({ $0 != nil }) {
@@ -30,7 +31,7 @@ package final class MigrationFollower: Sendable {
                     thread.start()
                     try? await thread.runIfActive { [self] in
                         let run: FollowerRun = FollowerRun(
-                            started, needsConsulTokens: needsConsulTokens, log: log)
+                            started, consul: consul, log: log)
                         while let record: MigrationRecord = try work(of: started) { run.step(record) }
                     }
                     try? await thread.shutdownGracefully()
@@ -61,7 +62,7 @@ private final class FollowerRun {
     private static let maxProblemCharacters: Int = 1000
 
     private let server: Server
-    private let needsConsulTokens: Bool
+    private let consul: ConsulSettings
     private let log: Reporter
     private var planner: MigrationPlanner = MigrationPlanner()
     private var target: MigrationTarget?
@@ -69,9 +70,10 @@ private final class FollowerRun {
     private var closing: (attempt: UInt64, changes: ClosingChanges)?
     private var failures: Int = 0
     private var warnings: Interval = Interval(.seconds(30))
+    private var lastWarning: String = ""
 
-    init(_ server: Server, needsConsulTokens: Bool, log: Reporter) {
-        (self.server, self.needsConsulTokens, self.log) = (server, needsConsulTokens, log)
+    init(_ server: Server, consul: ConsulSettings, log: Reporter) {
+        (self.server, self.consul, self.log) = (server, consul, log)
     }
 
     private var now: Instant { Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds) }
@@ -84,13 +86,28 @@ private final class FollowerRun {
         do {
             planner.onOutcome(try perform(action, record), of: action, at: now)
         } catch {
-            let reason: String = String(MigrationFailure(error).description.prefix(Self.maxProblemCharacters))
+            let cause: String = String(MigrationFailure(error).description.prefix(Self.maxProblemCharacters))
+            let reason: String = cause + remedy(for: cause, record)
             (target, source, failures) = (nil, nil, failures + 1)
             planner.onOutcome(.failed(reason), of: action, at: now)
-            if warnings.isDue() {
+            if exchange(&lastWarning, with: reason) != reason && record.phase == .fencing || warnings.isDue()
+            {
                 log(.warning, "the migration has failed and will retry: \(reason, as: "error")")
             }
             pause(Self.retryDelay)
+        }
+    }
+
+    private func remedy(for cause: String, _ record: MigrationRecord) -> String {
+        let isDenied: Bool = ["user name is empty", "ermission denied", "ACL not found"].contains {
+            cause.contains($0)
+        }
+        return switch kind(of: record) {
+        case .etcd? where isDenied: "; give root's credentials with --source-user and --source-password-file"
+        case .consul? where isDenied: "; give a management token with --source-token-file"
+        case .consul? where record.phase == .fencing, .zookeeper? where record.phase == .fencing:
+            "; if you have stopped servers, start them again, and stop them when the cutover asks"
+        default: ""
         }
     }
 
@@ -141,7 +158,7 @@ private final class FollowerRun {
             try closing.flatMap { $0.attempt == record.attempt ? $0.changes : nil }
             ?? closingWithoutSource(record)
         command.record.result.text = ([result.text] + changes.notices).joined(separator: "\n")
-        try target.apply(MigrationBatch(changes.items), by: command)
+        try target.apply(MigrationBatch(changes.items, position: changes.position), by: command)
         source = nil
         log(.info, "the migration has finished, and the cluster accepts writes: \(result.text, as: "result")")
     }
@@ -163,7 +180,7 @@ private final class FollowerRun {
             switch kind(of: target.record) {
             case .etcd?: try EtcdSource(target, offset: failures)
             case .zookeeper?: try ZooKeeperSource(target)
-            case .consul?: try ConsulSource(target, offset: failures, needsTokens: needsConsulTokens)
+            case .consul?: try ConsulSource(target, offset: failures, own: consul)
             case .synod?: try PrimarySource(target, offset: failures)
             case nil: throw MigrationFailure("this release cannot follow \(target.record.source.kind)")
             }

@@ -18,8 +18,9 @@ final class PrimarySource: SourceConnection {
             let client: AdminClient = try source.adminClient(url, authorization: "Standby " + source.secret)
             do {
                 _ = try client.send(.GET, "standby/log", ["after": "\(Int.max)"], patienceSeconds: 2)
-            } catch let failure as AdminFailure where target.record.phase == .aborted && failure.status < 500
-            {}
+            } catch let failure as AdminFailure where failure.status < 500 {
+                // The member responds, and the next request reports its refusal. A fence or release may still succeed.
+            }
             return client
         }
     }

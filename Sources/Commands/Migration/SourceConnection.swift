@@ -18,6 +18,8 @@ protocol SourceConnection: AnyObject {
 
 struct ClosingChanges {
     var items: [MigrationItem] = []
+    /// 0 keeps the target's.
+    var position: Int64 = 0
     /// For the operator.
     var notices: [String] = []
 }
@@ -26,6 +28,11 @@ struct MigrationFailure: Error, CustomStringConvertible {
     let description: String
 
     init(_ description: String) { self.description = description }
+
+    init(diverged reason: String) {
+        description =
+            reason + "; it is another cluster, or has lost data. To follow it, start with a new, empty target"
+    }
 
     init(_ error: any Error) {
         switch error {
@@ -60,7 +67,8 @@ struct Differences {
 
     /// - Parameter subject: what was compared.
     func result(_ subject: String) -> MigrationResult {
-        let summary: String = count == 0 ? "no differences in" : "\(counted(count, "difference")) in"
+        let summary: String =
+            count == 0 ? "no differences in" : "\(counted(count, "difference")) in a comparison of"
         return MigrationResult(
             isSuccess: count == 0, (["\(summary) \(subject)"] + lines).joined(separator: "\n"))
     }

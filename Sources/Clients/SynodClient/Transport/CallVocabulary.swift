@@ -46,6 +46,8 @@ package struct CallHead: Sendable {
     var isUrgent: Bool = false
     /// Whether the call counts toward ``ClientSettings/maxConcurrentCalls``.
     var isLimited: Bool = false
+    /// Only the responses are a stream. Current gRPC servers begin such a call when its request side has ended.
+    package var hasOneRequest: Bool = false
 }
 
 extension CallHead {

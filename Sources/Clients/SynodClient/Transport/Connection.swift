@@ -97,7 +97,8 @@ final class Connection: ChannelInboundHandler {
             var buffer = context.channel.allocator.buffer(capacity: 5 + message.count)
             buffer.writeMultipleIntegers(UInt8(0), UInt32(message.count))
             buffer.writeBytes(message)
-            write(.data(.init(data: .byteBuffer(buffer), endStream: !exchange.isStream)), on: stream)
+            let isLast: Bool = !exchange.isStream || exchange.head.hasOneRequest
+            write(.data(.init(data: .byteBuffer(buffer), endStream: isLast)), on: stream)
         }
         exchange.unsent.removeAll()
     }

@@ -66,6 +66,8 @@ extension Ledger {
         -> MigrationOutcome
     {
         guard var record: MigrationRecord = try MigrationRecord.read(from: turn.transaction) else {
+            try require(
+                migration.standby == nil, "this cluster is the primary; run the command on its standby")
             throw Refusal(reason: "no migration has been started; run synod migrate start")
         }
         try require(
@@ -83,9 +85,9 @@ extension Ledger {
             record.result = MigrationResult(isSuccess: false, "the migration was aborted")
             record.result.request = record.request.number
         case .claim:
-            (record.follower, record.report.problem) = (
-                command.record.follower, command.record.report.problem
-            )
+            // The first claim after a start would report a failure of the earlier settings.
+            if record.follower != 0 { record.report.problem = command.record.report.problem }
+            record.follower = command.record.follower
         default:
             try require(command.record.follower == record.follower, "another follower has taken over")
             try follow(command, &record, in: &turn)
@@ -182,7 +184,7 @@ extension Ledger {
         switch command.action {
         case .acknowledge: try slot.acknowledge(command.number, in: turn)
         case .fence:
-            try require(!slot.isLost && command.number > slot.releasedAttempt, "the standby cannot take over")
+            try require(command.number > slot.releasedAttempt, "the standby has given up this attempt")
             slot.fencedAttempt = max(slot.fencedAttempt, command.number)
         case .release: slot.releasedAttempt = max(slot.releasedAttempt, command.number)
         default:

@@ -87,10 +87,9 @@ package struct MigrationPlanner: Sendable {
 
     private mutating func nextWhileFencing(_ record: MigrationRecord, at now: Instant) -> Action {
         if progress.isStopped, progress.isDrained {
-            return propose(
-                .finish,
-                MigrationResult(isSuccess: true, "the source has stopped, and all of its writes have arrived")
-            )
+            let caveat: String = record.request.isForced ? ", but they were not verified" : ""
+            let text: String = "the source has stopped, and all of its writes have arrived" + caveat
+            return propose(.finish, MigrationResult(isSuccess: true, text))
         }
         guard record.request.isForced else {
             if progress.waitingSince == nil { progress.waitingSince = now }
@@ -114,7 +113,7 @@ package struct MigrationPlanner: Sendable {
         return propose(
             .conclude,
             MigrationResult(
-                isSuccess: false, "gave up after \(request.timeoutSeconds) s: \(progress.obstacle)"))
+                isSuccess: false, "timed out: \(progress.obstacle)"))
     }
 
     private func propose(_ action: MigrationCommand.Action, _ result: MigrationResult) -> Action {

@@ -110,10 +110,12 @@ final class EtcdConnection: Sendable {
         }.map { try ProtobufFields($0[...]) }
     }
 
-    func stream(_ method: String, _ write: (inout ProtobufWriter) -> Void) -> TimedReader<[[UInt8]]> {
-        let stream: any CallStream = transport.openStream(
-            CallHead(once: "/etcdserverpb." + method, metadata: metadata),
-            first: ProtobufWriter.message(write))
+    func stream(_ method: String, hasOneRequest: Bool = false, _ write: (inout ProtobufWriter) -> Void)
+        -> TimedReader<[[UInt8]]>
+    {
+        var head: CallHead = CallHead(once: "/etcdserverpb." + method, metadata: metadata)
+        head.hasOneRequest = hasOneRequest
+        let stream: any CallStream = transport.openStream(head, first: ProtobufWriter.message(write))
         return TimedReader(cancel: stream.cancel) {
             do throws(AttemptFailure) { return try await stream.next() } catch { throw Failure(error) }
         }

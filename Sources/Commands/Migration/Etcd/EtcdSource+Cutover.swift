@@ -62,7 +62,9 @@ extension EtcdSource {
     }
 
     func fence(attempt: UInt64) throws -> String? {
+        try checkNoOtherAlarm()
         try setAlarm(of: alarmMember(attempt), isRaised: true)
+        try checkNoOtherAlarm()
         do {
             // The range is empty, so the request changes nothing if it is accepted.
             _ = try connection.call("KV/DeleteRange") {
@@ -73,12 +75,22 @@ extension EtcdSource {
         throw MigrationFailure("the source still accepts writes although its CORRUPT alarm is raised")
     }
 
+    private func alarmedMembers() throws -> [UInt64] {
+        try connection.call("Maintenance/Alarm").messages(2).filter { $0.number(2) == 2 }.map {
+            UInt64(bitPattern: $0.number(1))
+        }
+    }
+
+    private func checkNoOtherAlarm() throws {
+        guard try alarmedMembers().allSatisfy({ $0 & ~0xFFFF == alarmMember(0) }) else {
+            throw MigrationFailure(
+                "the source has a CORRUPT alarm of its own, or another cluster has taken over from it")
+        }
+    }
+
     func release(attempt: UInt64, isLast: Bool) throws {
-        for alarm in try connection.call("Maintenance/Alarm").messages(2) where alarm.number(2) == 2 {
-            let member: UInt64 = UInt64(bitPattern: alarm.number(1))
-            if (alarmMember(0)...alarmMember(attempt)).contains(member) {
-                try setAlarm(of: member, isRaised: false)
-            }
+        for member in try alarmedMembers() where (alarmMember(0)...alarmMember(attempt)).contains(member) {
+            try setAlarm(of: member, isRaised: false)
         }
     }
 

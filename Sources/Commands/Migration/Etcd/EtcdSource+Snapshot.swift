@@ -69,7 +69,9 @@ extension EtcdSource {
         guard let file: UnsafeMutablePointer<FILE> = fopen(path, "w+e") else { throw failure() }
         defer { fclose(file) }
         unlink(path)
-        let stream: TimedReader<[[UInt8]]> = connection.stream("Maintenance/Snapshot") { _ in }
+        let stream: TimedReader<[[UInt8]]> = connection.stream("Maintenance/Snapshot", hasOneRequest: true) {
+            _ in
+        }
         do {
             while true {
                 guard let messages: [[UInt8]] = try stream.next(within: .seconds(15)) else {

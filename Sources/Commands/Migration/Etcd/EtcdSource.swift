@@ -35,16 +35,19 @@ final class EtcdSource: SourceConnection {
         let header: ProtobufFields = try connection.call("KV/Range") { $0.write([0], as: 1) }.message(1)
         let (clusterID, revision): (UInt64, Int64) = (UInt64(bitPattern: header.number(1)), header.number(3))
         let known: UInt64 = target.record.sourceClusterID
-        guard known == 0 ? clusterID != target.server.status.clusterID : clusterID == known else {
+        // The target reports the source's cluster ID, so only the member ID tells them apart.
+        guard !target.server.status.members.contains(where: { $0.id == UInt64(bitPattern: header.number(2)) })
+        else {
+            throw MigrationFailure("this address belongs to this cluster itself")
+        }
+        guard known == 0 || clusterID == known else {
             throw MigrationFailure(
-                known == 0
-                    ? "the source is this cluster itself"
-                    : "the source has the cluster ID \(String(clusterID, radix: 16)), but the migration began with "
-                        + String(known, radix: 16))
+                "the source has the cluster ID \(String(clusterID, radix: 16)), but the migration began with "
+                    + String(known, radix: 16))
         }
         guard revision >= position else {
             throw MigrationFailure(
-                "the source is at revision \(revision), behind the target at \(position); it has lost data")
+                diverged: "the source is at revision \(revision), behind the target at \(position)")
         }
         return (clusterID, revision)
     }
@@ -100,7 +103,10 @@ final class EtcdSource: SourceConnection {
             for event in try response.messages(11) {
                 let change: Change = Change(
                     kind: event.number(1) == 0 ? .put : .delete, keyValue: try event.message(2).keyValue)
-                // Some releases of etcd omit a deletion at the compacted revision.
+                guard change.revision > target.position else {
+                    try checkKnown(change)
+                    continue
+                }
                 needsSnapshot = change.revision > batches.revision + 1
                 guard !needsSnapshot else { break responses }
                 try batches.add(change)
@@ -110,13 +116,26 @@ final class EtcdSource: SourceConnection {
         lastEvent = .now()
     }
 
+    /// A source that was rebuilt with the same flags has the same cluster ID, but other events.
+    private func checkKnown(_ event: Change) throws {
+        var query: RangeQuery = RangeQuery(range: KeyRange(key: event.key))
+        query.revision = event.revision
+        let known: [KeyValue] = try target.server.read { try KeyValueReader($0).range(query).keyValues }
+        guard event.kind == .put ? known == [event.keyValue] : known.isEmpty else {
+            throw MigrationFailure(
+                diverged: "the source has another change than the target at revision \(event.revision)")
+        }
+    }
+
+    /// It begins at the target's own revision. Some releases of etcd omit the deletions at the compacted revision, so a
+    /// compaction at the next one must cancel the watch.
     private func startWatch() -> TimedReader<[[UInt8]]> {
         let started: TimedReader<[[UInt8]]> = connection.stream("Watch/Watch") {
             [target] (request: inout ProtobufWriter) in
             request.nest(as: 1) {
                 $0.write([0], as: 1)
                 $0.write([0], as: 2)
-                $0.write(target.position + 1, as: 3)
+                $0.write(target.position, as: 3)
             }
         }
         (watch, lastEvent) = (started, .now())

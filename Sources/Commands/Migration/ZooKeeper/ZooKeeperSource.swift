@@ -19,8 +19,8 @@ final class ZooKeeperSource: SourceConnection {
         observer = try Self.connect(to: target.record.source)
         guard observer.mirror.zxid >= target.position else {
             throw MigrationFailure(
-                "the source is at zxid \(Self.text(observer.mirror.zxid)), behind the target at "
-                    + "\(Self.text(target.position)); it is another ensemble, or has lost data")
+                diverged: "the source is at zxid \(Self.text(observer.mirror.zxid)), behind the target at "
+                    + Self.text(target.position))
         }
         _ = observer.mirror.takeTouched()
         try copy(try target.scan(observer.mirror.differences), isAtomic: target.record.phase != .loading)

@@ -1,5 +1,6 @@
 import CLinux
 import CommandSupport
+import ConsulDialect
 import Endpoints
 import Glibc
 import LMDBStore
@@ -181,10 +182,9 @@ struct ServerProcess: Sendable {
             return true
         }
         guard open(waitingForCluster: false) else { return 1 }
-        let hasConsulACLs: Bool = settings.frontends.contains {
-            ($0 as? ConsulFrontend)?.server.access.isOn == true
-        }
-        follower.start(on: server, needsConsulTokens: hasConsulACLs, log: log)
+        let consul: ConsulSettings? = settings.frontends.lazy.compactMap { ($0 as? ConsulFrontend)?.server }
+            .first
+        follower.start(on: server, consul: consul ?? ConsulSettings(), log: log)
         var signal = waitUntilPublished(server, signals, for: Self.doorPatience)
         if signal == nil {
             guard open(waitingForCluster: true) else { return 1 }

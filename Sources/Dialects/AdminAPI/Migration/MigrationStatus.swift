@@ -79,7 +79,7 @@ package struct MigrationStatus: Sendable {
             findings.append(
                 Finding(
                     .warning, "migration", "The cluster does not keep up with its source: \(reason).",
-                    remedy: "Check the source and the network. See docs/migrating/live.md."))
+                    remedy: "See docs/migrating/live.md."))
         }
         if let slot, slot.isLost || slot.isFenced {
             findings.append(

@@ -80,6 +80,12 @@ extension UnaryCall {
             let isOwn: Concern = { user, users in try users.user(user)?.roles.contains(name) ?? false }
             answer(unless: isOwn) { _, users in
                 guard let permissions = try users.role(name) else { throw EtcdFault.roleNotFound }
+                guard name != Array("root".utf8) else {
+                    let everything: AuthPermission = .with {
+                        ($0.permType, $0.rangeEnd) = (.readwrite, .init([0]))
+                    }
+                    return EtcdAuthRoleGetResponse.with { $0.perm = [everything] }
+                }
                 return EtcdAuthRoleGetResponse.with { $0.perm = permissions.map { .init($0) } }
             }
         }

@@ -169,7 +169,10 @@ extension UnaryCall {
             try respond(
                 EtcdDowngradeResponse.with { $0.version = EtcdServer.clusterVersion },
                 revision: endpoint.refreshStatus().revision)
-        case .cancel: throw .noDowngradeInFlight
+        case .cancel:
+            try respond(
+                EtcdDowngradeResponse.with { $0.version = EtcdServer.clusterVersion },
+                revision: endpoint.refreshStatus().revision)
         case .UNRECOGNIZED: throw .unknownMethod
         }
     }

@@ -89,7 +89,6 @@ struct EtcdFault: Error, Hashable {
     static let wrongDowngradeVersionFormat = etcd(
         .invalidArgument, "wrong downgrade target version format")
     static let invalidDowngradeVersion = etcd(.invalidArgument, "invalid downgrade target version")
-    static let noDowngradeInFlight = etcd(.failedPrecondition, "no inflight downgrade job")
     static let unknownMethod = etcd(.unknown, "unknown method")
 
     /// A call that exists and that this server does not carry out.
