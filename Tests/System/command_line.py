@@ -190,8 +190,9 @@ def commands():
 # What has commands of its own.
 NESTED = {
     "lab": ["list", "run", "run snapshot-bank", "flp", "flp valence", "flp adversary", "flp ben-or", "cos418"],
-    "simulate": ["snapshots", "multicast"],
+    "simulate": ["snapshots", "multicast", "migration"],
     "admin": ["status", "member", "member add", "alarm clear"],
+    "migrate": ["start", "cutover"],
     "backup": ["verify"],
     "check": ["paxos"],
     "snapshot": ["restore", "status"],
@@ -200,8 +201,8 @@ NESTED = {
 
 def help_everywhere():
     names = commands()
-    known = ("serve admin leave zookeeper agent consul chubby proxy cluster group backup restore snapshot check simulate lab "
-             "linearizable completions man flags version")
+    known = ("serve admin migrate leave zookeeper agent consul chubby proxy cluster group backup restore snapshot check "
+             "simulate lab linearizable completions man flags version")
     expect(set(known.split()) == set(names), str(names))
     expect("argument 2 is not valid UTF-8" in run("help", "caf\udce9").stderr, "invalid bytes are replaced")
     for asked in (["--help"], ["-h"], []):

@@ -11,6 +11,9 @@ import zlib
 
 from synod_groups import Group, input_lines, run
 
+# The sidecar logs to the same pipe, so each line must be a single write.
+sys.stdout.reconfigure(line_buffering=True, write_through=False)
+
 
 class Replica(Group):
     def __init__(self, block_bytes=0, rate=0, **settings):
