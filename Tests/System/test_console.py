@@ -7,13 +7,13 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from harness import console_demo
+from harness import console_demo, migration
 from harness.console import Page, Routes, axe_source, b64, with_console
 from harness.console_demo import register
 from harness.consul import Client
 from harness.four_apis import APIS, client
 from harness.secured import CONSUL_TOKEN, Mix
-from harness.servers import until
+from harness.servers import Cluster, until
 
 HOSTILE = "<img src=x onerror=alert(1)><script>window.ran=1</script>\"'&amp;"
 
@@ -287,6 +287,14 @@ def test_every_view_passes_axe_in_both_themes_and_fits_a_phone(page):
         page.click("Consul ACLs")
         page.see("Deployments of the shop")
         assert CONSUL_TOKEN not in page.evaluate("document.documentElement.outerHTML")
+
+
+def test_the_overview_shows_the_lag_of_a_migration(page):
+    with Cluster("etcd-3.4") as source, with_console() as server:
+        migration.start(server.members[0], "etcd", source.endpoints)
+        page.visit(server.members[0], "")
+        page.see("migration from etcd: following, lag", ".health")
+        page.see("read-only because of a migration", "#banner")
 
 
 def test_the_overview_shows_the_leader_being_killed_and_then_the_loss_of_the_quorum(page):

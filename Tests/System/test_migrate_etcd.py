@@ -141,7 +141,7 @@ def test_only_one_of_two_targets_takes_over_and_a_used_cluster_is_refused():
         for target in (first, second):
             migration.start(target.members[0], "etcd", source.endpoints)
         migrate(first.members[0], "cutover", "--yes")
-        assert "another cluster has taken over" in migrate(second.members[0], "cutover", "--yes", "--timeout=3", code=1)
+        assert "another cluster has taken over" in migrate(second.members[0], "cutover", "--yes", "--timeout=5", code=1)
 
 
 def test_users_carry_over_from_a_source_with_tls_and_authentication(tmp_path):

@@ -48,7 +48,12 @@ def wait_until_following(member: Member, seconds: float = PATIENCE) -> None:
 
 
 def start(member: Member, kind: str, addresses: str, *flags: str, seconds: float = PATIENCE) -> None:
-    migrate(member, "start", f"--from={kind}", f"--source={addresses}", *flags, code=None)
+    def has_started() -> bool:
+        migrate(member, "start", f"--from={kind}", f"--source={addresses}", *flags, code=None)
+        return bool(status(member))
+
+    # A new cluster refuses the command until this member has heard the version of every other.
+    until(PATIENCE, has_started, "the migration does not start")
     wait_until_following(member, seconds)
 
 
