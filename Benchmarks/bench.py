@@ -4,6 +4,10 @@
     bench.py [--clients etcd,zookeeper,consul,chubby] [--servers synod,etcd-3.4,etcd-3.5,apache,consul] [--sizes 1,3]
              [--operations put,range,…] [--in-flight 1,32,256,1000] [--scale 1.0] [--rounds 2] [--no-spread] [--no-reads]
              [--no-random] [--tls] [--earlier PROGRAM [--turns 2]] [--json FILE] [--smoke]
+             [--etcd BINARY] [--zookeeper FOLDER] [--consul BINARY]
+
+--etcd, --zookeeper and --consul measure that server instead of the installed ones. Tables and the JSON file label every other
+server with the version that it reports. --servers also accepts the names etcd and zookeeper.
 
 With --earlier, another build of Synod takes the place of etcd and of Apache's ZooKeeper. Everything is then measured
 --turns times, and a last table has each ratio with its interval (`comparison.py`).
@@ -40,7 +44,8 @@ given 500,000 znodes times --scale. failover: the time without a write after kil
 
 Consul's clients, by the same generator over HTTP/1.1:
 
-consul-put, consul-get: values of 100 bytes to and from 100,000 keys times --scale, at the leader.
+consul-put, consul-get: values of 100 bytes to and from 100,000 keys times --scale, at the leader. consul-get compares
+Synod's default reads with Consul's ?consistent, and Synod's lease reads with Consul's default (`consul_bench.py`).
 
 growth: with one process and without the generator, the CPU time of single requests and of blocking queries, at 5,000 and
 50,000 service instances times --scale (`consul_growth.py`).
@@ -80,6 +85,7 @@ sys.path.insert(0, os.path.join(ROOT, "Tests", "System"))
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
+import binaries  # noqa: E402
 import cell_bench  # noqa: E402
 import comparison  # noqa: E402
 import consul_bench  # noqa: E402
@@ -91,6 +97,7 @@ from harness.report import Skip  # noqa: E402
 
 CLIENTS = {"etcd": etcd_clients, "zookeeper": zookeeper_clients, "consul": consul_bench, "chubby": cell_bench}
 SERVERS = list(dict.fromkeys(kind for part in CLIENTS.values() for kind in part.SERVERS))
+ALIASES = {"etcd": binaries.GIVEN_ETCD, "zookeeper": "apache"}
 OPERATIONS = [operation for part in CLIENTS.values() for operation in part.OPERATIONS]
 
 
@@ -132,7 +139,9 @@ def parsed():
     parser.add_argument("--turns", type=number, help="with --earlier: how often everything is measured, 2 unless told")
     parser.add_argument("--json", help="also write the figures to this file")
     parser.add_argument("--smoke", action="store_true", help="run at the smallest size, to check that the benchmarks work")
+    binaries.add_arguments(parser)
     options = parser.parse_args()
+    options.servers = [ALIASES.get(name, name) for name in options.servers]
     if options.smoke:
         options.scale, options.rounds = 0.001, 1
     allowed = {"clients": CLIENTS, "servers": SERVERS, "operations": OPERATIONS, "in_flight": one_key.SHAPES}
@@ -140,6 +149,10 @@ def parsed():
         for value in getattr(options, name):
             if value not in values:
                 parser.error(f"--{name.replace('_', '-')}: {value} is none of {', '.join(map(str, values))}")
+    try:
+        binaries.select(options)
+    except Skip as reason:
+        parser.error(str(reason))
     if options.turns and not options.earlier:
         parser.error("--turns: compares two builds, and needs --earlier")
     if options.earlier:
@@ -169,6 +182,7 @@ def present(part, wanted):
     for kind in (kind for kind in part.SERVERS if kind in wanted):
         try:
             part.find(kind)
+            binaries.identify(kind)
             kinds.append(kind)
         except Skip as reason:
             print(f"notice: {reason}")
@@ -181,7 +195,7 @@ def measure(options: argparse.Namespace, builds: list[str] | None = None) -> dic
     for name in options.clients:
         part = CLIENTS[name]
         kinds = builds or present(part, options.servers)
-        print(f"{name}'s clients; servers: {', '.join(kinds)}; {os.cpu_count()} cores; "
+        print(f"{name}'s clients; servers: {', '.join(map(binaries.label, kinds))}; {os.cpu_count()} cores; "
               f"load average {os.getloadavg()[0]:.1f}")
         figures[name] = {size: part.measure(kinds, size, options) for size in options.sizes}
     return figures
@@ -208,7 +222,7 @@ def main():
     if options.earlier:
         compare_builds(options)
     else:
-        save(measure(options), options)
+        save({name: binaries.labeled(figures) for name, figures in measure(options).items()}, options)
     print(f"the machine's host took {stolen_time.percent_since(ticks):.1f} % of the time in which a core had work")
     print(f"{time.monotonic() - start:.0f} s; every answer was a success")
 

@@ -8,6 +8,7 @@ applied what the leader had applied by then, in runs of 1,000. --scale multiplie
 import argparse
 import time
 
+from binaries import label
 from figures import Cell, revision
 from harness.gateway import GatewayError
 from harness.report import expect
@@ -66,5 +67,5 @@ def measure(kinds: list[str], options: argparse.Namespace) -> dict[str, dict[str
         for kind in kinds:
             figures = rows.setdefault(name, {})[kind] = scenario(kind, scaled(keys, options), 20 if options.smoke else 1_000)
             waits = ", ".join(f"{part} {figures[part]:.2f}" for part in ("p50", "p99", "p99.9", "worst"))
-            print(f"{name}, {kind}: there after {figures['seconds']:.1f} s; puts meanwhile, ms: {waits}", flush=True)
+            print(f"{name}, {label(kind)}: there after {figures['seconds']:.1f} s; puts meanwhile, ms: {waits}", flush=True)
     return rows

@@ -1,21 +1,32 @@
 """What Consul's clients ask most, of servers that hold 100,000 keys: Synod's and HashiCorp's.
 
 `synod-leases` is Synod with `--lease-reads-clock-drift=1000`: its leader answers reads as HashiCorp's does, without asking the others.
+Reads are compared only where they give the same guarantee. The row `consistent-get` has Synod's default reads beside Consul's
+`?consistent`, and the row `consul-get` has Synod's lease reads beside Consul's default.
 """
 
 import argparse
 import contextlib
 import os
 import random
+from collections.abc import Iterator
 from typing import Any
 
 import consul_growth
 from figures import HEAD, Cell, cpu_seconds, memory, print_memory, print_own, print_row, processes
-from harness.consul import Agents, Consul, program
+from harness import consul
+from harness.consul import Agents, Consul
 from load import GENERATOR, generate
 
 SERVERS = ["synod", "synod-leases", "consul"]
 LOADS = {"consul-put": "put", "consul-get": "get"}
+# The rows of each operation, and the generator's request for each server in a row.
+ROWS = {
+    "consul-put": {"consul-put": dict.fromkeys(SERVERS, "put")},
+    "consul-get": {
+        "consistent-get": {"synod": "get", "consul": "consistent-get"},
+        "consul-get": {"synod-leases": "get", "consul": "get"}},
+}
 OPERATIONS = [*LOADS, "growth"]
 VALUE_BYTES, KEYS = 100, 100_000
 # In flight: connections, and writes of all rounds at --scale 1.
@@ -26,7 +37,7 @@ READS_OF_A_WRITE = 4
 def find(kind: str) -> None:
     """Raises Skip where the server is not on this machine."""
     if kind == "consul":
-        program()
+        consul.program()
 
 
 def unmet(options: argparse.Namespace) -> str | None:
@@ -70,6 +81,14 @@ def measure(kinds: list[str], size: int, options: argparse.Namespace) -> dict[st
     return figures
 
 
+def rows(kinds: list[str], options: argparse.Namespace) -> Iterator[tuple[str, str, dict[str, str]]]:
+    """The operation, the name and the requests of each row that has one of these servers."""
+    for operation in (operation for operation in ROWS if operation in options.operations):
+        for name, requests in ROWS[operation].items():
+            if present := {kind: requests[kind] for kind in kinds if kind in requests}:
+                yield operation, name, present
+
+
 def measure_loads(kinds: list[str], size: int, options: argparse.Namespace) -> dict[str, Any]:
     keys = max(100 if options.smoke else 1_000, int(KEYS * options.scale))
     cells: dict[str, Any] = {}
@@ -78,14 +97,14 @@ def measure_loads(kinds: list[str], size: int, options: argparse.Namespace) -> d
         started = {kind: stack.enter_context(cluster(kind, size)) for kind in kinds}
         held = {kind: Keys(cluster, keys) for kind, cluster in started.items()}
         print(f"{processes(size)}, {keys:,} keys\n{HEAD}", flush=True)
-        for name in (name for name in LOADS if name in options.operations):
+        for operation, name, requests in rows(kinds, options):
             for in_flight, (connections, writes) in SHAPES.items():
-                count = writes * (READS_OF_A_WRITE if LOADS[name] == "get" else 1)
+                count = writes * (READS_OF_A_WRITE if LOADS[operation] == "get" else 1)
                 count = max(in_flight, int(count * options.scale / options.rounds))
-                row = {kind: Cell() for kind in kinds}
+                row = {kind: Cell() for kind in requests}
                 for _ in range(options.rounds):
-                    for kind, keeper in held.items():
-                        own.setdefault(in_flight, []).append(keeper.load(LOADS[name], connections, count, row[kind]))
+                    for kind, request in requests.items():
+                        own.setdefault(in_flight, []).append(held[kind].load(request, connections, count, row[kind]))
                 cells[f"{name} {in_flight}"] = {kind: cell.figures() for kind, cell in row.items()}
                 print_row(name, str(in_flight), cells[f"{name} {in_flight}"])
         print_own(own)

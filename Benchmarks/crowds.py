@@ -10,6 +10,7 @@ import contextlib
 import resource
 from collections.abc import Iterator
 
+from binaries import label
 from harness.http2 import Connection, field
 from harness.report import expect
 from harness.servers import Cluster
@@ -56,7 +57,7 @@ def measure_one(kind: str, size: int, crowd: str, options: argparse.Namespace) -
         put(cluster, min(puts, keys), keys, 1)
         alone = put(cluster, puts, keys, 1)
     waits = ", ".join(f"{name} {beside[name]:.2f} ms (alone {alone[name]:.2f})" for name in ("p50", "p99"))
-    print(f"{count:,} {crowd}, {kind}: {each:.2f} KiB each; a put beside them: {waits}", flush=True)
+    print(f"{count:,} {crowd}, {label(kind)}: {each:.2f} KiB each; a put beside them: {waits}", flush=True)
     return {"KiB each": each, "beside": beside, "alone": alone}
 
 

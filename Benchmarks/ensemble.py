@@ -1,6 +1,7 @@
 """Servers for ZooKeeper's clients, each started from the same zoo.cfg."""
 
 import contextlib
+import os
 
 from harness import zookeeper
 from harness.servers import program
@@ -13,7 +14,10 @@ JAVA_FLAGS = ["-XX:-UseSerialGC"]
 
 def find(kind):
     """Raises Skip where the server is not on this machine."""
-    program("synod") if kind == "synod" else zookeeper.class_path("zookeeper", "slf4j-simple")
+    if kind == "synod":
+        program("synod")
+    elif not os.environ.get("SYNOD_TEST_ZOOKEEPER_JARS"):
+        zookeeper.class_path("zookeeper", "slf4j-simple")
 
 
 def start(kind, size):

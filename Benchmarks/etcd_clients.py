@@ -22,7 +22,7 @@ OPERATIONS = [*one_key.H2LOAD, *GENERATED]
 
 def find(kind):
     """Raises Skip where the server is not on this machine and cannot be had."""
-    if kind == "etcd-3.5":
+    if kind == "etcd-3.5" and not os.environ.get("SYNOD_TEST_ETCD"):
         peers.ensure()
     program(kind)
 

@@ -1,5 +1,7 @@
 """What one server did under one load, and the rows that say so."""
 
+import binaries
+
 # The name of each column, and the place of its percentile among a thousand sorted latencies.
 PERCENTILES = {"p50": 500, "p99": 990, "p99.9": 999}
 
@@ -29,16 +31,17 @@ class Cell:
         }
 
 
-HEAD = (f"{'load':<13}{'in flight':>9}  {'server':<9}{'ops/s':>9}"
+HEAD = (f"{'load':<15}{'in flight':>9}  {binaries.column('server')}{'ops/s':>9}"
         + "".join(f"{name + ' ms':>10}" for name in PERCENTILES) + f"{'CPU µs':>8}   ratios of Synod to it")
 
 
 def print_row(operation, label, row):
-    ours = row.get("synod")
+    reference = "synod" if "synod" in row else "synod-leases"
+    ours = row.get(reference)
     for kind, figures in row.items():
-        line = f"{operation:<13}{label:>9}  {kind:<9}{figures['rate']:>9.0f}"
+        line = f"{operation:<15}{label:>9}  {binaries.column(kind)}{figures['rate']:>9.0f}"
         line += "".join(f"{figures[name]:>10.2f}" for name in PERCENTILES) + f"{figures['cpu']:>8.1f}"
-        if ours and kind != "synod":
+        if ours and kind != reference:
             ratios = [(ours[name] / max(figures[name], 1e-9), name) for name in PERCENTILES]
             line += f"   {ours['rate'] / figures['rate']:.2f}× ops/s, "
             line += ", ".join(f"{ratio:.2f} {name}" for ratio, name in ratios)
@@ -62,8 +65,9 @@ def print_memory(peaks):
 
 def print_alone(name, row, unit, digits=0):
     """A figure that is no column of a table, with the ratios of Synod's to the others'."""
-    text = ", ".join(f"{kind} {figure:.{digits}f} {unit}" for kind, figure in row.items())
-    ratios = [f"{row['synod'] / figure:.2f} of {kind}'s" for kind, figure in row.items() if "synod" in row and kind != "synod"]
+    text = ", ".join(f"{binaries.label(kind)} {figure:.{digits}f} {unit}" for kind, figure in row.items())
+    ratios = [f"{row['synod'] / figure:.2f} of {binaries.label(kind)}'s"
+              for kind, figure in row.items() if "synod" in row and kind != "synod"]
     print(f"{name}: {text}{'; Synod ' + ', '.join(ratios) if ratios else ''}\n", flush=True)
 
 

@@ -72,7 +72,7 @@ def main():
                         row[name].add(seconds, cpu_seconds(cluster) - cpu, times)
                         own[name] += children_seconds() - children
                 print_row(operation, str(in_flight), {name: cell.figures() for name, cell in row.items()})
-                print("".join(f"{'':<13}{'':>9}  {name:<9}{seconds / row[name].count * 1e6:.1f} µs of its own per request\n"
+                print("".join(f"{'':<15}{'':>9}  {name:<16}{seconds / row[name].count * 1e6:.1f} µs of its own per request\n"
                               for name, seconds in own.items()), end="", flush=True)
 
 

@@ -16,6 +16,7 @@ from typing import Any
 
 import bare_write
 import stolen_time
+from binaries import column
 from figures import PERCENTILES, Cell, cpu_seconds, processes, revision
 from harness.report import expect
 from harness.servers import Cluster, Member
@@ -30,7 +31,7 @@ LEAST_PUTS_PER_KEY = 0.3
 TURNS = 20
 FLAGS = [f"--quota-backend-bytes={16 << 30}"]
 PREFIX = "bench/random/"
-HEAD = (f"{'keys':>10}{'in flight':>10}  {'server':<9}{'ops/s':>9}"
+HEAD = (f"{'keys':>10}{'in flight':>10}  {column('server')}{'ops/s':>9}"
         + "".join(f"{name + ' ms':>10}" for name in [*PERCENTILES, "worst"]) + f"{'CPU µs':>8}{'stolen %':>10}")
 
 Figures = dict[str, float]
@@ -79,7 +80,7 @@ def cpu_in_turns(kind: str, large: Cluster, most: int, fewest: int, options: arg
 
 def print_growth(kind: str, cpu: Figures, fewest: int) -> None:
     large, small = cpu["most keys"], cpu["fewest keys"]
-    print(f"{'':>22}{kind:<9}in turns with a store of {fewest:,} keys: CPU {large:.1f} µs and {small:.1f}, "
+    print(f"{'':>22}{column(kind)}in turns with a store of {fewest:,} keys: CPU {large:.1f} µs and {small:.1f}, "
           f"{large / max(small, 0.1):.2f} times as much", flush=True)
 
 
@@ -102,7 +103,7 @@ def restart(cluster: Cluster) -> Figures:
 def print_load(keys: int, in_flight: int, kind: str, figures: Figures) -> None:
     waits = "".join(f"{figures[name]:>10.2f}" for name in [*PERCENTILES, "worst"])
     costs = f"{figures['cpu']:>8.1f}{figures['stolen']:>10.1f}"
-    print(f"{keys:>10,}{in_flight:>10}  {kind:<9}{figures['rate']:>9.0f}{waits}{costs}", flush=True)
+    print(f"{keys:>10,}{in_flight:>10}  {column(kind)}{figures['rate']:>9.0f}{waits}{costs}", flush=True)
 
 
 def measure_one(
@@ -116,14 +117,14 @@ def measure_one(
             rows[str(in_flight)] = put(cluster, count, keys, in_flight, seed=in_flight)
             print_load(keys, in_flight, kind, rows[str(in_flight)])
         rows["MiB"] = mebibytes(cluster.leader())
-        print(f"{'':>22}{kind:<9}MiB: " + ", ".join(f"{name} {value:.0f}" for name, value in rows["MiB"].items()), flush=True)
+        print(f"{'':>22}{column(kind)}MiB: " + ", ".join(f"{name} {value:.0f}" for name, value in rows["MiB"].items()), flush=True)
         if kind == "synod" and keys == max(key_counts) > min(key_counts) and 256 in options.in_flight:
             rows["in turns"] = cpu_in_turns(kind, cluster, keys, min(key_counts), options)
             print_growth(kind, rows["in turns"], min(key_counts))
         if size == 1:
             rows["restart"] = restart(cluster)
             seconds, lost = rows["restart"].values()
-            print(f"{'':>22}{kind:<9}back after kill -9 in {seconds:.1f} s, {lost} answered puts lost", flush=True)
+            print(f"{'':>22}{column(kind)}back after kill -9 in {seconds:.1f} s, {lost} answered puts lost", flush=True)
             expect(lost == 0 or kind.startswith("etcd"), "Synod has lost puts that it had answered")
     return rows
 

@@ -1,5 +1,6 @@
 """How long one client waits beside another that asks for much: the rows, servers alternating."""
 
+import binaries
 from figures import percentile
 
 # Places among a thousand sorted waits; the last of all is the worst.
@@ -10,7 +11,7 @@ COLUMNS = [*PLACES, "worst"]
 def compare(title, clusters, loads, rounds, measure):
     """{load: {server: figures}}. `measure(cluster, load)` gives the milliseconds of every wait, and how often a second
     the other client was answered; None where there is no other."""
-    print(f"{title:<15}{'':>9}  {'server':<9}" + "".join(f"{column + ' ms':>10}" for column in COLUMNS)
+    print(f"{title:<15}{'':>9}  {binaries.column('server')}" + "".join(f"{column + ' ms':>10}" for column in COLUMNS)
           + f"{'reads/s':>9}", flush=True)
     figures = {}
     for name, load in loads.items():
@@ -29,7 +30,7 @@ def compare(title, clusters, loads, rounds, measure):
             if rates:
                 row["reads"] = sum(rates) / len(rates)
             figures[name][kind] = row
-            print(f"{label:<15}{'':>9}  {kind:<9}" + "".join(f"{row[column]:>10.2f}" for column in COLUMNS)
+            print(f"{label:<15}{'':>9}  {binaries.column(kind)}" + "".join(f"{row[column]:>10.2f}" for column in COLUMNS)
                   + f"{row.get('reads', 0):>9.1f}", flush=True)
             label = ""
     return figures

@@ -78,7 +78,7 @@ SMOKES = {
         "zookeeper", "synod", 3, "get,failover", [*cells("get", "32,32*"), "seconds without a leader"], "--in-flight 32"),
     "consul": Smoke(
         "consul", "synod,synod-leases,consul", 3, "consul-put,consul-get",
-        [*cells("consul-put,consul-get", "1,64"), "peak MiB"]),
+        [*cells("consul-put,consistent-get,consul-get", "1,64"), "peak MiB"]),
     "consul-growth": Smoke(
         "consul", "synod", 1, "growth", ["growth", "growth/one change, 1,000 watchers", "growth/delete the tree"]),
     "chubby": Smoke(
@@ -86,6 +86,8 @@ SMOKES = {
         [*(f"cells/{row}" for row in CHUBBY_ROWS), "cachers ms", "sessions",
          *(f"client CPU µs/{load} {count}/SynodClient" for load in ("put", "watch") for count in (1, 64))]),
 }
+# Each row of Consul reads leaves out the Synod whose reads give another guarantee.
+UNLIKE_READS = {"cells/consistent-get": "synod-leases", "cells/consul-get": "synod"}
 # The test that runs each script of Benchmarks.
 SCRIPTS = {}
 
@@ -177,11 +179,32 @@ def test_bench(name, load, request, tmp_path):
             figures = figures[step]
         assert implausible(figures, (row,)) == []
         if len(servers) > 1:
-            assert list(figures) == servers, row
+            left_out = UNLIKE_READS.get(row.split()[0])
+            assert list(figures) == [server for server in servers if server != left_out], row
     if name == "etcd-tail":
         assert min(numbers("^ 0 1 bare # # # # #", output)) > 0
-    if servers != smoke.servers.split(","):
+    assert all(re.fullmatch(r"synod(-leases)?|(etcd|zookeeper|consul)-\d+\.\d+\.\S+", server) for server in servers)
+    if len(servers) < len(smoke.servers.split(",")):
         pytest.skip(f"passed with {', '.join(servers)} only: {re.findall('notice: (.*)', output)}")
+
+
+def test_a_binary_given_by_path_is_started_and_labeled_with_its_version(load, tmp_path):
+    wrapper, file = tmp_path / "etcd", tmp_path / "figures.json"
+    wrapper.write_text(
+        f'#!/bin/sh\n[ "$1" = --version ] && exec echo "etcd Version: 9.8.7"\nexec {shlex.quote(places.synod())} serve "$@"\n')
+    wrapper.chmod(0o755)
+    output = script(
+        "bench.py", "--smoke", "--etcd", wrapper, "--sizes", 1, "--operations", "mix", "--no-reads", "--json", file)
+    assert "servers: synod, etcd-9.8.7;" in output and min(numbers("^ etcd-9.8.7 # #", output)) > 0
+    assert list(json.loads(file.read_text())["etcd"]["1"]["cells"]["mix 256"]) == ["synod", "etcd-9.8.7"]
+
+
+@pytest.mark.parametrize(("flag", "path", "message"), [
+    ("--etcd", "/bin/true", "does not print a version of etcd"), ("--consul", BENCHMARKS, "is not an executable file"),
+    ("--zookeeper", BENCHMARKS, "there is no zookeeper*.jar")])
+def test_a_path_that_is_not_such_a_server_is_refused(flag, path, message):
+    done = subprocess.run([sys.executable, BENCHMARKS / "bench.py", flag, path], capture_output=True, text=True, timeout=60)
+    assert done.returncode == 2 and message in done.stderr
 
 
 @runs("comparison.py")

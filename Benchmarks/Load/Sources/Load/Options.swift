@@ -24,7 +24,9 @@ struct Options {
           --children N       how many each of these nodes has (100)
 
         In Consul's, over HTTP/1.1 with one request in flight on each connection:
-          --consul WHAT      put, or get, which reads what is there
+          --consul WHAT      put, or get, which reads what is there; consistent-get adds ?consistent
+
+        `load kubernetes --help` describes the Kubernetes workload.
 
         Prints one JSON object once every request was answered with success. What is read must be there, with a value of
         --value-bytes. Anything else ends the run with a line that says why, and exit code 1; 2 for a wrong command line.
@@ -119,7 +121,7 @@ struct Options {
             zooKeeper = operation
         case "--consul":
             guard let operation = ConsulConnection.Operation(rawValue: value) else {
-                throw Failure("--consul wants put or get, not \(value)")
+                throw Failure("--consul wants put, get or consistent-get, not \(value)")
             }
             consul = operation
         case "--children": children = try number(name, value, 0...100_000_000)

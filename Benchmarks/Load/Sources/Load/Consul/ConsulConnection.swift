@@ -1,6 +1,9 @@
 /// A connection over HTTP/1.1 to a server for Consul's clients: one request after the other.
 final class ConsulConnection: Connection {
-    enum Operation: String, CaseIterable { case put, get }
+    enum Operation: String, CaseIterable {
+        case put, get
+        case consistentGet = "consistent-get"
+    }
 
     let isGreeted = true
     private(set) var hasLeft = false
@@ -20,8 +23,10 @@ final class ConsulConnection: Connection {
         digits = line.count + name.digits.lowerBound..<line.count + name.digits.upperBound
         let value = operation == .put ? [UInt8](repeating: UInt8(ascii: "v"), count: options.valueBytes) : []
         let length = operation == .put ? "Content-Length: \(value.count)\r\n" : ""
+        let query = operation == .consistentGet ? "?consistent" : ""
         request =
-            line + name.bytes + Array(" HTTP/1.1\r\nHost: \(options.host)\r\n\(length)\r\n".utf8) + value
+            line + name.bytes + Array("\(query) HTTP/1.1\r\nHost: \(options.host)\r\n\(length)\r\n".utf8)
+            + value
         leastBytes = operation == .put ? 4 : options.valueBytes / 3 * 4
     }
 
