@@ -4,6 +4,7 @@ import Glibc
 enum Load {
     static func main() {
         let arguments = Array(CommandLine.arguments.dropFirst())
+        if arguments.first == "kubernetes" { return KubernetesCommand.run(Array(arguments.dropFirst())) }
         if arguments.contains("--help") {
             say(Options.usage, to: 1)
             return
@@ -44,18 +45,18 @@ enum Load {
             """, to: 1)
     }
 
-    private static func fail(_ failure: Failure, code: Int32) -> Never {
+    static func fail(_ failure: Failure, code: Int32) -> Never {
         say("load: \(failure.text)\n", to: 2)
         exit(code)
     }
 
-    private static func say(_ text: String, to descriptor: Int32) {
+    static func say(_ text: String, to descriptor: Int32) {
         var text = text
         text.withUTF8 { _ = write(descriptor, $0.baseAddress, $0.count) }
     }
 
     /// User and system time of this process.
-    private static func processorSeconds() -> Double {
+    static func processorSeconds() -> Double {
         var usage = rusage()
         getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)
         return [usage.ru_utime, usage.ru_stime].reduce(0) {
@@ -85,7 +86,7 @@ private final class LatencyFile {
 
     deinit { fclose(file) }
 
-    private static func failure(_ path: String) -> Failure {
+    static func failure(_ path: String) -> Failure {
         Failure("--latencies \(path): \(String(cString: strerror(errno)))")
     }
 }

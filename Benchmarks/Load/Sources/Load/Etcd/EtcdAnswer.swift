@@ -20,7 +20,7 @@ struct EtcdAnswer {
         guard bytes.count >= 5, bytes[0] == 0, Int(bytes.word(1)) == bytes.count - 5 else {
             throw Failure("an answer of \(bytes.count) bytes is not one gRPC message")
         }
-        var fields = Fields(bytes: bytes.part(5, bytes.count - 5))
+        var fields = ProtobufReader(bytes: bytes.part(5, bytes.count - 5))
         var hasHeader = false
         var found = 0
         while let field = try fields.next() {
@@ -38,7 +38,7 @@ struct EtcdAnswer {
     }
 
     private func check(keyValue: UnsafeRawBufferPointer) throws(Failure) {
-        var fields = Fields(bytes: keyValue)
+        var fields = ProtobufReader(bytes: keyValue)
         var value = 0
         var isAsked = false
         while let field = try fields.next() {
@@ -53,42 +53,6 @@ struct EtcdAnswer {
         guard isAsked else { throw Failure("a range found another key than it asked for") }
         guard value == valueBytes else {
             throw Failure("a range found a value of \(value) bytes, not \(valueBytes)")
-        }
-    }
-
-    /// The fields of one protobuf message.
-    private struct Fields {
-        let bytes: UnsafeRawBufferPointer
-        var position = 0
-
-        /// Content is empty for a number, which nothing here looks at.
-        mutating func next() throws(Failure) -> (number: Int, content: UnsafeRawBufferPointer)? {
-            guard position < bytes.count else { return nil }
-            let tag = try varint()
-            switch tag & 7 {
-            case 0: _ = try varint()
-            case 2:
-                let length = try varint()
-                guard length >= 0, length <= bytes.count - position else {
-                    throw Failure("an answer breaks off")
-                }
-                defer { position += length }
-                return (tag >> 3, bytes.part(position, length))
-            default: throw Failure("an answer holds a field of kind \(tag & 7)")
-            }
-            return (tag >> 3, .init(start: nil, count: 0))
-        }
-
-        private mutating func varint() throws(Failure) -> Int {
-            var value: UInt64 = 0
-            for shift in stride(from: UInt64(0), through: 63, by: 7) {
-                guard position < bytes.count else { throw Failure("an answer breaks off") }
-                let byte = bytes[position]
-                position += 1
-                value |= UInt64(byte & 0x7F) << shift
-                if byte & 0x80 == 0 { return Int(truncatingIfNeeded: value) }
-            }
-            throw Failure("an answer holds a number without end")
         }
     }
 }
