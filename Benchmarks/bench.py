@@ -33,6 +33,12 @@ Between the two come the puts of one client beside another's endless ranges (`re
 tail, crowd, catch-up: beside the newest etcd alone. The slowest puts with up to ten million keys (`long_runs.py`), 10,000
 watchers and connections at one process (`crowds.py`), and a member of three that catches up (`catching_up.py`).
 
+threads: the CPU time per put of each of Synod's threads, and a predicted ceiling for 8 and 32 cores (`thread_costs.py`).
+
+kubernetes, large-store: only when --operations names them, beside the newest etcd. What kube-apiserver sends in a cluster of
+100,000 nodes, at a fixed rate (`kubernetes_workload.py`), and the cost of each operation as a store grows to 20 GB
+(`large_store.py`).
+
 ZooKeeper's clients, by our own generator:
 
 create, set, get, exists, children: on servers that hold 100,000 znodes of 100 bytes times --scale; what is created is
@@ -90,6 +96,8 @@ import cell_bench  # noqa: E402
 import comparison  # noqa: E402
 import consul_bench  # noqa: E402
 import etcd_clients  # noqa: E402
+import kubernetes_workload  # noqa: E402
+import large_store  # noqa: E402
 import one_key  # noqa: E402
 import stolen_time  # noqa: E402
 import zookeeper_clients  # noqa: E402
@@ -127,7 +135,7 @@ def parsed():
     parser.add_argument("--clients", type=names, default=list(CLIENTS))
     parser.add_argument("--servers", type=names, default=SERVERS)
     parser.add_argument("--sizes", type=numbers, default=[1, 3])
-    parser.add_argument("--operations", type=names, default=OPERATIONS)
+    parser.add_argument("--operations", type=names)
     parser.add_argument("--in-flight", type=numbers, default=list(one_key.SHAPES))
     parser.add_argument("--scale", type=factor, default=1.0, help="times the number of requests, keys and znodes")
     parser.add_argument("--rounds", type=number, default=2, help="alternations between the servers")
@@ -140,8 +148,14 @@ def parsed():
     parser.add_argument("--json", help="also write the figures to this file")
     parser.add_argument("--smoke", action="store_true", help="run at the smallest size, to check that the benchmarks work")
     binaries.add_arguments(parser)
+    kubernetes_workload.add_arguments(parser, number)
+    large_store.add_arguments(parser, number)
     options = parser.parse_args()
     options.servers = [ALIASES.get(name, name) for name in options.servers]
+    if options.operations is None:
+        options.operations = [name for name in OPERATIONS if options.smoke or name not in etcd_clients.ON_REQUEST]
+    if set(options.operations) <= set(etcd_clients.REPORTS):
+        options.reads = False
     if options.smoke:
         options.scale, options.rounds = 0.001, 1
     allowed = {"clients": CLIENTS, "servers": SERVERS, "operations": OPERATIONS, "in_flight": one_key.SHAPES}

@@ -35,10 +35,10 @@ def jar_folder(path: str) -> str:
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("other servers")
-    group.add_argument("--etcd", metavar="BINARY", type=executable, help="measure this etcd instead of the installed ones")
+    group.add_argument("--etcd", metavar="BINARY", type=executable, help="measure this etcd, not the installed ones")
     group.add_argument("--zookeeper", metavar="FOLDER", type=jar_folder,
                        help="measure this ZooKeeper: an unpacked binary release, or a folder with all of its jars")
-    group.add_argument("--consul", metavar="BINARY", type=executable, help="measure this Consul instead of the installed one")
+    group.add_argument("--consul", metavar="BINARY", type=executable, help="measure this Consul, not the installed one")
 
 
 def select(options: argparse.Namespace) -> None:

@@ -6,17 +6,24 @@ import tempfile
 
 import catching_up
 import crowds
+import kubernetes_workload
+import large_store
 import long_runs
 import one_key
 import random_keys
 import reads
+import thread_costs
 from figures import HEAD, memory, print_memory, processes
 from harness import peers
 from harness.servers import KINDS as SERVERS
 from harness.servers import program
 from load import GENERATOR
 
-GENERATED = [*random_keys.OPERATIONS, *long_runs.OPERATIONS, *crowds.OPERATIONS, *catching_up.OPERATIONS]
+# These take a quarter of an hour or more and tens of gigabytes of disk space, so they run only when they are named.
+ON_REQUEST = [*kubernetes_workload.OPERATIONS, *large_store.OPERATIONS]
+# These print a report of their own, which the puts beside large ranges would only delay.
+REPORTS = [*ON_REQUEST, *thread_costs.OPERATIONS]
+GENERATED = [*random_keys.OPERATIONS, *long_runs.OPERATIONS, *crowds.OPERATIONS, *catching_up.OPERATIONS, *REPORTS]
 OPERATIONS = [*one_key.H2LOAD, *GENERATED]
 
 
@@ -35,7 +42,7 @@ def unmet(options):
     """What is not on this machine and is needed, or None."""
     if options.random and is_asked(GENERATED, options) and not os.access(GENERATOR, os.X_OK):
         return "the load generator is not built: `make load`, or leave it out with --no-random"
-    needs_h2load = [*one_key.H2LOAD, *(random_keys.LARGE if options.random else [])]
+    needs_h2load = [*one_key.H2LOAD, *([*random_keys.LARGE, *large_store.OPERATIONS] if options.random else [])]
     if (options.reads or is_asked(needs_h2load, options)) and not shutil.which("h2load"):
         return "h2load is not on this machine; Debian's nghttp2-client has it"
     return None
@@ -69,4 +76,7 @@ def measure(kinds, size, options):
         figures["crowds"] = crowds.measure(newest, size, options)
     if options.random and is_asked(catching_up.OPERATIONS, options) and size == 3:
         figures["catching up"] = catching_up.measure(newest, options)
+    for name, part in (("threads", thread_costs), ("kubernetes", kubernetes_workload), ("large store", large_store)):
+        if options.random and is_asked(part.OPERATIONS, options):
+            figures[name] = part.measure(newest, size, options)
     return {"cells": {" ".join(key): row for key, row in cells.items()}, **figures}

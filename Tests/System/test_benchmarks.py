@@ -68,6 +68,18 @@ SMOKES = {
     "etcd-catch-up": Smoke(
         "etcd", "synod", 3, "catch-up",
         ["catching up/a member returns after 256 keys", "catching up/a member joins 500 keys"]),
+    "etcd-threads": Smoke(
+        "etcd", "synod", 3, "threads", [f"threads/synod/{row}" for row in ("rate", "leader", "follower", "predicted/32 cores")]),
+    "etcd-kubernetes": Smoke(
+        "etcd", "synod", 3, "kubernetes",
+        ["kubernetes/synod/server", "kubernetes/synod/generator", *(f"kubernetes/synod/rows/{row}" for row in (
+            "lease update", "pod change", "event creation", "watcher lag", "consistent read", "paged list", "streamed list",
+            "count", "compaction"))]),
+    "etcd-large-store": Smoke(
+        "etcd", "synod", 3, "large-store",
+        [f"large store/synod/256/{step}" for step in (
+            "fill", "put", "restart", "count", "page", "streamed list", "backup", "overwrite", "catch-up", "join", "compaction",
+            "defrag", "scrub")]),
     "zookeeper-one": Smoke(
         "zookeeper", "synod,apache", 1, "create,set,get,exists,children,listings",
         [*cells(ZNODE_ROWS, "1,32"), "peak MiB",
@@ -214,6 +226,15 @@ def test_comparison_of_two_builds(h2load, tmp_path):
         "bench.py", "--smoke", "--earlier", places.synod(), "--sizes", 1, "--operations", "put", "--in-flight", 32,
         "--no-reads", "--json", file)
     assert min(numbers(r"^etcd 1 put 32 rate # .* cpu # ", script("comparison.py", file))) > 0
+
+
+@runs("apiserver_capture.py")
+@pytest.mark.skipif(not os.environ.get("SYNOD_LONG_TESTS"), reason="starts kube-apiserver: set SYNOD_LONG_TESTS=1")
+def test_the_kubernetes_workload_sends_what_the_apiserver_sends(load):
+    output = script("apiserver_capture.py")
+    if output.startswith("notice: "):
+        pytest.skip(output)
+    assert numbers("^# mismatches", output) == [0]
 
 
 @runs("history_and_limits.py")

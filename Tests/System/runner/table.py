@@ -136,6 +136,7 @@ WAITING = Group(
         Entry("full-disk", "System/full_disk.py", "storage"),
         Entry("client-suites", "Conformance/client_suites.py --suite etcd3gw", "etcd"),
         Entry("load-generator", "System/load_generator.py", "benchmarks", resource="load generator"),
+        Entry("kubernetes-workload", "System/test_kubernetes_workload.py", "benchmarks", resource="load generator"),
         Entry("consul-server-port", "System/test_consul_server_port.py", "consul security"),
         Entry("zookeeper-tools", "Conformance/zookeeper_tools.py", "zookeeper long"),
         Entry("silent-network", "System/silent_network.py", "cluster"),
