@@ -134,6 +134,7 @@ sweeper:
 		-Xswiftc -cross-module-optimization -Xswiftc -enforce-exclusivity=unchecked
 
 # The same load on Synod and on each etcd that is here. BENCH narrows it: BENCH="--sizes 1 --operations put".
+# BENCH="--etcd BINARY --zookeeper FOLDER --consul BINARY" measures other versions of those servers.
 bench: release load client-load
 	@scripts/bootstrap bench
 	$(SHIPPED) python3 -u Benchmarks/bench.py $(BENCH)

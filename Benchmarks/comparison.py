@@ -23,6 +23,8 @@ MARGIN = 1.05
 MORE_IS_BETTER = {"rate", "reads"}
 # A turn has too few requests for these waits, and stolen time is the machine's.
 LEFT_OUT = {"p90", "p99.9", "worst", "stolen"}
+# The Kubernetes workload reports a reason as text, and the trials of two searches have different rates.
+LEFT_OUT |= {"not sustained", "trials"}
 # Student's t at 97.5 % for 1 to 10 degrees of freedom.
 FIRST_T = (12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228)
 
@@ -68,7 +70,7 @@ def ratios(ours: Any, theirs: Any, place: Row) -> Iterator[tuple[Row, float]]:
     """The last name of a place is its column."""
     if isinstance(ours, dict):
         for name in (name for name in ours if name in theirs and name not in LEFT_OUT):
-            yield from ratios(ours[name], theirs[name], (*place, name))
+            yield from ratios(ours[name], theirs[name], (*place, str(name)))
     elif isinstance(ours, list):
         yield from ratios(statistics.median(ours), statistics.median(theirs), place)
     elif ours > 0 and theirs > 0:
