@@ -55,6 +55,31 @@ import Testing
         #expect(places.count <= 65_535 && places[2] & 2 == 2)
     }
 
+    @Test("a service with many instances follows the checks of its instances and of their nodes")
+    func healthOfManyInstances() throws {
+        let world = try ConsulWorld()
+        func register(_ number: Int, _ status: String, serviceID: String = "web") throws {
+            let body = """
+                {"Node":"N\(number)","Address":"10.0.0.\(number)","Service":{"Service":"web","Port":80},\
+                "Check":{"CheckID":"of-\(serviceID)","ServiceID":"\(serviceID)","Status":"\(status)"}}
+                """
+            #expect(try world.ask("PUT", "/v1/catalog/register", body).body == "true")
+        }
+        func records() throws -> UInt8? {
+            try world.server.answer(
+                toQuestion: question("web.service.consul", type: 33), on: world.loop, isWhole: true
+            ).wait()?[7]
+        }
+        for number in 1...40 { try register(number, "passing") }
+        #expect(try records() == 40)
+        try register(3, "critical")
+        try register(17, "critical", serviceID: "")
+        try register(40, "warning")
+        #expect(try records() == 38)
+        try register(3, "passing")
+        #expect(try records() == 39)
+    }
+
     @Test("instances that are not well are not found, and a warning changes the weight")
     func health() throws {
         let world = try ConsulWorld()

@@ -35,6 +35,9 @@ public struct CatalogSpace: Space {
 
     private mutating func perform(_ command: CatalogCommand, in turn: inout Turn) throws -> CatalogOutcome {
         switch command {
+        case .key(.deleteTree(let prefix), _):
+            try deleteTree(prefix, in: &turn)
+            return .done(index: state.keysIndex)
         case .key(let operation, let fence): return try onKey(operation, fence, in: &turn)
         case .transaction(let operations): return try onTransaction(operations, in: &turn)
         case .createSession(let id, let session): return try onCreate(id, session, in: &turn)
@@ -92,8 +95,7 @@ public struct CatalogSpace: Space {
     mutating func commit(_ draft: KeyDraft, in turn: inout Turn) throws {
         let revision = turn.nextRevision
         var hasChanged = false
-        var oldestDeletion: [UInt8] = []
-        var unwritten: [(key: [UInt8], lockIndex: UInt64)] = []
+        var tombstones: TombstoneWriter = TombstoneWriter(in: turn)
         for entry in draft.entries {
             // What came and went is as if it had never been, but for the numbers under which somebody had it.
             guard entry.before != nil || entry.after != nil || entry.wasAcquired else { continue }
@@ -115,23 +117,15 @@ public struct CatalogSpace: Space {
             }
             if let after = entry.after {
                 try CatalogTable.keys.put(after.tableValue, for: entry.key, in: turn.transaction)
-                if entry.before == nil { try remember(entry.key, in: turn.transaction) }
+                if entry.before == nil { try tombstones.remove(entry.key, &state) }
             } else {
                 try CatalogTable.keys.remove(entry.key, in: turn.transaction)
-                if entry.before == nil { try remember(entry.key, in: turn.transaction) }
-                if state.goneFloor >= revision, state.goneKeys == unwritten.count {
-                    forgetInMemory(entry.key, lockIndex: entry.lockIndex, &unwritten)
-                } else {
-                    try forget(
-                        entry.key, lockIndex: entry.lockIndex, at: revision, &oldestDeletion,
-                        in: turn.transaction)
-                }
+                if entry.before == nil { try tombstones.remove(entry.key, &state) }
+                try tombstones.add(entry.key, lockIndex: entry.lockIndex, &state)
             }
             try record(.key, entry.key, isThere: entry.after != nil, in: &turn)
         }
-        for (key, lockIndex) in unwritten {
-            try writeTombstone(of: key, lockIndex: lockIndex, at: revision, in: turn.transaction)
-        }
+        try tombstones.finish()
         guard hasChanged else { return }
         state.keysIndex = revision
         try state.write(to: turn.transaction)
@@ -148,108 +142,17 @@ public struct CatalogSpace: Space {
     mutating func record(
         _ kind: CatalogKind, _ name: [UInt8], isThere: Bool, in turn: inout Turn
     ) throws {
-        try turn.record(Change(isThere ? .put : .delete, [kind.rawValue] + name, of: .catalog))
-        // A change takes some 50 bytes of history beside its name.
-        if state.window.pass(Int64(name.count + 50), at: turn.nextRevision) { turn.requestCompaction() }
+        var buffer: [UInt8] = []
+        try record(
+            Change(isThere ? .put : .delete, [kind.rawValue] + name, of: .catalog), using: &buffer, in: &turn)
     }
 
-    // MARK: Keys that are gone
-
-    /// How many deleted keys are remembered, more or less.
-    private static let mostGone: Int64 = 20_000
-    /// Once there are more, with each so many deletions so many are forgotten: to find the oldest takes as long as many have
-    /// gone lately, so that few may look for them.
-    private static let deletionsBetween: Int64 = 256
-    private static let forgottenAtOnce = 1024
-
-    /// A key is there again.
-    private mutating func remember(_ key: [UInt8], in transaction: any OrderedTransaction) throws {
-        let gone = try CatalogTable.gone.withValue(of: key, in: transaction) { try GoneKey(tableValue: $0) }
-        guard let gone else { return }
-        try drop(key, gone, in: transaction)
-    }
-
-    private mutating func drop(
-        _ key: [UInt8], _ gone: GoneKey, in transaction: any OrderedTransaction
-    ) throws {
-        try CatalogTable.gone.remove(key, in: transaction)
-        try CatalogTable.deletions.remove(Self.deletion(of: key, at: gone.deleted), in: transaction)
-        state.goneKeys -= 1
-    }
-
-    /// - Parameter oldest: no row of `deletions` comes before it. Searches begin there, so that the deletion of
-    ///   a large tree does not step over the rows that it has removed again and again.
-    private mutating func forget(
-        _ key: [UInt8], lockIndex: UInt64, at revision: Int64, _ oldest: inout [UInt8],
-        in transaction: any OrderedTransaction
-    ) throws {
-        let deletion: [UInt8] = try writeTombstone(
-            of: key, lockIndex: lockIndex, at: revision, in: transaction)
-        if compareBytes(deletion, oldest) < 0 { oldest = deletion }
-        state.goneKeys += 1
-        guard state.goneKeys % Self.deletionsBetween == 0 else { return }
-        if state.goneKeys > Self.mostGone { try moveGoneFloor(from: oldest, in: transaction) }
-        guard state.goneFloor > 0 else { return }
-        var old: [(key: [UInt8], deleted: Int64)] = []
-        try CatalogTable.deletions.visit(atOrAfter: oldest, in: transaction) { row, _ in
-            let deleted = row.bigEndian(Int64.self, at: 0)
-            guard deleted <= state.goneFloor, old.count < Self.forgottenAtOnce else { return false }
-            old.append(([UInt8](row[8...]), deleted))
-            return true
-        }
-        if let last = old.last { oldest = Self.deletion(of: last.key, at: last.deleted) }
-        for (key, _) in old {
-            guard
-                let gone = try CatalogTable.gone.withValue(
-                    of: key, in: transaction, { try GoneKey(tableValue: $0) })
-            else { throw StoreError(.damaged, "a deletion is kept of a key that was not deleted") }
-            state.lockFloor = max(state.lockFloor, gone.lockIndex)
-            try drop(key, gone, in: transaction)
-        }
-    }
-
-    /// Returns the key of its row in `deletions`.
-    @discardableResult
-    private func writeTombstone(
-        of key: [UInt8], lockIndex: UInt64, at revision: Int64, in transaction: any OrderedTransaction
-    ) throws -> [UInt8] {
-        try CatalogTable.gone.put(
-            GoneKey(deleted: revision, lockIndex: lockIndex).tableValue, for: key, in: transaction)
-        let deletion: [UInt8] = Self.deletion(of: key, at: revision)
-        try CatalogTable.deletions.put([], for: deletion, in: transaction)
-        return deletion
-    }
-
-    /// Has the effect of `forget` while the store holds no tombstone and the floor has reached the current revision, as in
-    /// the deletion of a large tree. `forget` would write each group of tombstones and remove it again.
-    private mutating func forgetInMemory(
-        _ key: [UInt8], lockIndex: UInt64, _ unwritten: inout [(key: [UInt8], lockIndex: UInt64)]
-    ) {
-        unwritten.append((key, lockIndex))
-        state.goneKeys += 1
-        guard state.goneKeys == Self.deletionsBetween else { return }
-        state.lockFloor = unwritten.reduce(state.lockFloor) { max($0, $1.lockIndex) }
-        state.goneKeys = 0
-        unwritten.removeAll(keepingCapacity: true)
-    }
-
-    /// The older half is forgotten from now on, little by little.
-    private mutating func moveGoneFloor(from oldest: [UInt8], in transaction: any OrderedTransaction) throws {
-        var passed: Int64 = 0
-        try CatalogTable.deletions.visit(atOrAfter: oldest, in: transaction) { row, _ in
-            passed += 1
-            guard passed >= Self.mostGone / 2 else { return true }
-            state.goneFloor = max(state.goneFloor, row.bigEndian(Int64.self, at: 0))
-            return false
-        }
-    }
-
-    private static func deletion(of key: [UInt8], at revision: Int64) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(8 + key.count)
-        bytes.appendBigEndian(revision)
-        bytes += key
-        return bytes
+    /// - Parameter buffer: memory that a command with many changes uses for all of them.
+    mutating func record(_ change: Change, using buffer: inout [UInt8], in turn: inout Turn) throws {
+        try turn.record(change, in: &buffer)
+        // A change takes some 50 bytes of history beside its name, which follows the byte of its kind.
+        let bytes: Int64 = Int64(change.key.count - 1 + 50)
+        if state.window.pass(bytes, at: turn.nextRevision) { turn.requestCompaction() }
     }
 
     // MARK: Sessions

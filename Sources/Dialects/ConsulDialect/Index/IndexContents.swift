@@ -7,6 +7,8 @@ struct IndexContents: Sendable {
         case anyCheck
         /// Checks with this status.
         case status(String)
+        /// Nodes that have a check with another status than passing.
+        case failingCheck
         /// Nodes with this IP address.
         case nodeAddress([UInt8])
         /// Services with this IP address.
@@ -74,6 +76,7 @@ struct IndexContents: Sendable {
             }
             for check in checks {
                 terms[.status(check.status), default: []].append(check.id)
+                if check.status != CatalogCheck.passing { terms[.failingCheck] = [] }
                 if check.isOfClientAgent, CatalogNames.areSame(check.id, RemoteAgent.check) {
                     terms[.clientAgent] = []
                 }
@@ -178,6 +181,12 @@ struct IndexContents: Sendable {
         for (term, ids) in entry?.terms ?? [:] {
             Self.set(Posting(key: key, ids: ids.isEmpty ? nil : ids), in: &postings[term, default: []])
         }
+    }
+
+    /// Whether a list of candidates has the node with this key.
+    static func contains(_ key: [UInt8], in list: [Posting]) -> Bool {
+        let index: Int = lowerBound(of: key, in: list)
+        return index < list.count && list[index].key == key
     }
 
     private static func set(_ posting: Posting, in list: inout [Posting]) {

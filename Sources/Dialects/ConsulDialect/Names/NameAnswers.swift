@@ -162,10 +162,9 @@ struct NameAnswers {
         var wanted: Int = mostRecords
         try instances.visitShuffled(expecting: mostRecords) { node, service in
             guard service.has(tags: tags) else { return true }
-            let checks: [CheckRow] = try instances.checks(of: service)
-            guard checks.areWell(onlyPassing: settings.onlyPassing) else { return true }
-            // Only a check that does not pass affects a record, by its weight.
-            let failing: [CheckRow] = checks.filter { !$0.status.equals(CatalogCheck.passing) }
+            // Only a check that does not pass affects a record: it removes it, or changes its weight.
+            let failing: [CheckRow] = try instances.failingChecks(of: service)
+            guard failing.areWell(onlyPassing: settings.onlyPassing) else { return true }
             found.append(
                 ServiceInstance(
                     node: try node.decoded(), service: try service.decoded(),
@@ -190,6 +189,7 @@ struct NameAnswers {
         // A response must not repeat a record (RFC 2181, 5).
         var seen: Set<DomainRecord.Data> = []
         if question.type == .service {
+            seen.reserveCapacity(instances.count)
             answer.found = instances.map { place(of: $0, question.name) }.filter {
                 seen.insert($0.record.data).inserted
             }

@@ -16,6 +16,8 @@ final class InstanceReader {
     private var node: NodeRow?
     private var key: [UInt8] = []
     private var checkRows: [CheckRow] = []
+    /// A superset of the nodes with a check that does not pass. Nil unless the index has been asked.
+    private var failingNodes: [IndexContents.Posting]?
 
     init(of service: String, in seen: SeenCatalog, using index: CatalogIndex) {
         self.seen = seen
@@ -29,6 +31,12 @@ final class InstanceReader {
     func checks(of service: ServiceRow) throws -> [CheckRow] {
         try contents.checks(of: service, into: &checkRows)
         return checkRows
+    }
+
+    /// The checks of the current instance that do not pass.
+    func failingChecks(of service: ServiceRow) throws -> [CheckRow] {
+        if let failingNodes, !IndexContents.contains(contents.node, in: failingNodes) { return [] }
+        return try checks(of: service).filter { !$0.status.equals(CatalogCheck.passing) }
     }
 
     /// Visits the instances by node and ID, or in the order of `nearness`.
@@ -58,7 +66,10 @@ final class InstanceReader {
     func visitShuffled(expecting expected: Int, _ body: (Rows) throws -> Bool) throws {
         guard isReadable else { return }
         var all: [[UInt8]] = try places(limit: IndexContents.smallNodeRows + 1)
-        if all.count > IndexContents.smallNodeRows { all = try index.places(of: name, in: seen) ?? places() }
+        if all.count > IndexContents.smallNodeRows {
+            all = try index.places(of: name, in: seen) ?? places()
+            failingNodes = try index.candidates(for: .failingCheck, in: seen)
+        }
         try seen.budget.expect(units: Self.unitsPerInstance * min(all.count, expected))
         // This is the shuffle of Fisher and Yates. It notes its swaps, because the index shares the array.
         var moved: [Int: Int] = [:]

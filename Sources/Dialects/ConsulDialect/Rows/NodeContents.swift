@@ -9,7 +9,7 @@ final class NodeContents {
 
     private let seen: SeenCatalog
     private let index: CatalogIndex
-    private var node: [UInt8] = []
+    private(set) var node: [UInt8] = []
     private var key: [UInt8] = []
     private let services: RowBuffer<ServiceRow> = RowBuffer()
     private let checks: RowBuffer<CheckRow> = RowBuffer()
