@@ -555,7 +555,7 @@ let optimizedForSize: [String] =
     isReleaseTestable
     ? [
         "AdminAPI", "ConsulAgent", "ConsulCLI", "ChubbyCLI", "CommandSupport", "ChubbyProxy", "Migration",
-        "EtcdProtobuf", "GroupProtobuf",
+        "EtcdProtobuf", "GroupProtobuf", "SynodClient",
         "SpaceTime", "GroupSimulation", "SnapshotSimulation", "Exploration", "Impossibility", "RunSolver",
     ] : []
 

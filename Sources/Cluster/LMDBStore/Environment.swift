@@ -41,8 +41,12 @@ final class Environment: @unchecked Sendable {
         var information: MDB_envinfo = MDB_envinfo()
         mdb_env_info(handle, &information)
         let opened: (integrity: StoreIntegrity, databases: [MDB_dbi?])
+        let cache: ChecksumCache? = options.checksumCacheFromBytes.map {
+            ChecksumCache(directory: directory, leastStoreBytes: $0)
+        }
         do {
-            opened = try Self.verify(point, in: handle, path: data, mapBytes: information.me_mapsize)
+            opened = try Self.verify(
+                point, in: handle, path: data, mapBytes: information.me_mapsize, cache: cache)
         } catch {
             mdb_env_close(handle)
             throw error
@@ -54,7 +58,8 @@ final class Environment: @unchecked Sendable {
         descriptor = opened.integrity.descriptor
         pageBytes = point.meta.pageBytes
         faults = MemoryFaults.register(
-            opened.integrity.mapped.start, length: information.me_mapsize, path: data)
+            opened.integrity.mapped.start, length: information.me_mapsize, path: data,
+            cachePath: cache?.checksumsPath)
         mdb_env_set_assert(handle) { _, _ in MemoryFaults.exitIfInStore(0) }
     }
 
@@ -64,15 +69,15 @@ final class Environment: @unchecked Sendable {
         mdb_env_close(handle)
     }
 
-    /// Verifies all pages, and only then lets LMDB look for the tables in them.
+    /// Verifies the store, and only then lets LMDB look for the tables in it.
     private static func verify(
-        _ point: DurablePoint, in handle: OpaquePointer, path: String, mapBytes: Int
+        _ point: DurablePoint, in handle: OpaquePointer, path: String, mapBytes: Int, cache: ChecksumCache?
     ) throws -> (integrity: StoreIntegrity, databases: [MDB_dbi?]) {
         var file: Int32 = -1
         mdb_env_get_fd(handle, &file)
         let checksums: PageChecksums = try PageChecksums(pageBytes: point.meta.pageBytes, mapBytes: mapBytes)
         let (index, snapshot): (PageIndex, TreeSnapshot) = try StoreIntegrity.verify(
-            point, path: path, descriptor: file, checksums: checksums)
+            point, path: path, descriptor: file, checksums: checksums, cache: cache)
         let databases: [MDB_dbi?] = try openDatabases(handle)
         let mapped: MappedPages? = try inTransaction(handle, MDB_RDONLY) {
             MappedPages(in: $0, pageBytes: checksums.pageBytes, lastPage: snapshot.lastPage)
@@ -80,7 +85,7 @@ final class Environment: @unchecked Sendable {
         guard let mapped else { throw StoreError(.failed, "cannot locate the memory map of \(path)") }
         let integrity: StoreIntegrity = StoreIntegrity(
             path: path, descriptor: file, checksums: checksums, mapped: mapped, index: index,
-            snapshot: snapshot)
+            snapshot: snapshot, cache: cache)
         return (integrity, databases)
     }
 

@@ -69,6 +69,7 @@ final class LMDBFile: DataFile {
     func makePoint(_ state: any HeldState) throws {
         guard let view = state as? HeldView else { preconditionFailure("a state of another file: \(state)") }
         if let damage = environment.integrity.damage { throw damage }
+        environment.integrity.saveChecksums(flush: environment.pointFile.nextSequence)
         try environment.pointFile.write(
             view.snapshot.meta, dataBytes: view.dataBytes, digest: view.snapshot.digest, options)
         environment.integrity.mapped.unmap(usedBytes: usedBytes)

@@ -19,6 +19,9 @@ public enum LMDBStore {
         public var mapBytes: Int?
         /// Opens a store that does not match the checksum of its last flush, to salvage its data.
         package var ignoresChecksums: Bool = false
+        /// A store of at least this size keeps its checksums in a file, and opens without reading every page. Nil
+        /// verifies the whole store when it is opened.
+        package var checksumCacheFromBytes: Int?
         public var layers = LayeredStore.Options()
         public init() {}
     }

@@ -108,10 +108,12 @@ final class PointFile: @unchecked Sendable {
 
     deinit { if descriptor >= 0 { close(descriptor) } }
 
+    /// The number that the next flush gets.
+    var nextSequence: UInt64 { (point?.sequence ?? 0) + 1 }
+
     /// Replaces the older slot; the data file must have been synced before.
     func write(_ meta: MetaPage, dataBytes: UInt64, digest: UInt64, _ options: LMDBStore.Options) throws {
-        let next = DurablePoint(
-            sequence: (point?.sequence ?? 0) + 1, dataBytes: dataBytes, meta: meta, digest: digest)
+        let next = DurablePoint(sequence: nextSequence, dataBytes: dataBytes, meta: meta, digest: digest)
         // A new file gets both slots at once, so that no later write needs room on the disk.
         try write(
             point == nil ? next.encoded + next.encoded : next.encoded,

@@ -13,6 +13,7 @@ package enum MemoryFaults {
         fileprivate var length: UInt = 0
         fileprivate let message: UnsafeMutableRawBufferPointer = .allocate(byteCount: 1024, alignment: 1)
         fileprivate var messageBytes: Int = 0
+        fileprivate var cachePath: UnsafeMutablePointer<CChar>?
 
         /// Attributes any fault on this thread to the file while `body` runs.
         func whileWriting<Result>(_ body: () throws -> Result) rethrows -> Result {
@@ -30,7 +31,11 @@ package enum MemoryFaults {
     nonisolated(unsafe) private static let previous: UnsafeMutablePointer<sigaction> = .allocate(capacity: 2)
 
     /// Returns nil if all slots are taken.
-    static func register(_ start: UnsafeRawPointer, length: Int, path: String) -> Registration? {
+    ///
+    /// - Parameter cachePath: the file of the `ChecksumCache`, which a fault deletes.
+    static func register(_ start: UnsafeRawPointer, length: Int, path: String, cachePath: String?)
+        -> Registration?
+    {
         let text: String =
             "\nfatal: memory fault in \(path): the file is damaged or truncated, or the disk cannot read it. "
             + "Start the member again: it verifies the store, and repairs it from another member\n"
@@ -40,6 +45,8 @@ package enum MemoryFaults {
             }
             slot.messageBytes = min(text.utf8.count, slot.message.count)
             slot.message.copyBytes(from: text.utf8.prefix(slot.messageBytes))
+            free(slot.cachePath)
+            slot.cachePath = cachePath.flatMap { strdup($0) }
             slot.length = UInt(length)
             slot.start.store(UInt(bitPattern: start), ordering: .releasing)
             return slot
@@ -68,6 +75,7 @@ package enum MemoryFaults {
             guard start != 0,
                 address &- start < slot.length || slot.writer.load(ordering: .relaxed) == pthread_self()
             else { continue }
+            if let cachePath = slot.cachePath { unlink(cachePath) }
             _ = write(2, slot.message.baseAddress, slot.messageBytes)
             _exit(1)
         }

@@ -43,6 +43,11 @@ final class PageChecksums: @unchecked Sendable {
         set { entries[page] = newValue }
     }
 
+    /// The memory of these entries, which must be usable.
+    func bytes(of pages: Range<Int>) -> UnsafeMutableRawBufferPointer {
+        UnsafeMutableRawBufferPointer(start: entries + pages.lowerBound, count: 4 * pages.count)
+    }
+
     /// The checksum of a branch or leaf page leaves out its unused bytes. It is always even.
     @inline(__always)
     func checksum(ofTreePage start: UnsafeRawPointer) -> UInt32 {

@@ -39,6 +39,8 @@ struct PageIndex {
     /// During `advance`: the pages of the previous commit to which a new page refers.
     private var retained: PageSet = PageSet()
     private var retainedList: [Int] = []
+    /// The blocks of the `ChecksumCache` whose checksums have been computed since it was last saved.
+    private var unsavedBlocks: PageSet = PageSet()
 
     /// Twice LMDB's limit, because the tables hang below the tree that lists them.
     private static let depthLimit: Int = 64
@@ -64,6 +66,56 @@ struct PageIndex {
         return TreeSnapshot(meta: next, roots: roots, digest: digest, pagesInUse: pagesInUse.count)
     }
 
+    // MARK: The checksum cache
+
+    /// Takes the place of the first `advance`, and reads only the pages that list the tables. Returns nil, and must
+    /// not be used again, if the cache does not describe the flush.
+    mutating func restore(_ point: DurablePoint, from cache: ChecksumCache) throws -> TreeSnapshot? {
+        guard let last = Int(exactly: point.meta.lastPage), last < 1 << 40, let tables = point.meta.roots.last
+        else { return nil }
+        try checksums.grow(to: last)
+        guard let pages: PageSet = cache.load(flush: point.sequence, lastPage: last, into: checksums) else {
+            return nil
+        }
+        var count: Int = 0
+        for page: Int in 0...last where pages.contains(page) {
+            digest &+= checksums.digest(of: page)
+            count += 1
+        }
+        guard digest == point.digest, count == pages.count else { return nil }
+        (pagesInUse, lastPage, meta) = (pages, last, point.meta)
+        try findRoots(below: Int(tables))
+        return TreeSnapshot(meta: point.meta, roots: roots, digest: digest, pagesInUse: count)
+    }
+
+    /// Saves the checksums of the latest commit, which is about to become the flush with this number.
+    mutating func save(flush sequence: UInt64, to cache: ChecksumCache) {
+        guard (lastPage + 1) * pageBytes >= cache.leastStoreBytes,
+            cache.save(
+                flush: sequence, lastPage: lastPage, pages: pagesInUse, checksums, blocks: unsavedBlocks)
+        else { return }
+        unsavedBlocks = PageSet()
+    }
+
+    private mutating func findRoots(below number: Int) throws {
+        try withUnsafeTemporaryAllocation(byteCount: pageBytes, alignment: 8) { buffer in
+            let page: TreePage = try readVerified(number, into: buffer)
+            for index: Int in 0..<page.count {
+                let node: TreeNode = page[index]
+                if page.isBranch {
+                    try findRoots(below: node.child)
+                } else if node.isTable {
+                    noteRoot(of: node)
+                }
+            }
+        }
+    }
+
+    private mutating func noteRoot(of table: TreeNode) {
+        let name: String = String(decoding: table.key.prefix { $0 != 0 }, as: UTF8.self)
+        if let tree = Environment.treeNames.firstIndex(of: name) { roots[tree] = table.tableRoot }
+    }
+
     // MARK: New pages
 
     private mutating func add(_ number: Int, depth: Int) throws {
@@ -82,8 +134,7 @@ struct PageIndex {
                 } else if node.hasOverflow {
                     try addOverflow(node.overflowPage, valueBytes: node.valueBytes)
                 } else if node.isTable {
-                    let name: String = String(decoding: node.key.prefix { $0 != 0 }, as: UTF8.self)
-                    if let tree = Environment.treeNames.firstIndex(of: name) { roots[tree] = node.tableRoot }
+                    noteRoot(of: node)
                     if node.tableRoot != -1 { try add(node.tableRoot, depth: depth + 1) }
                 }
             }
@@ -129,6 +180,7 @@ struct PageIndex {
     private mutating func record(_ number: Int, _ checksum: UInt32) {
         checksums[number] = checksum
         pagesInUse.insert(number)
+        unsavedBlocks.insert(number / ChecksumCache.pagesPerBlock)
         digest &+= checksums.digest(of: number)
     }
 

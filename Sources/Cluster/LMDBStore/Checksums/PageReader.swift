@@ -20,6 +20,8 @@ final class PageReader {
     private let cache: UnsafeMutablePointer<Verified>
     private var use: UInt64 = 0
     private(set) var snapshot: TreeSnapshot
+    /// The leaf of the last lookup in this use. A row is often read and then removed, and rows are often read in order.
+    private var lastLeaf: (tree: Int, page: TreePage)?
 
     init(_ integrity: StoreIntegrity) {
         self.integrity = integrity
@@ -37,6 +39,7 @@ final class PageReader {
     func begin() throws {
         snapshot = try integrity.readable()
         use += 1
+        lastLeaf = nil
     }
 
     /// Nil for an empty tree.
@@ -63,8 +66,10 @@ final class PageReader {
     /// The leaf page in which `key` is or would be. Nil for an empty tree.
     @inline(__always)
     func leaf(for key: UnsafeRawBufferPointer, in tree: Int) throws -> TreePage? {
+        if let (lastTree, leaf) = lastLeaf, lastTree == tree, leaf.spans(key) { return leaf }
         guard var page = try root(of: tree) else { return nil }
         while page.isBranch { page = try self.page(page[page.branch(for: key)].child) }
+        lastLeaf = (tree, page)
         return page
     }
 

@@ -14,14 +14,23 @@ package final class StoreIntegrity: @unchecked Sendable {
     let descriptor: Int32
     let checksums: PageChecksums
     let mapped: MappedPages
+    /// Nil if every start is to verify the whole store.
+    let cache: ChecksumCache?
     private let index: Mutex<PageIndex>
     private let state: Mutex<(snapshot: TreeSnapshot, damage: StoreError?)>
 
     /// Reads every page in use, before LMDB does. Throws `.damaged` if they are not those of `point`. A point
     /// that a release before 0.4 wrote has no digest, so only the structure of its trees can be checked.
+    ///
+    /// If `cache` has the checksums of `point`, the pages are verified later instead, when they are read.
     static func verify(
-        _ point: DurablePoint, path: String, descriptor: Int32, checksums: PageChecksums
+        _ point: DurablePoint, path: String, descriptor: Int32, checksums: PageChecksums,
+        cache: ChecksumCache?
     ) throws -> (index: PageIndex, snapshot: TreeSnapshot) {
+        var cached: PageIndex = PageIndex(path: path, descriptor: descriptor, checksums: checksums)
+        if let cache, let snapshot: TreeSnapshot = try cached.restore(point, from: cache) {
+            return (cached, snapshot)
+        }
         var index: PageIndex = PageIndex(path: path, descriptor: descriptor, checksums: checksums)
         let snapshot: TreeSnapshot = try index.advance(to: point.meta)
         guard point.digest == nil || point.digest == snapshot.digest else {
@@ -32,8 +41,9 @@ package final class StoreIntegrity: @unchecked Sendable {
 
     init(
         path: String, descriptor: Int32, checksums: PageChecksums, mapped: MappedPages, index: PageIndex,
-        snapshot: TreeSnapshot
+        snapshot: TreeSnapshot, cache: ChecksumCache?
     ) {
+        self.cache = cache
         self.path = path
         self.descriptor = descriptor
         self.checksums = checksums
@@ -68,6 +78,14 @@ package final class StoreIntegrity: @unchecked Sendable {
         }
     }
 
+    /// Call this before the latest commit becomes the flush with this number.
+    func saveChecksums(flush sequence: UInt64) {
+        guard let cache else { return }
+        index.withLock { $0.save(flush: sequence, to: cache) }
+        // Another thread may have found damage and discarded the cache before it was written.
+        if damage != nil { cache.discard() }
+    }
+
     /// Those of `pages` that the latest commit uses. The caller must hold a read transaction, as for `readable`.
     func pagesInUse(among pages: Range<Int>) throws -> [Int] {
         let found: [Int] = index.withLock { index in pages.filter { index.pagesInUse.contains($0) } }
@@ -75,14 +93,15 @@ package final class StoreIntegrity: @unchecked Sendable {
         return found
     }
 
-    /// Remembers the damage and returns the error to throw. It also empties the page cache of the file, so that
-    /// the next start verifies what the disk holds.
+    /// Remembers the damage and returns the error to throw. It also discards the checksum cache and empties the
+    /// page cache of the file, so that the next start verifies all that the disk holds.
     func record(_ error: StoreError) -> StoreError {
         let (isFirst, usedPages): (Bool, Int) = state.withLock { state in
             defer { state.damage = state.damage ?? error }
             return (state.damage == nil, state.snapshot.lastPage + 1)
         }
         if isFirst {
+            cache?.discard()
             mapped.unmapAll(usedBytes: usedPages * checksums.pageBytes)
             linux_forget_pages(descriptor)
         }

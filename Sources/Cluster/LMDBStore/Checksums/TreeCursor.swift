@@ -66,10 +66,7 @@ final class TreeCursor {
 
     /// Moves to the leaf in which `key` is or would be.
     private func descend(to key: UnsafeRawBufferPointer) throws {
-        if depth > 0 {
-            let leaf: TreePage = path[depth - 1].page
-            if leaf[0].compare(with: key) <= 0, leaf[leaf.count - 1].compare(with: key) >= 0 { return }
-        }
+        if depth > 0, path[depth - 1].page.spans(key) { return }
         depth = 0
         guard var page = try pages.root(of: tree) else { return }
         while page.isBranch {

@@ -40,6 +40,12 @@ struct TreePage {
         return (low, false)
     }
 
+    /// Whether `key` lies between the first and the last key of this leaf.
+    @inline(__always)
+    func spans(_ key: UnsafeRawBufferPointer) -> Bool {
+        self[0].compare(with: key) <= 0 && self[count &- 1].compare(with: key) >= 0
+    }
+
     /// The node of a branch page below which `key` belongs. The first node of a branch has no key.
     @inline(__always)
     func branch(for key: UnsafeRawBufferPointer) -> Int {
