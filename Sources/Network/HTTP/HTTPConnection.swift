@@ -50,6 +50,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     private var isClosed = false
     private var timer: Scheduled<Void>?
     private var meter: HTTPRequestMeter?
+    private var direct: DirectRequestHandler?
     private var uncompressed: PendingResponse?
     /// The end of a response waits until the client has read enough, and the next request waits behind it.
     private var isEndDeferred: Bool = false
@@ -72,7 +73,21 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         awaitRequest()
     }
 
+    /// Lets simple requests and their responses bypass the handlers between the socket and this one; see
+    /// `DirectRequestHandler`. None of them may restrict requests or change responses, and `HTTPRequests.headers(for:)`
+    /// must be empty. Call this before the connection reads.
+    package func serveDirectly() throws {
+        guard let pipeline: ChannelPipeline.SynchronousOperations = context?.pipeline.syncOperations else {
+            return
+        }
+        let handler: DirectRequestHandler = DirectRequestHandler(for: self)
+        try pipeline.addHandler(
+            handler, position: .before(try pipeline.handler(type: HTTPResponseEncoder.self)))
+        direct = handler
+    }
+
     package func handlerRemoved(context: ChannelHandlerContext) {
+        direct = nil
         abandon()
         timer?.cancel()
         requests = nil
@@ -114,9 +129,12 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     }
 
     package func channelReadComplete(context: ChannelHandlerContext) {
-        requests?.onReadComplete()
+        guard direct?.isReplaying != true else { return }
+        onReadComplete()
         context.fireChannelReadComplete()
     }
+
+    func onReadComplete() { requests?.onReadComplete() }
 
     private func abandon() {
         head = nil
@@ -134,10 +152,14 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     // MARK: Requests
 
     package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        if direct?.isReplaying != true { receive(unwrapInboundIn(data)) }
+    }
+
+    func receive(_ part: HTTPServerRequestPart) {
         // What the decoder held when a write met the closed connection comes when NIO's handlers are removed, though the
         // response before it may have begun.
         guard !isClosed else { return }
-        switch unwrapInboundIn(data) {
+        switch part {
         case .head(let head):
             self.head = head
             responseHasBegun = false
@@ -179,6 +201,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         to head: HTTPRequestHead, _ status: HTTPResponseStatus, type: String?, extra: [(String, String)],
         byteCount: Int?
     ) {
+        direct?.fallBack()
         responseHasBegun = true
         var headers = requests?.headers(for: head) ?? HTTPHeaders()
         headers.reserveCapacity(headers.count + extra.count + 4)
@@ -228,9 +251,24 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         to head: HTTPRequestHead, _ status: HTTPResponseStatus, _ body: [UInt8], type: String?,
         extra: [(String, String)]
     ) {
+        if body.withUnsafeBytes({ respondDirectly(status, $0, type: type, extra: extra) }) { return }
         beginResponse(to: head, status, type: type, extra: extra, byteCount: body.count)
         if !body.isEmpty, head.method != .HEAD { write(.body(.byteBuffer(ByteBuffer(bytes: body)))) }
         endResponse()
+    }
+
+    /// Returns false if the response has to go through NIO's handlers.
+    private func respondDirectly(
+        _ status: HTTPResponseStatus, _ body: UnsafeRawBufferPointer, type: String?, extra: [(String, String)]
+    ) -> Bool {
+        guard let direct, !isDraining, !abandonsInput, !rules.servesOne,
+            direct.canRespond(status, bodyBytes: body.count)
+        else { return false }
+        (head, responseHasBegun) = (nil, true)
+        requests?.onResponseEnd()
+        awaitRequest()
+        direct.respond(status, body, type: type, extra: extra)
+        return true
     }
 
     /// Whether the client of the current request accepts a compressed response.
@@ -243,6 +281,10 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         guard let head, !responseHasBegun else { return }
         let coding: [(String, String)] =
             body.isCompressed ? [("Content-Encoding", "gzip"), ("Vary", "Accept-Encoding")] : []
+        let isSent: Bool = body.bytes.withUnsafeReadableBytes {
+            respondDirectly(status, $0, type: type, extra: extra + coding)
+        }
+        guard !isSent else { return }
         beginResponse(
             to: head, status, type: type, extra: extra + coding, byteCount: body.bytes.readableBytes)
         write(body.bytes, of: body)
@@ -389,6 +431,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         _ answer: HTTPHeaders, to handlers: @escaping () -> [any ChannelHandler],
         then body: @escaping () -> Void
     ) {
+        direct?.fallBack()
         // HTTP's codecs are still at this request.
         context?.eventLoop.assumeIsolated().execute { [self] in
             guard let context, head != nil else { return }

@@ -22,12 +22,6 @@ struct SeenCatalog {
 
     // MARK: Keys
 
-    /// Throws a refusal where the key may not be read.
-    func key(_ key: [UInt8]) throws -> CatalogKey? {
-        try demand(.read, key)
-        return try all.key(key)
-    }
-
     func demand(_ level: AccessRules.Level, _ key: [UInt8]) throws(ConsulFault) {
         guard !rights.allows(level, .key, key) else { return }
         throw rights.refusal(level, .key, String(decoding: key, as: UTF8.self))

@@ -67,11 +67,12 @@ final class HTTPRestrictionHandler: ChannelDuplexHandler {
 }
 
 extension ConsulServer {
-    /// Applies `http_config` to a connection that `configure` has set up. Call it on the channel's event
-    /// loop.
+    /// Applies `http_config` to a connection that `configure` has set up. Without restrictions, simple requests take a
+    /// shorter way, so add no handler afterwards. Call it on the channel's event loop.
     package func restrict(_ channel: any Channel, to restrictions: HTTPRestrictions) throws {
-        try restrictions.apply(
-            to: channel, before: try channel.pipeline.syncOperations.handler(type: HTTPConnection.self),
-            exemption: (Self.markHeader, ownMark))
+        let connection: HTTPConnection = try channel.pipeline.syncOperations.handler(
+            type: HTTPConnection.self)
+        guard !restrictions.isEmpty else { return try connection.serveDirectly() }
+        try restrictions.apply(to: channel, before: connection, exemption: (Self.markHeader, ownMark))
     }
 }

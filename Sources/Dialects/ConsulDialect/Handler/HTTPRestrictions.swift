@@ -46,13 +46,15 @@ package struct HTTPRestrictions: Sendable {
 
     package init() {}
 
+    var isEmpty: Bool { blockedPrefixes.isEmpty && writeNetworks.isEmpty && responseHeaders.isEmpty }
+
     /// Inserts the restrictions in front of the handler that serves the requests, if there are any.
     ///
     /// - Parameter exemption: a secret header that marks the requests which this process sends to itself.
     package func apply(
         to channel: any Channel, before handler: any ChannelHandler, exemption: (name: String, value: String)?
     ) throws {
-        guard !blockedPrefixes.isEmpty || !writeNetworks.isEmpty || !responseHeaders.isEmpty else { return }
+        guard !isEmpty else { return }
         try channel.pipeline.syncOperations.addHandler(
             HTTPRestrictionHandler(self, exemption: exemption), position: .before(handler))
     }

@@ -469,20 +469,16 @@ final class ConsulCall: ServiceCaller, TurnReader {
         answer.headers.reserveCapacity(8)
         if told == .index { answer.headers.append(("X-Consul-Index", "\(max(1, index))")) }
         if told != .nothing, told != .index {
-            answer.headers += [
-                ("X-Consul-Knownleader", "\(status.leaderID != 0)"),
-                ("X-Consul-Lastcontact", "\(contact / 1_000_000)"),
-            ]
+            answer.headers.append(("X-Consul-Knownleader", String(status.leaderID != 0)))
+            answer.headers.append(("X-Consul-Lastcontact", String(contact / 1_000_000)))
         }
         if told == .consistency {
             let consistency = isStale ? "stale" : query.contains("consistent") ? "consistent" : "leader"
             answer.headers.append(("X-Consul-Effective-Consistency", consistency))
         }
         if told == .all || told == .consistency {
-            answer.headers += [
-                ("X-Consul-Index", "\(max(1, index))"),
-                ("X-Consul-Query-Backend", isStreamed ? "streaming" : "blocking-query"),
-            ]
+            answer.headers.append(("X-Consul-Index", String(max(1, index))))
+            answer.headers.append(("X-Consul-Query-Backend", isStreamed ? "streaming" : "blocking-query"))
         }
         respond(answer)
     }

@@ -30,15 +30,25 @@ extension ConsulCall {
         }
         guard !key.isEmpty else { throw ConsulFault(.badRequest, "Missing key name") }
         let isRaw = query.contains("raw")
-        try find { reader, allowance in
+        try find { [isPretty] reader, _ in
             let watched = CatalogKind.key.name(key)
-            guard let record = try reader.key(key) else {
+            try reader.demand(.read, key)
+            guard let row: KeyRow = try reader.all.row(key, of: .keys).map(KeyRow.init) else {
                 return try Self.absence(of: watched, changed: try reader.all.deletion(of: key), in: reader)
             }
             return Finding(
-                answer: isRaw ? Self.raw(record.value) : .json(.list([Self.json(key, record)])),
-                index: record.modified, changed: record.modified, watched: watched)
+                answer: isRaw
+                    ? Self.raw([UInt8](row.value)) : try Self.list(key, row, isPretty: isPretty, in: reader),
+                index: row.modified, changed: row.modified, watched: watched)
         }
+    }
+
+    private static func list(_ key: [UInt8], _ row: KeyRow, isPretty: Bool, in reader: SeenCatalog) throws
+        -> ConsulAnswer
+    {
+        let list: ListResponse = ListResponse(within: reader.budget)
+        try key.withUnsafeBytes { try list.next().key($0, row) }
+        return try list.answer(isPretty: isPretty)
     }
 
     private static func raw(_ value: [UInt8]) -> ConsulAnswer {
