@@ -38,7 +38,8 @@ public struct KeyValueSpace: Space {
 
     /// Nil also where it was compacted meanwhile, as in etcd.
     public static func replaced(by change: Change, in reader: any OrderedReader) throws -> Change? {
-        try KeyValueReader(reader).previous(of: change.key, before: change.revision)
+        try KeyValueReader(reader)
+            .previous(of: change.key, before: change.revision, at: change.replacedPosition.position)
             .map { Change(kind: .put, keyValue: $0) }
     }
 

@@ -21,10 +21,11 @@ struct VersionWriter: Sendable {
             previous = try turn.reader.keyValue(at: current.position)
         }
         let position = turn.nextPosition
-        let written = Change(
+        var written = Change(
             .put, put.key, put.ignoreValue ? previous?.value ?? [] : put.value, of: .keyValue,
             at: position.revision, created: current?.createRevision ?? position.revision,
             version: (current?.version ?? 0) + 1, lease: put.ignoreLease ? current?.lease ?? 0 : put.lease)
+        written.replacedPosition.position = current?.position
 
         IndexKey.append(position, to: &indexKey)
         let version = Version(

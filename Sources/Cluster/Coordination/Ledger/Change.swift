@@ -18,6 +18,16 @@ public struct Change: Hashable, Sendable {
     public var lease: Int64
     /// One change at most. An array, as a value cannot hold another of its own type.
     private var replaced: [Change] = []
+    var replacedPosition: ReplacedPosition = ReplacedPosition()
+
+    /// Where history has the version that a change has replaced, which saves a watcher a search. Only a change that has
+    /// just been applied knows it, so it does not count for equality.
+    struct ReplacedPosition: Hashable, Sendable {
+        var position: HistoryPosition?
+
+        static func == (a: ReplacedPosition, b: ReplacedPosition) -> Bool { true }
+        func hash(into hasher: inout Hasher) {}
+    }
 
     public init(
         _ kind: Kind, _ key: [UInt8], _ value: [UInt8] = [], of space: SpaceID, at revision: Int64 = 0,

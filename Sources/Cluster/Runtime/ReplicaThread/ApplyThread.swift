@@ -2,8 +2,8 @@ import Automata
 import Coordination
 import Member
 
-/// A thread for batches that take longer than the replica thread may be kept from its other duties, such as one
-/// that deletes very many keys. While it has one, nobody else writes to the store.
+/// A thread for batches that take longer than the replica thread may be kept from its other duties: those of a
+/// heavy load, or one that deletes very many keys. While it has one, nobody else writes to the store.
 final class ApplyThread: Sendable {
     private enum Work: @unchecked Sendable {
         /// The applier is a value, and the member's own stays as it is until the batch is back.

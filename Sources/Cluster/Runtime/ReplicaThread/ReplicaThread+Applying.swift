@@ -8,18 +8,20 @@ import Replica
 extension ReplicaThread {
     /// What ranges and deletions of a batch may cost on the replica thread; see `WorkAllowance`.
     static let unitsHere = 5_000
+    /// A batch of this many entries goes to the apply thread, so that a second core shares a heavy load. A smaller one
+    /// takes less time than the two handovers.
+    private static let entriesForApplyThread: Int = 32
 
-    /// Writes one batch, or when there is none removes a little of what was compacted.
+    /// Writes one batch, or removes a little of what was compacted, or both; see `CompactionPace`.
     func writeNext() throws {
         do {
             if member.glance.isBatchDue {
+                if member.hasCompactionLeft, let units: Int = compactionPace.overdueStep {
+                    try removeCompacted(units)
+                }
                 try applyNext()
             } else if member.glance.isCompactionDue {
-                let step = try instruments.storage.write(to: store.store) {
-                    try member.nextCompaction(in: $0)
-                }
-                instruments.compactedKeys.add(step.removed)
-                tell(.compacted(step))
+                try removeCompacted(CompactionPace.usualStep)
             }
         } catch let error as StoreError where error.code == .full || hasSyncFailed {
             endReplayBatch()
@@ -27,10 +29,22 @@ extension ReplicaThread {
         }
     }
 
+    private func removeCompacted(_ units: Int) throws {
+        let step = try instruments.storage.write(to: store.store) {
+            try member.nextCompaction(in: $0, limit: units)
+        }
+        compactionPace.noteStep(of: units)
+        instruments.compactedKeys.add(step.removed)
+        tell(.compacted(step))
+    }
+
     private func applyNext() throws {
         let begun = MonotonicClock.now()
         replayMarker?.record(from: member.applier.applied.next, through: member.glance.chosen)
         member.recording.unixMilliseconds = WallClock.unixMilliseconds
+        guard member.applier.queuedEntries < ReplicaThread.entriesForApplyThread else {
+            return handOverBatch()
+        }
         let batch: AppliedBatch
         do {
             let allowance = WorkAllowance(units: ReplicaThread.unitsHere)
@@ -38,11 +52,15 @@ extension ReplicaThread {
                 try member.nextBatch(in: $0, within: allowance)
             }
         } catch is WorkAllowance.Spent {
-            tell(.batchLeft)
-            return applyThread.apply(member.applier)
+            return handOverBatch()
         }
         readClock()
         onApplied(batch, took: now.since(begun))
+    }
+
+    private func handOverBatch() {
+        tell(.batchLeft)
+        applyThread.apply(member.applier)
     }
 
     /// The batch that was too large for this thread is applied, or was not and is tried again.
@@ -62,6 +80,7 @@ extension ReplicaThread {
         instruments.entriesApplied.add(batch.entries)
         if TimeSpan.milliseconds(100) < took { instruments.slowApplies.add(1) }
         instruments.count(batch)
+        compactionPace.noteApplied(changes: batch.consequences.changes.count)
         if let commands: AppliedCommands = batch.appliedCommands { options.archive?(commands) }
         if !batch.consequences.incidents.isEmpty, member.glance.isLeading {
             say(batch.consequences.incidents)

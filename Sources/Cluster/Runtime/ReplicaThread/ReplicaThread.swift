@@ -63,6 +63,7 @@ final class ReplicaThread {
     var members: [ServiceMember] = []
     /// Nil once the entries that the WAL held at startup are applied.
     var replayMarker: ReplayMarker?
+    var compactionPace: CompactionPace = CompactionPace()
     var departure: MemberDeparture?
 
     // The process's place in its cluster.
@@ -143,7 +144,8 @@ final class ReplicaThread {
     private var sleepsUntil: Instant { hasWorkOfItsOwn ? .zero : timers.next }
 
     private var hasWorkOfItsOwn: Bool {
-        (member.glance.isBatchDue || member.glance.isCompactionDue) && !isStoreBehind
+        (member.glance.isBatchDue || member.glance.isCompactionDue && compactionPace.allowsStep)
+            && !isStoreBehind
     }
 
     /// The store thread brings to the disk what waits for it.
@@ -222,6 +224,7 @@ final class ReplicaThread {
     private func onBeat() {
         readClock()
         log.relieve()
+        compactionPace.beat()
         let reading = storeReading
         refreshQuotas(reading)
         tell(.beat(reading))

@@ -6,6 +6,8 @@ struct ProtobufWriter {
 
     mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
 
+    mutating func reserve(_ byteCount: Int) { bytes.reserveCapacity(byteCount) }
+
     /// What was written, with its memory.
     mutating func takeBytes() -> [UInt8] {
         defer { bytes = [] }

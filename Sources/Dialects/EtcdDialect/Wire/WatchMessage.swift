@@ -99,6 +99,7 @@ struct EncodedEvents {
 
     init(_ events: [Change]) {
         var writer = ProtobufWriter()
+        writer.reserve(events.reduce(0) { $0 + $1.byteCount })
         var ends: [Int] = []
         ends.reserveCapacity(events.count)
         for event in events {
@@ -136,10 +137,12 @@ extension ProtobufReader {
 
 extension ProtobufWriter {
     fileprivate mutating func event(_ event: Change) {
-        message(field: 11, expected: event.key.count + event.value.count + 32) { writer in
+        let previous: Change? = event.previous
+        let previousBytes: Int = previous.map { $0.key.count + $0.value.count + 24 } ?? 0
+        message(field: 11, expected: event.key.count + event.value.count + 32 + previousBytes) { writer in
             if event.kind == .delete { writer.int64(1, field: 1) }
             writer.keyValue(event.keyValue, field: 2)
-            if let previous = event.previous { writer.keyValue(previous.keyValue, field: 3) }
+            if let previous { writer.keyValue(previous.keyValue, field: 3) }
         }
     }
 

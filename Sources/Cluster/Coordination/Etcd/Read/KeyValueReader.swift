@@ -29,7 +29,15 @@ public struct KeyValueReader {
     /// The version of `key` that a mutation at `revision` replaced; nil when there was none, it was deleted,
     /// or it is compacted.
     public func previous(of key: [UInt8], before revision: Int64) throws -> KeyValue? {
+        try previous(of: key, before: revision, at: nil)
+    }
+
+    /// - Parameter position: where the key's version before the mutation is, if the caller knows.
+    func previous(of key: [UInt8], before revision: Int64, at position: HistoryPosition?) throws -> KeyValue?
+    {
         guard revision - 1 >= (try compactRevision()) else { return nil }
+        // A version of the same revision was never visible.
+        if let position, position.revision < revision { return try keyValue(at: position) }
         guard let version = try version(of: key, at: revision - 1), !version.isTombstone else { return nil }
         return try keyValue(at: version.position)
     }

@@ -23,6 +23,11 @@ extension KeyValueCommand {
         switch self {
         case .put(let put): put.key.count + put.value.count + 32
         case .delete(let delete): delete.range.key.count + (delete.range.end?.count ?? 0) + 24
+        case .transaction(let transaction):
+            transaction.success.reduce(256) { bytes, operation in
+                guard case .put(let put) = operation else { return bytes }
+                return bytes + put.key.count + put.value.count + 16
+            }
         default: 64
         }
     }
