@@ -161,6 +161,9 @@ class LargeStore:
         member.flags.append("--scrub-interval=1s")
         member.start()
         self.cluster.wait_ready(TIMEOUT_SECONDS)
+        # After a start, the member reads its whole store once to measure the usage of each API.
+        until(TIMEOUT_SECONDS, lambda: "\nsynod_storage_usage_bytes" in member.gateway.get("/metrics")[1],
+              "the member has not measured its storage usage")
 
         def counter(name: str) -> float:
             found = re.search(rf"^synod_store_{name}_total (\S+)", member.gateway.get("/metrics")[1], re.MULTILINE)
