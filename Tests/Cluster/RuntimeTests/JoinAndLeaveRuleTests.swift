@@ -14,7 +14,7 @@ import Testing
             ServiceMember(id: $0, name: "m\($0)", peerURLs: [], clientURLs: [], isLearner: $0 > voters)
         }
         (status.reachedMembers, status.membersWithoutVote) = (reached, withoutVote)
-        return MemberDeparture.objection(status)
+        return MembershipRules.objection(toLeaving: status)
     }
 
     @Test("a voter leaves only if the other voters have a quorum")

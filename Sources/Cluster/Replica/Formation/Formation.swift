@@ -31,6 +31,11 @@ public struct Formation: Hashable, Sendable {
     public func isFounder(_ process: ProcessID, _ disk: DiskID) -> Bool {
         configuration.disk(of: process) == disk
     }
+
+    /// Whether a member that holds the formation `own` reads the messages of a peer whose formation has this nonce.
+    package static func admits(peerOf nonce: UInt64, to own: Formation?) -> Bool {
+        own?.nonce == nonce
+    }
 }
 
 /// What processes of one cluster say to each other about its formation. It is asked for, never told unasked:

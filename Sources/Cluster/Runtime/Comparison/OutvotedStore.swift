@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Member
 import Paxos
 import WriteAheadLog
 
@@ -37,8 +38,9 @@ struct OutvotedStore: Hashable {
 
     /// Why a checkpoint from `sender` cannot replace the store; nil if it can.
     func objection(to arrival: CheckpointArrival, from sender: ProcessID) throws -> String? {
-        guard arrival.slot >= slot else { return "it has not applied the result of the comparison yet" }
-        let alarms: [Alarm] = try arrival.store.read { try LedgerReader($0).alarms() }
-        return alarms.contains(Alarm(member: sender.rawValue, kind: .divergent)) ? "it was outvoted too" : nil
+        try arrival.store.read {
+            try StoreReplacement.objection(
+                toCheckpointAt: arrival.slot, from: sender, in: $0, outvotedAt: slot)
+        }
     }
 }

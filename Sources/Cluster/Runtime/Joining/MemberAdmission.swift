@@ -128,22 +128,14 @@ final class MemberAdmission: Sendable {
 
     /// Why a leader with the peer URLs `own` does not add a member with `urls`.
     static func objection(to urls: [String], by own: [String]) -> String? {
-        let theirs: [PeerURL] = urls.compactMap { try? PeerURL($0) }
-        let ours: [PeerURL] = own.compactMap { try? PeerURL($0) }
-        func isLoopback(_ url: PeerURL) -> Bool {
-            ["localhost", "::1"].contains(url.host) || url.host.hasPrefix("127.")
+        func addresses(_ urls: [String]) -> [MembershipRules.Address] {
+            let parsed: [PeerURL] = urls.compactMap { try? PeerURL($0) }
+            return parsed.map { MembershipRules.Address(host: $0.host, isSecure: $0.isSecure) }
         }
         if ServiceMember.areUnreachable(own) {
             return "the leader has no fixed peer port; restart it with --initial-advertise-peer-urls"
         }
-        if ours.allSatisfy(\.isSecure), !theirs.allSatisfy(\.isSecure) {
-            return "the cluster uses TLS between members, so the peer URLs must use https"
-        }
-        if !ours.contains(where: isLoopback), theirs.allSatisfy(isLoopback) {
-            return "the other members cannot reach a loopback address; set --listen-peer-urls and "
-                + "--initial-advertise-peer-urls"
-        }
-        return nil
+        return MembershipRules.objection(toAdding: addresses(urls), by: addresses(own))
     }
 
     /// A member that has lost its disk may list no address but its own. This request tells it one.

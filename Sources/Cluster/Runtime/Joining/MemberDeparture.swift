@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Member
 import NIOCore
 import Synchronization
 import WriteAheadLog
@@ -33,24 +34,12 @@ final class MemberDeparture: Sendable {
         self.left = left
     }
 
-    /// Why the member must stay, as far as it can tell. The leader checks the quorum again.
-    static func objection(_ status: ServiceStatus) -> String? {
-        let voters: [ServiceMember] = status.members.filter { !$0.isLearner }
-        guard voters.contains(where: { $0.id == status.memberID }) else { return nil }
-        let others: [ServiceMember] = voters.filter { $0.id != status.memberID }
-        guard !others.isEmpty else { return "it is the last voting member of the cluster" }
-        let missing: [ServiceMember] = others.filter {
-            !status.hasVote($0) || !status.reachedMembers.contains($0.id)
-        }
-        guard others.count - missing.count <= others.count / 2 else { return nil }
-        return "the remaining members would have no quorum. Start or remove these members first: "
-            + missing.map(\.name).joined(separator: ", ")
-    }
-
     /// Blocks until the member has left, or throws a `ServerError` that says why it has not.
     func leave(_ server: Server, on loop: any EventLoop) throws {
         if phase.withLock({ $0 == .left }) { return }
-        if let objection = Self.objection(server.status) { throw ServerError(.failed, objection) }
+        if let objection = MembershipRules.objection(toLeaving: server.status) {
+            throw ServerError(.failed, objection)
+        }
         do {
             try server.call(.linearizableRead, on: loop)
         } catch {

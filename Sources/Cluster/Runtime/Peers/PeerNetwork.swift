@@ -5,6 +5,7 @@ import Member
 import NIOCore
 import NIOPosix
 import PeerLinks
+import Replica
 import Synchronization
 
 /// All of this process's connections with the other members: a `PeerLink` to each for what it says, and the
@@ -137,7 +138,7 @@ final class PeerNetwork: @unchecked Sendable {
             answer.verdict = .otherCluster
         } else if greeting.receiver != own {
             answer.verdict = .otherMember
-        } else if formed?.nonce != greeting.formation {
+        } else if !Formation.admits(peerOf: greeting.formation, to: formed) {
             answer.verdict = formed == nil ? .notFormed : .otherFormation
         } else if !members.withLock({ $0.known.contains(greeting.sender) }) {
             answer.verdict = .strangeSender
