@@ -36,6 +36,9 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         #expect(sweep.statistics.strikes(of: fault("crashes"))! > 0)
         #expect(sweep.statistics.points[.leaseExpired, default: 0] > 0)
         #expect(sweep.statistics[.watchEvents] > 500)
+        for count in [RunCount.bootstraps, .joins, .leaves, .diskReplacements] {
+            #expect(sweep.statistics[count] > 0, "no \(count.rawValue)")
+        }
         let ofWatches: [MemberPoint] = [
             .watchCrossed, .watchResumed, .watchCompacted, .watchSlowed, .watchMissed, .watchToldUpTo,
         ]

@@ -303,7 +303,7 @@ struct MemberHost: SimulatedProcess {
             }
             receive(losingSources(of: message), from: from, &outputs)
         case .ofFormation(let nonce, let message):
-            if nonce == identity.formation?.nonce { onMessage(message, from, &outputs) }
+            if Formation.admits(peerOf: nonce, to: identity.formation) { onMessage(message, from, &outputs) }
         case .formation(let bytes): onFormationMessage(bytes, from: from, &outputs)
         case .transfer(let message): onTransferMessage(message, from, into: &outputs)
         case .other(let message):

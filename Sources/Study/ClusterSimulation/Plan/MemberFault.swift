@@ -93,6 +93,8 @@ public struct MemberFault: Hashable, @unchecked Sendable {
                     return nil
                 })),
         MemberFault(name: "trial-starts", remove: { $0.makesTrialStarts = false }),
+        MemberFault(name: "joins", remove: { $0.simulatesJoins = false }),
+        MemberFault(name: "replacements", remove: { $0.simulatesReplacements = false }),
     ]
 }
 

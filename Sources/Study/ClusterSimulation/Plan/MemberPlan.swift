@@ -25,6 +25,9 @@ struct MemberPlan {
     var divergence: DivergencePlan?
     /// Whether the run makes a `TrialStart` now and then.
     var makesTrialStarts: Bool
+    /// Whether the seed also runs a `JoinScenario` and a `ReplacementScenario`.
+    var simulatesJoins: Bool
+    var simulatesReplacements: Bool
     var tree: TreePlan
     var catalog: CatalogPlan
     var cell: CellPlan
@@ -39,6 +42,8 @@ struct MemberPlan {
         divergence = options.processes == nil ? DivergencePlan(seed: options.seed, voters: count) : nil
         divergence?.adjust(&troubles)
         makesTrialStarts = options.processes == nil
+        simulatesJoins = options.processes == nil
+        simulatesReplacements = options.processes == nil
         tree = TreePlan(seed: options.seed)
         catalog = CatalogPlan(seed: options.seed)
         cell = CellPlan(seed: options.seed)

@@ -34,6 +34,9 @@ import Simulation
 /// - the end: every request is answered once and in time, all members hold the same and serve a write and a
 ///   read, and no store keeps what compaction has given up.
 ///
+/// A run that stresses clients and stores begins with a `JoinScenario` and a `ReplacementScenario`, which have
+/// servers and checks of their own.
+///
 /// A run that stresses the protocol also demands progress of a spared quorum within 30 election timeouts,
 /// 20 delays of applying and 3 s, and that a leader keeps its lead while its links are full.
 public struct MemberRun {
@@ -138,7 +141,9 @@ public struct MemberRun {
         var violation: Violation?
         var run: MemberRun
         do { run = try MemberRun(options) } catch { preconditionFailure("\(error)") }
+        var scenarioTrace: [String] = []
         do {
+            try run.runScenarios(options, trace: &scenarioTrace)
             try run.strike()
             try run.recover()
             if run.isWaitingForIntactCopy {
@@ -170,7 +175,7 @@ public struct MemberRun {
             violation: violation, hash: run.cluster.trace.hash, statistics: run.statistics,
             operations: run.operations, strikes: run.cluster.counts.strikes,
             milliseconds: Int(run.struck.nanoseconds / 1_000_000) + 1,
-            trace: run.cluster.trace.lines)
+            trace: scenarioTrace + run.cluster.trace.lines)
     }
 
     init(_ options: Options) throws {

@@ -40,6 +40,10 @@ public enum RunCount: String, Hashable, Sendable, CaseIterable {
     case flippedStoreBits = "bits flipped in stores"
     case misdirectedStoreWrites = "writes misdirected in stores"
     case lostStoreWrites = "writes lost in stores"
+    case bootstraps = "clusters bootstrapped in scenarios"
+    case joins = "servers admitted in scenarios"
+    case leaves = "members that left in scenarios"
+    case diskReplacements = "disks replaced in scenarios"
 }
 
 /// How much has happened in one run of members or in many.

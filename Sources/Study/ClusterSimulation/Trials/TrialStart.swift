@@ -41,6 +41,11 @@ struct TrialStart {
         for case .floor(let slot) in records { oldest = max(oldest, slot.rawValue) }
         let stored: Slot = random.coin() ? applied : min(applied, Slot(oldest + random.below(3)))
         try start(flippingBitsIn: [target], storedUpTo: stored, &random)
+        // The last write is the one whose vote is most likely to be still needed.
+        var own: SeededRandom = random
+        if let last: ReplicaRecord = records.last, last.slots != nil, own.coin() {
+            try start(flippingBitsIn: [last], storedUpTo: applied, &own)
+        }
     }
 
     private func damagePromise(_ random: inout SeededRandom) throws(Violation) {
@@ -124,12 +129,19 @@ struct TrialStart {
     private func start(on copy: SimulatedFiles, storedUpTo slot: Slot) throws(Violation) {
         let recovered: SimulatedLog<Never>.Recovered? = try? SimulatedLog.recover(
             copy, settings, stored: stored(upTo: slot))
-        if let recovered { try start(from: recovered.records, storedUpTo: slot) }
+        guard let recovered, let replica: Replica = try start(from: recovered.records, storedUpTo: slot),
+            replica.isRepairingLog, recovered.records.allSatisfy({ $0.slots?.upperBound ?? .zero <= slot })
+        else { return }
+        // The store covers all entries, so after the next segment roll only the preamble may be left. The replica's part
+        // of it must be enough, without the markers that a host adds.
+        try start(from: replica.segmentPreamble, storedUpTo: slot)
     }
 
-    private func start(from records: [ReplicaRecord], storedUpTo slot: Slot) throws(Violation) {
+    /// Returns nil if the start is refused.
+    @discardableResult
+    private func start(from records: [ReplicaRecord], storedUpTo slot: Slot) throws(Violation) -> Replica? {
         var state: ReplicaDurableState = stored(upTo: slot)
-        do { for record: ReplicaRecord in records { try state.absorb(record) } } catch { return }
+        do { for record: ReplicaRecord in records { try state.absorb(record) } } catch { return nil }
         var votes: VoteJudge = votes
         try votes.onStarted(process, from: records, storedUpTo: slot)
         var replica: Replica = Replica(settings: settings.replica, recovered: state)
@@ -142,5 +154,6 @@ struct TrialStart {
                 throw Violation(.invariant, "\(process) was removed by nobody")
             }
         }
+        return replica
     }
 }
