@@ -224,12 +224,16 @@ final class ReplacementChecker {
     private func onRaisingAlarm(against outvoted: ProcessID, by member: ScenarioMember) throws {
         guard !hasLostWrites else { return }
         let alarm: Alarm = Alarm(member: outvoted.rawValue, kind: .divergent)
+        let raising: Command = LedgerCommand.setAlarm(alarm, raised: true).command
         let lowering: Command = LedgerCommand.setAlarm(alarm, raised: false).command
-        let applied: ArraySlice<Command?> = commands.prefix(Int(member.core!.applier.applied.rawValue))
-        guard applied.last(where: { $0 == lowering || $0 == ComparisonCommand.compare.command }) == lowering
-        else {
-            return
+        var (isRaised, wasLowered): (Bool, Bool) = (false, false)
+        for command: Command? in commands.prefix(Int(member.core!.applier.applied.rawValue)) {
+            if command == raising { isRaised = true }
+            // A repeated request to lower the alarm may be committed during the next comparison, without effect.
+            if command == lowering, isRaised { (isRaised, wasLowered) = (false, true) }
+            if command == ComparisonCommand.compare.command { wasLowered = false }
         }
+        guard wasLowered else { return }
         throw Violation(
             .state, "\(member) raises the lowered alarm against \(outvoted) without a new comparison")
     }

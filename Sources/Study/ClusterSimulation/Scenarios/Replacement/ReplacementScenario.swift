@@ -148,6 +148,9 @@ final class ReplacementScenario {
             let new: ScenarioMember = addDisk(for: replaced)
             new.isOlderRelease = disks[0].isOlderRelease
             try new.start()
+            if members.contains(where: \.isOlderRelease), scheduler.random.coin() {
+                try silenceBeforeUpgrade(disks + [new])
+            }
         case 5, 6: restart(scheduler.random.element(disks), within: 3_000)
         case 7: isWriting.toggle()
         case 8: try upgrade()
@@ -163,6 +166,18 @@ final class ReplacementScenario {
             }
         default: restart(scheduler.random.element(members), within: 800)
         }
+    }
+
+    /// An older voter delays the replacement until the new disk has gone silent. In an idle cluster it is still up to date.
+    private func silenceBeforeUpgrade(_ disks: [ScenarioMember]) throws {
+        isWriting = false
+        for disk: ScenarioMember in disks.dropLast() { disk.stop() }
+        try scheduler.run(for: scheduler.span(upTo: 600))
+        disks.last?.stop()
+        try scheduler.run(for: scheduler.span(upTo: 1_500))
+        try upgrade()
+        try scheduler.run(for: scheduler.span(upTo: 400))
+        for disk: ScenarioMember in disks { disk.after(scheduler.span(upTo: 1_000), disk.start) }
     }
 
     private func restart(_ member: ScenarioMember, within milliseconds: UInt64) {
