@@ -15,6 +15,37 @@ import Testing
         desk.others.count { if case .makeDurable = $0 { true } else { false } }
     }
 
+    @Test("as a new leader it raises the alarm only after it has applied what earlier leaders committed")
+    func newLeader() throws {
+        var desk = try MemberDesk(voters: [1, 2, 3]) { $0.limits.quotaBytes = 100 }
+        let other = ProcessID(2)
+        func receive(_ message: ReplicaMessage) { desk.tell(.received(.replica(message), from: other)) }
+        desk.tell(.reached([other]))
+        desk.pass(.seconds(5))
+        desk.tell(.timerFired(.election))
+        for case (.replica(.canvass(let canvass)), other) in desk.sent {
+            receive(.canvassed(.init(ballot: canvass.ballot, granted: true, promised: .none)))
+        }
+        for case (.replica(.prepare(let prepare)), other) in desk.sent {
+            let chunk = AcceptedChunk(first: prepare.from, entries: [], runs: [])
+            receive(
+                .promise(
+                    .init(
+                        ballot: prepare.ballot, epoch: prepare.epoch, chosenUpTo: .zero, floor: .zero,
+                        last: .zero, chunk: chunk)))
+        }
+        try #require(desk.member.isLeading)
+        try desk.write()
+        desk.beat(reading(101))
+        desk.put("a")
+        #expect(desk.answers.count == 1 && !desk.reports.contains(.raisesNoSpace))
+
+        receive(.accepted(.init(ballot: desk.member.replica.ballot, upTo: Slot(1))))
+        try desk.write()
+        desk.put("a")
+        #expect(desk.reports.contains(.raisesNoSpace))
+    }
+
     @Test(
         "it raises the alarm only if it is still over after it has caught up, compacted and flushed",
         arguments: [50, 101])

@@ -41,7 +41,9 @@ extension MemberCore {
 
     /// Such a member is not behind either. When it refuses a write it raises the alarm at once, as etcd does, even if a
     /// flush would bring the store back under the quota for a moment.
-    var isLeadingWithoutBacklog: Bool { isLeading && !applier.hasWork && !hasCompactionLeft }
+    var isLeadingWithoutBacklog: Bool {
+        replica.hasAppliedInherited && !applier.hasWork && !hasCompactionLeft
+    }
 
     /// Advances the `QuotaCheck` after a measurement of the store.
     mutating func checkQuota(_ outputs: inout [MemberOutput]) {
