@@ -303,7 +303,7 @@ def consul_requests(flags: Flags) -> list[Limit]:
 def consul_state() -> list[Limit]:
     options, sessions = CONSUL + "Session/ReadOptions.swift", CONSUL + "Session/SessionCalls.swift"
     shortest, longest = literal(sessions, r"\(#\.\.\.\w+\)\.contains"), literal(sessions, r"\.\.\.#\)\.contains")
-    deletions = constant(COORDINATION + "Consul/CatalogSpace.swift", "mostGone")
+    deletions = constant(COORDINATION + "Consul/TombstoneWriter.swift", "limit")
     return [
         Limit(
             "Wait of a blocking query, without jitter",

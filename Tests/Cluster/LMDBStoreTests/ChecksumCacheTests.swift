@@ -48,10 +48,9 @@ import Testing
 
     private func flipBalance() throws {
         let (file, wanted) = (try readFile(data), bytes("balance=1000"))
-        let found = file.withUnsafeBytes { file in
-            stride(from: 4096 - wanted.count, to: file.count, by: 4096).filter {
-                file[$0...].starts(with: wanted)
-            }
+        // The only row of its table lies at the end of a page.
+        let found = stride(from: 4096, through: file.count, by: 4096).flatMap { end in
+            (end - 16..<end).filter { file[$0..<end].starts(with: wanted) }
         }
         #expect(!found.isEmpty)
         for offset in found { try flipByte(at: offset + 8, in: data) }
