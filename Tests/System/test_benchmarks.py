@@ -339,6 +339,6 @@ def test_the_chart_matches_the_page(tmp_path):
 
 def test_the_chart_follows_the_page(tmp_path):
     page = (ROOT / "docs" / "reference" / "benchmarks.md").read_text()
-    (tmp_path / "page.md").write_text(re.sub(r"(?m)^(\| get \| 1 \|) [\d.]+", r"\1 0.123", page))
+    (tmp_path / "page.md").write_text(re.sub(r"(?m)^(\| lease get \| 1 \|) [\d.]+", r"\1 0.123", page))
     script("chart.py", "--page", tmp_path / "page.md", "--output", tmp_path / "chart.svg")
     assert re.search(r'<text class="behind"[^>]*>0\.123×', (tmp_path / "chart.svg").read_text())
