@@ -15,6 +15,11 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         #expect(first.trace == second.trace)
     }
 
+    @Test("the cell recovers although its clients' retries exceed the limit of pending requests")
+    func overloadedMaster() {
+        #expect(MemberRun.run(MemberRun.Options(seed: 73_006_919)).violation == nil)
+    }
+
     @Test("the expiry of a lease does not take effect after the next leader has renewed the lease")
     func recoveredExpiry() {
         #expect(MemberRun.run(MemberRun.Options(seed: 68_006_625)).violation == nil)

@@ -47,6 +47,11 @@ package enum MasterInput: Sendable {
         switch (answer, token) {
         case (.success(.outcome(let outcome, _)), let token?):
             self = .decided(token: token, outcome as? CellOutcome)
+        // The command was never proposed. A new epoch would make all clients repeat their calls at once, and overload the
+        // member again.
+        case (.failure(.tooManyRequests), let token?):
+            self = .decided(
+                token: token, .refused(CellRefusal(.unavailable, "the master has too many requests")))
         case (_, let token?): self = .decided(token: token, nil)
         case (.success, nil): self = .confirmed(true)
         case (.failure, nil): self = .confirmed(false)
