@@ -136,6 +136,7 @@ def main():
         ("members wait if one is wiped and another, just given its vote back, has a damaged WAL", rare_run, 66000326),
         ("members wait if one is wiped, another has a torn last write and neither knows of the replacement", rare_run, 67002136),
         ("members wait if one that joined later is wiped and another has a torn last write", rare_run, 68009407),
+        ("a read that waits through a disk replacement is confirmed by the new disk's promise", rare_run, 73007953),
         ("in a migration only one side accepts writes, and none is lost", migrations, 200),
         ("a seed has the same trace twice", replay, 5, 7),
         ("what was found is there for programs", as_json),

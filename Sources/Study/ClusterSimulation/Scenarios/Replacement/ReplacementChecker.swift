@@ -11,7 +11,7 @@ final class ReplacementChecker {
     struct Observations {
         /// Its committed entries have been compared with the log up to here.
         var checked: Slot = .zero
-        /// When it last led or answered a heartbeat.
+        /// When it last led, answered a heartbeat or made a promise.
         var confirmedAt: Instant = .zero
         var hasServedWrite: Bool = false
         /// The last deletion that was committed when this process first found itself over the quota.
@@ -141,8 +141,12 @@ final class ReplacementChecker {
             }
             member.observed.leadership.roundStarts[heartbeat.round] = scheduler.now
         case .send(.replica(.heartbeatAnswer), _, _): member.observed.confirmedAt = scheduler.now
-        case .send(.replica(.canvassed), _, _), .send(.replica(.promise), _, _):
+        case .send(.replica(.canvassed), _, _):
             try requireConfiguredDisk(of: member, "takes part in an election")
+        case .send(.replica(.promise), _, _):
+            try requireConfiguredDisk(of: member, "takes part in an election")
+            // A read that waits through a reconfiguration is confirmed by phase 1 in the new configuration.
+            member.observed.confirmedAt = scheduler.now
         case .answer(let client, .success(let answer)): try onAnswer(answer, to: client, at: member)
         case .persist(.accepted(let acceptance)):
             guard case .configuration(let id, let next)? = acceptance.entries.last,
