@@ -143,6 +143,14 @@ def test_a_time_is_restored_and_a_torn_or_missing_segment_is_reported(tmp_path):
 
 def test_a_gap_in_the_archive_is_closed_by_a_backup_and_failures_are_reported(tmp_path):
     folder = tmp_path / "backups"
+
+    def point_folder_at(target):
+        (tmp_path / "link").symlink_to(target)
+        (tmp_path / "link").replace(folder)
+
+    (tmp_path / "directory").mkdir()
+    (tmp_path / "file").touch()
+    point_folder_at("directory")
     flags = [f"--backup-to={folder}", "--archive-interval=1s"]
     with Secured(Mix(), flags=flags) as server:
         member = server.members[0]
@@ -155,10 +163,11 @@ def test_a_gap_in_the_archive_is_closed_by_a_backup_and_failures_are_reported(tm
             revision = member.gateway.put("key", "value")
         until(30, lambda: list(folder.glob(f"*-r{revision}.backup")), "no backup follows the gap")
 
-        moved = folder.rename(tmp_path / "moved")
+        # The server would create a missing directory again, so a file takes its place in one step.
+        point_folder_at("file")
         revision = member.gateway.put("key", "later")
         until(30, lambda: ("error", "archive") in findings(member), "doctor does not report the failure")
-        moved.rename(folder)
+        point_folder_at("directory")
         wait_until_archived(member)
         assert "archive" not in [check for _, check in findings(member)]
         member.kill()
