@@ -93,6 +93,10 @@ import Testing
                 agreement { $0.candidate = server("a", at: "b") },
                 .duplicate(server("a"), server("a", at: "b"))
             ),
+            (
+                agreement { $0.candidate = server("b", at: "https://b") },
+                .mixedSchemes(secure: server("b", at: "https://b"), plain: server("a"))
+            ),
         ]
         for (agreement, obstacle) in cases {
             #expect(agreement.decision(at: Self.now) == .wait(obstacle))

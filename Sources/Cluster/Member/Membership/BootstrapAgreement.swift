@@ -48,6 +48,7 @@ package struct BootstrapAgreement: Sendable {
         case differentToken(JoinCandidate)
         case differentSize(JoinCandidate, expected: Int)
         case duplicate(JoinCandidate, JoinCandidate)
+        case mixedSchemes(secure: JoinCandidate, plain: JoinCandidate)
         /// The list names no other server, so a running cluster gets time to contact this one.
         case listening
         case notExpected
@@ -182,6 +183,9 @@ package struct BootstrapAgreement: Sendable {
             if let second = all[(index + 1)...].first(where: first.conflicts) {
                 return .duplicate(first, second)
             }
+        }
+        if let secure = all.first(where: \.requiresTLS), let plain = all.first(where: { !$0.requiresTLS }) {
+            return .mixedSchemes(secure: secure, plain: plain)
         }
         return nil
     }

@@ -27,6 +27,9 @@ package struct JoinCandidate: Hashable, Comparable, Sendable, CustomStringConver
         ([first.name] + first.peerURLs).lexicographicallyPrecedes([second.name] + second.peerURLs)
     }
 
+    /// Whether peers can reach it only over TLS.
+    var requiresTLS: Bool { peerURLs.allSatisfy { $0.lowercased().hasPrefix("https:") } }
+
     func conflicts(with other: JoinCandidate) -> Bool {
         name == other.name || peerURLs.contains(where: other.peerURLs.contains)
     }

@@ -242,6 +242,8 @@ package final class ClusterSearch: @unchecked Sendable {
             "cannot bootstrap: \(other) has --bootstrap-expect=\(expected), but this server has \(own.expected)"
         case .duplicate(let first, let second):
             "cannot bootstrap: \(first) and \(second) have the same name or peer URL"
+        case .mixedSchemes(let secure, let plain):
+            "cannot bootstrap: \(secure) uses TLS between members, so the peer URLs of \(plain) must use https"
         case .tooFew(let found):
             "bootstrap needs \(own.expected) servers; found \(found.count): \(Self.text(found))"
         case .disagreement(let others):
