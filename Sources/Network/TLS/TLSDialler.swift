@@ -49,7 +49,7 @@ final class FailureTranslator: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         switch error {
         case NIOSSLError.uncleanShutdown:
-            context.fireErrorCaught(TLSFailure(description: "the connection was closed"))
+            context.fireErrorCaught(TLSFailure.closed)
         case is NIOSSLError, is BoringSSLError, is NIOSSLExtraError:
             let reason = HandshakeFailures.reason(of: error, in: encryption, wanting: host)
             context.fireErrorCaught(TLSFailure(description: "TLS error: \(reason)"))

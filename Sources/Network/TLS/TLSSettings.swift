@@ -97,4 +97,7 @@ public struct ClientLimits: Sendable, Equatable {
 /// Why a port cannot be encrypted as its operator wants it.
 public struct TLSFailure: Error, CustomStringConvertible, Equatable {
     public let description: String
+
+    /// The other side has closed the connection without TLS's closing message.
+    package static let closed: TLSFailure = TLSFailure(description: "the connection was closed")
 }

@@ -112,7 +112,7 @@ private final class InboundHandler: ChannelInboundHandler, Sendable {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         // A reset, or an end without TLS's closing message, is how a stopped server ends its connections.
-        let isEnd: Bool = error is IOError || "\(error)".contains("uncleanShutdown")
+        let isEnd: Bool = error is IOError || error as? TLSFailure == .closed
         continuation.finish(throwing: isEnd ? nil : MigrationFailure(reason(of: error)))
         context.close(promise: nil)
     }
