@@ -8,7 +8,8 @@ struct FuzzTarget: Sendable {
     let parse: @Sendable ([UInt8]) throws -> Void
 
     static let all: [FuzzTarget] = [
-        .httpTarget, .httpConnection, .grpc, .etcdProtobuf, .etcdJSON, .chubbyMessage, .json, .hcl, .filter,
+        .httpTarget, .httpConnection, .simpleRequest, .grpc, .etcdProtobuf, .etcdJSON, .chubbyMessage, .json,
+        .hcl, .filter,
         .pattern, .dns, .jwt, .duration, .jute, .peerMessage, .backup, .consulArchive, .etcdSnapshot,
         .zooKeeperSnapshot, .zooKeeperLog, .consulState, .dnsResponse, .checkURL, .addressTemplate,
     ]
