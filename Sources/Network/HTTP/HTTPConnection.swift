@@ -257,6 +257,17 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         endResponse()
     }
 
+    /// Answers the request with a large body, without copying it unless it is to be compressed.
+    package func respond(
+        _ status: HTTPResponseStatus, pieces: [ByteBuffer], type: String, extra: [(String, String)]
+    ) {
+        guard let head, !responseHasBegun else { return }
+        guard !acceptsGzip else { return respond(status, pieces.joinedBytes, type: type, extra: extra) }
+        beginResponse(to: head, status, type: type, extra: extra, byteCount: pieces.byteCount)
+        for piece: ByteBuffer in pieces where head.method != .HEAD { write(.body(.byteBuffer(piece))) }
+        endResponse()
+    }
+
     /// Returns false if the response has to go through NIO's handlers.
     private func respondDirectly(
         _ status: HTTPResponseStatus, _ body: UnsafeRawBufferPointer, type: String?, extra: [(String, String)]

@@ -28,11 +28,13 @@ extension CatalogReader {
 
     /// Calls `body` with the rows whose keys begin with the prefix, in order, until it returns false. The bytes
     /// are valid during that call.
+    ///
+    /// - Parameter start: leaves out the keys before it.
     package func visitRows(
-        of table: RowTable, from prefix: [UInt8] = [],
+        of table: RowTable, from prefix: [UInt8] = [], atOrAfter start: [UInt8]? = nil,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool
     ) throws {
-        try table.table.visit(from: prefix, in: reader, body)
+        try table.table.visit(atOrAfter: start ?? prefix, keysBeginningWith: prefix, in: reader, body)
     }
 
     /// The sessions of one node, by ID.

@@ -45,6 +45,7 @@ final class MeteredView: OrderedReader {
         func seekToLast() throws -> Bool { try charged().seekToLast() }
         func next() throws -> Bool { try charged().next() }
         func previous() throws -> Bool { try charged().previous() }
+        func confine(toPrefix prefix: [UInt8]) { cursor.confine(toPrefix: prefix) }
 
         var key: UnsafeRawBufferPointer { cursor.key }
 

@@ -1,4 +1,5 @@
 import Coordination
+import HTTP
 
 /// Counts the work and the memory of one attempt to answer a request. Used by one thread.
 ///
@@ -92,6 +93,7 @@ final class RequestBudget {
         switch answer.body {
         case .none, .text, .shared: break
         case .raw(let bytes): room -= bytes.count
+        case .pieces(let pieces): room -= pieces.byteCount
         case .json(let value): Self.subtractSize(of: value, indent: isPretty ? 4 : 0, depth: 0, from: &room)
         }
         if room < 0, exceeded == nil { exceeded = .bytes }

@@ -1,5 +1,6 @@
 import Coordination
 import HTTP
+import NIOCore
 import NIOHTTP1
 
 /// What a request is answered.
@@ -10,6 +11,8 @@ struct ConsulAnswer: Sendable {
         case json(JSONValue)
         case text(String)
         case raw([UInt8])
+        /// A long list; see `ListResponse`.
+        case pieces([ByteBuffer])
         /// Encoded once for identical blocking queries.
         case shared(SharedBody)
     }

@@ -512,6 +512,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
             connection.respond(
                 answer.status, Array(text.utf8), type: "text/plain; charset=utf-8", extra: headers)
         case .raw(let bytes): connection.respond(answer.status, bytes, type: answer.type, extra: headers)
+        case .pieces(let pieces):
+            connection.respond(answer.status, pieces: pieces, type: answer.type, extra: headers)
         case .shared(let body):
             connection.respond(answer.status, shared: body, type: answer.type, extra: headers)
         }

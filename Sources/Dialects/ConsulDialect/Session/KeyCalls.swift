@@ -14,8 +14,10 @@ extension ConsulCall {
         }
         if query.contains("keys") {
             let separator = (query.values("separator") + query.values("seperator")).first ?? ""
+            let isBlocking: Bool = try ReadOptions(query).index > 0
             return try find { [isPretty] reader, _ in
-                try Self.names(below: key, Array(separator.utf8), isPretty: isPretty, in: reader)
+                try Self.names(
+                    below: key, Array(separator.utf8), isBlocking: isBlocking, isPretty: isPretty, in: reader)
             }
         }
         if query.contains("recurse") {
@@ -114,34 +116,23 @@ extension ConsulCall {
     }
 
     private static func names(
-        below prefix: [UInt8], _ separator: [UInt8], isPretty: Bool, in reader: SeenCatalog
+        below prefix: [UInt8], _ separator: [UInt8], isBlocking: Bool, isPretty: Bool, in reader: SeenCatalog
     ) throws -> Finding {
         let list: ListResponse = ListResponse(within: reader.budget)
-        var (last, latest): ([UInt8], Int64) = ([], 0)
-        try reader.visitRows(below: prefix, latest: &latest) { key, _ in
-            let name: UnsafeRawBufferPointer = cut(key, behind: separator, from: prefix.count)
-            if !separator.isEmpty {
-                guard list.isEmpty || !last.withUnsafeBytes(name.equals) else { return }
-                last = [UInt8](name)
-            }
-            try list.next().text(name)
+        var listing: KeyListing = KeyListing(prefix: prefix, separator: separator, readsEveryKey: isBlocking)
+        try listing.visitNames(in: reader) { try list.next().text($0) }
+        let answer: ConsulAnswer =
+            list.isEmpty && !prefix.isEmpty ? .nothingThere : try list.answer(isPretty: isPretty)
+        guard listing.hasLargeFolder else {
+            return try finding(answer, below: prefix, listing.latest, in: reader)
         }
-        return try finding(
-            list.isEmpty && !prefix.isEmpty ? .nothingThere : try list.answer(isPretty: isPretty),
-            below: prefix,
-            latest, in: reader)
-    }
-
-    /// A key up to the first separator behind the prefix, which belongs to it.
-    private static func cut(_ key: UnsafeRawBufferPointer, behind separator: [UInt8], from start: Int)
-        -> UnsafeRawBufferPointer
-    {
-        guard !separator.isEmpty, key.count >= start + separator.count else { return key }
-        for place in start...(key.count - separator.count)
-        where key[place] == separator[0] && key[place..<place + separator.count].elementsEqual(separator) {
-            return UnsafeRawBufferPointer(rebasing: key[..<(place + separator.count)])
-        }
-        return key
+        // Without reading every key, only the index of the last change to any key is known. A blocking query reports
+        // the same, so that a client's index never falls, but it ends only for a change below the prefix.
+        let index: Int64 = try reader.all.keysIndex()
+        let changed: Int64 =
+            isBlocking ? try finding(answer, below: prefix, listing.latest, in: reader).changed : index
+        return Finding(
+            answer: answer, index: index, changed: changed, watched: CatalogKind.key.range(of: prefix))
     }
 
     private static func text(_ key: [UInt8]) -> JSONValue { .text(String(decoding: key, as: UTF8.self)) }

@@ -190,6 +190,7 @@ final class SharedRead {
         case .none, .text, .shared: return
         case .json(let value): (bytes, answer.type) = (value.encoded(isPretty: isPretty), "application/json")
         case .raw(let encoded): bytes = encoded
+        case .pieces(let pieces): bytes = pieces.joinedBytes
         }
         let compresses: Bool = acceptsGzip && bytes.count >= Gzip.leastBytes
         if compresses, budget.isOnEventLoop, bytes.count > Gzip.mostBytesAtOnce {

@@ -12,6 +12,12 @@ final class JSONWriter {
 
     var bytes: [UInt8] { [UInt8](UnsafeBufferPointer(start: start, count: count)) }
 
+    /// Hands over what has been written, and forgets it. `separate` must not be the next call.
+    func drain<Piece>(_ copy: (UnsafeRawBufferPointer) -> Piece) -> Piece {
+        defer { count = 0 }
+        return copy(UnsafeRawBufferPointer(start: start, count: count))
+    }
+
     /// Returns the end of what has been written, with room for that many bytes.
     @inline(__always)
     private func room(for byteCount: Int) -> UnsafeMutablePointer<UInt8> {

@@ -123,6 +123,7 @@ package final class ClientAgentAPI: Sendable {
             case .json(let value): (value.encoded(isPretty: isPretty), "application/json")
             case .text(let text): (Array(text.utf8), "text/plain; charset=utf-8")
             case .raw(let bytes): (bytes, answer.type)
+            case .pieces(let pieces): (pieces.joinedBytes, answer.type)
             }
         if let type { headers.add(name: "Content-Type", value: type) }
         return Response(status: answer.status, headers: headers, body: body)
