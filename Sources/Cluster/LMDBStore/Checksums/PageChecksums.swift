@@ -54,14 +54,14 @@ final class PageChecksums: @unchecked Sendable {
         let page: TreePage = TreePage(start: start)
         let nodesStart: Int = min(page.nodesStart, pageBytes)
         let head: UInt64 = XXH3_64bits(start, max(TreePage.headerBytes, min(page.offsetsEnd, nodesStart)))
-        let nodes: UInt64 = XXH3_64bits(start + nodesStart, pageBytes &- nodesStart)
+        let nodes: UInt64 = xxh3_64bits_fastest(start + nodesStart, pageBytes &- nodesStart)
         return UInt32(truncatingIfNeeded: head >> 32 ^ nodes) & ~1
     }
 
     /// The checksum of one page of a large value. It is always odd.
     @inline(__always)
     func checksum(ofOverflowPage start: UnsafeRawPointer) -> UInt32 {
-        UInt32(truncatingIfNeeded: XXH3_64bits(start, pageBytes)) | 1
+        UInt32(truncatingIfNeeded: xxh3_64bits_fastest(start, pageBytes)) | 1
     }
 
     /// Whether the bytes at `start` are what was written to the page.

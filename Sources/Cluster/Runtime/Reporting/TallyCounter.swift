@@ -39,7 +39,12 @@ final class TallyCounter: Sendable {
     func note(_ changes: [Change]) {
         for (index, entry) in tallies.enumerated() {
             var growth = 0
-            for change in changes where change.space == entry.space { growth += entry.tally.growth(change) }
+            // In place, because a copy of a change counts references in memory that another core has just written.
+            changes.withUnsafeBufferPointer { changes in
+                for place: Int in changes.indices where changes[place].space == entry.space {
+                    growth += entry.tally.growth(changes[place])
+                }
+            }
             if growth != 0 { state.withLock { $0.growth[index] += growth } }
         }
     }
