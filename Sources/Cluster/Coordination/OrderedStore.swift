@@ -41,14 +41,22 @@ public protocol OrderedCursor: AnyObject {
     func previous() throws -> Bool
     var key: UnsafeRawBufferPointer { get }
     var value: UnsafeRawBufferPointer { get }
-    /// Promises that the caller seeks and walks forward only among the keys that begin with `prefix`. Beyond
+    /// Promises that the caller seeks and walks only among the keys that begin with `prefix`. Beyond
     /// them the cursor may then report the end of the table, instead of stepping over deleted rows to the
     /// next entry. Do not call this on a shared cursor.
     func confine(toPrefix prefix: [UInt8])
+    /// As `seek(atOrAfter:)`, confined to `prefix` for this one search.
+    func seek(atOrAfter key: UnsafeRawBufferPointer, confinedTo prefix: UnsafeRawBufferPointer) throws -> Bool
 }
 
 extension OrderedCursor {
     public func confine(toPrefix prefix: [UInt8]) {}
+
+    public func seek(atOrAfter key: UnsafeRawBufferPointer, confinedTo prefix: UnsafeRawBufferPointer) throws
+        -> Bool
+    {
+        try seek(atOrAfter: key)
+    }
 }
 
 /// A view that sees its own writes, all of which take effect together or not at all.

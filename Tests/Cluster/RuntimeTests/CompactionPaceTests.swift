@@ -36,8 +36,8 @@ import Testing
         #expect((58_000...62_000).contains(removedChanges))
     }
 
-    @Test("a load that is only just heavy leaves it 10,000 changes a second")
+    @Test("a load that is only just heavy leaves it 5,000 changes a second")
     func lowestRate() {
-        #expect((8_000...11_000).contains(unitsPerSecond(changesPerBatch: 10, hasIdleTime: true) / 2))
+        #expect((3_500...5_500).contains(unitsPerSecond(changesPerBatch: 10, hasIdleTime: true) / 2))
     }
 }

@@ -82,6 +82,36 @@ private struct BoltFile {
         #expect(UInt64(file.reached.count) == file.pages && file.end == file.pages)
     }
 
+    @Test("the events are the same at every stage of a compaction")
+    func duringCompaction() throws {
+        let store = MemoryStore()
+        var ledger = try store.read { try Ledger(from: $0) }
+        func apply(_ command: KeyValueCommand) throws {
+            var consequences = Consequences()
+            _ = try store.write { try ledger.apply(command.command, in: $0, into: &consequences) }
+        }
+        func events() throws -> [[UInt8]] {
+            var file = BoltFile(try file(of: store))
+            return file.buckets()[5].entries.map { $0.key + $0.value }
+        }
+        for _ in 0..<2 {
+            for number in 0..<30 {
+                let key = Array("k\(number % 4)".utf8)
+                try apply(
+                    number % 5 == 4
+                        ? .delete(DeleteOperation(range: KeyRange(key: key)))
+                        : .put(PutOperation(key: key, value: [])))
+            }
+            try apply(.compact(revision: ledger.revision - 2))
+            var (stages, removed) = ([try events()], 0)
+            while try store.write({ try ledger.removeCompacted(limit: 3, in: $0, removed: &removed) }) {
+                stages.append(try events())
+            }
+            let finished = try events()
+            #expect(stages.count > 10 && removed > 20 && stages.allSatisfy { $0 == finished })
+        }
+    }
+
     @Test("small, large and many entries stand in order in a tree of several levels")
     func manyEntries() throws {
         let store = MemoryStore()

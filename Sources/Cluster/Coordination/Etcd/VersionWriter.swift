@@ -127,7 +127,7 @@ struct VersionWriter: Sendable {
         key.withUnsafeBytes { IndexKey.append(prefixOf: $0, to: &indexKey) }
         return try indexKey.withUnsafeBytes { prefix in
             let cursor = try transaction.sharedCursor(in: .index)
-            guard try cursor.seek(atOrAfter: prefix) else { return nil }
+            guard try cursor.seek(atOrAfter: prefix, confinedTo: prefix) else { return nil }
             let found = cursor.key
             guard found.starts(withBytes: prefix) else { return nil }
             let version = try Version(indexKey: found, value: cursor.value)

@@ -9,6 +9,8 @@ class LayeredView: OrderedReader, @unchecked Sendable {
     /// The last transaction that is seen.
     final private(set) var transactionNumber: UInt64 = 0
     final private(set) var period: UInt64 = 0
+    /// How many removed rows its cursors have stepped over. No `WorkAllowance` counts this work, so tests bound it.
+    final var removedRowsPassed: Int = 0
     private var shared: [MergedCursor?]
     private var cursors: [[MergedCursor]]
     /// By table: whether a cursor may stand somewhere. Most writes follow another and find none.

@@ -52,11 +52,16 @@ final class MergedCursor: OrderedCursor {
     func confine(toPrefix prefix: [UInt8]) { self.prefix = prefix }
 
     func seek(atOrAfter key: UnsafeRawBufferPointer) throws -> Bool {
+        try seek(atOrAfter: key, confinedTo: UnsafeRawBufferPointer(start: nil, count: 0))
+    }
+
+    func seek(atOrAfter key: UnsafeRawBufferPointer, confinedTo prefix: UnsafeRawBufferPointer) throws -> Bool
+    {
         prepare()
         fileStands = try file.seek(atOrAfter: key)
         if layers.isEmpty { return settleOnFile() }
         layers.seek(atOrAfter: key)
-        return try settle(forward: true)
+        return try settle(forward: true, searchPrefix: prefix)
     }
 
     func seek(before key: UnsafeRawBufferPointer) throws -> Bool {
@@ -128,7 +133,7 @@ final class MergedCursor: OrderedCursor {
     }
 
     /// Stands on the nearer of the two rows, and of one row on the layers'; removed ones are passed over.
-    private func settle(forward: Bool) throws -> Bool {
+    private func settle(forward: Bool, searchPrefix: UnsafeRawBufferPointer? = nil) throws -> Bool {
         isForward = forward
         while true {
             guard let node = layers.node else {
@@ -150,11 +155,12 @@ final class MergedCursor: OrderedCursor {
                 standing = .layer
                 return true
             }
+            guard node.key.starts(with: prefix), searchPrefix.map(node.key.starts(with:)) ?? true else {
+                standing = .nowhere
+                return false
+            }
+            view.removedRowsPassed &+= 1
             if forward {
-                guard prefix.isEmpty || node.key.starts(with: prefix) else {
-                    standing = .nowhere
-                    return false
-                }
                 layers.next()
                 if isHiding { fileStands = try file.next() }
             } else {

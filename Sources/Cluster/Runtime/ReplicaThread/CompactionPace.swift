@@ -8,8 +8,8 @@ struct CompactionPace {
     static let usualStep: Int = 256
     private static let largestStep: Int = 2048
     private static let unitsPerChange: Int = 4
-    /// Keeps the removal going at 10,000 changes a second when the load is only just heavy.
-    private static let unitsPerBeat: Int = 2048
+    /// Keeps the removal going at 5,000 changes a second when the load is only just heavy.
+    private static let unitsPerBeat: Int = 1024
     private static let creditLimit: Int = 4 * largestStep
     /// This is 1,000 changes a second.
     private static let heavyChangesPerBeat: Int = 100

@@ -4,7 +4,7 @@ import Coordination
 struct SnapshotBucket {
     private enum Content {
         case entries([BoltPage.Element])
-        /// Every event, by its revision.
+        /// Every event that is not compacted, by its revision.
         case history(KeyValueReader)
     }
 
@@ -16,7 +16,7 @@ struct SnapshotBucket {
     func walk() throws -> any SnapshotWalk {
         switch content {
         case .entries(let entries): EntriesWalk(entries)
-        case .history(let reader): EventsWalk(try reader.history())
+        case .history(let reader): try EventsWalk(reader)
         }
     }
 
@@ -111,12 +111,32 @@ private final class EntriesWalk: SnapshotWalk {
 
 private final class EventsWalk: SnapshotWalk {
     private let history: HistoryWalk
+    private let reader: KeyValueReader
+    /// The compact revision while the store still holds compacted versions, and otherwise 0.
+    private let unfinishedCompaction: Int64
     private var writer = ProtobufWriter()
 
-    init(_ history: HistoryWalk) { self.history = history }
+    init(_ reader: KeyValueReader) throws {
+        self.reader = reader
+        history = try reader.history()
+        unfinishedCompaction = try reader.isCompactionFinished() ? 0 : try reader.compactRevision()
+    }
+
+    /// Leaves out compacted versions. Their removal leaves gaps among the versions of a key, and etcd would give the key
+    /// a wrong version and create revision, because it counts from the first version that it finds.
+    private func nextEntry() throws -> HistoryWalk.Entry? {
+        while let entry: HistoryWalk.Entry = try history.next() {
+            guard entry.revision < unfinishedCompaction else { return entry }
+            guard entry.event.kind == .put else { continue }
+            let visible: KeyValue? = try reader.previous(
+                of: entry.event.key, before: unfinishedCompaction + 1)
+            if visible?.modRevision == entry.revision { return entry }
+        }
+        return nil
+    }
 
     func next() throws -> BoltPage.Element? {
-        guard let entry = try history.next() else { return nil }
+        guard let entry = try nextEntry() else { return nil }
         var key = Self.key(revision: entry.revision, sub: entry.sub)
         let keyValue = entry.event.keyValue
         writer.removeAll()

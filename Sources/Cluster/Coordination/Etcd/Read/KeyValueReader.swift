@@ -49,11 +49,10 @@ public struct KeyValueReader {
         if revision != .max { IndexKey.append(HistoryPosition(revision: revision, sub: .max), to: &indexKey) }
         return try indexKey.withUnsafeBytes { bytes in
             let cursor = try reader.sharedCursor(in: .index)
-            guard try cursor.seek(atOrAfter: bytes) else { return nil }
+            let prefix: UnsafeRawBufferPointer = UnsafeRawBufferPointer(rebasing: bytes[..<prefixCount])
+            guard try cursor.seek(atOrAfter: bytes, confinedTo: prefix) else { return nil }
             let found = cursor.key
-            guard found.starts(withBytes: UnsafeRawBufferPointer(rebasing: bytes[..<prefixCount])) else {
-                return nil
-            }
+            guard found.starts(withBytes: prefix) else { return nil }
             return try Version(indexKey: found, value: cursor.value)
         }
     }
@@ -86,8 +85,9 @@ extension KeyValueReader {
     public func keys(of lease: LeaseID) throws -> [[UInt8]] {
         var keys: [[UInt8]] = []
         let prefix = lease.tableKey
+        let cursor = try reader.cursor(in: .attachment)
+        cursor.confine(toPrefix: prefix)
         try prefix.withUnsafeBytes { prefix in
-            let cursor = try reader.cursor(in: .attachment)
             var stands = try cursor.seek(atOrAfter: prefix)
             while stands, cursor.key.starts(withBytes: prefix) {
                 keys.append([UInt8](cursor.key[prefix.count...]))
