@@ -12,6 +12,7 @@ struct LayerWriter {
     private var table = StoreTable.history
     private var laterTables = StoreTable.allCases.filter { $0 != .history }[...]
     private var hasHistory = true
+    private(set) var rowsWritten: Int = 0
 
     init(_ layers: [MemoryLayer], _ options: LayeredStore.Options) {
         self.layers = layers
@@ -59,6 +60,7 @@ struct LayerWriter {
                 rows += 1
                 cursor.next()
             }
+            rowsWritten += rows
         }
         return true
     }

@@ -21,6 +21,8 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         public var largeFileBytes = 512 << 20
         /// The most rows that go to the data file at once; `PointPace` bounds their bytes.
         public var pieceRows = 10_000
+        /// A smaller flush is over too soon to be worth spreading out.
+        var pacedFromBytes: Int = 16 << 20
         public init() {}
     }
 
@@ -161,10 +163,13 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
     /// system takes what it could not write for written. Only `openPoint` can be relied on then.
     public func synchronize() throws { try synchronize(at: .brisk) }
 
-    public func synchronize(at pace: PointPace) throws {
+    public func synchronize(at pace: PointPace) throws { try synchronize(at: pace) { _ in } }
+
+    /// - Parameter afterStep: learns whether the flush is ahead of the writes, in which case it may pause.
+    package func synchronize(at pace: PointPace, afterStep: (_ isAhead: Bool) -> Void) throws {
         try pointLock.withLock { _ in
             var steps = try beginPoint(at: pace)
-            while try steps.next() {}
+            while try steps.next() { afterStep(steps.isAheadOfWrites) }
         }
     }
 
@@ -220,6 +225,8 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
     public var bytesWrittenSincePoint: Int {
         state.withLock { $0.layers.reduce(0) { $0 + $1.size } }
     }
+
+    var newestLayerBytes: Int { state.withLock { $0.layers[0].size } }
 
     private var memoryLimit: Int {
         guard file.usedBytes >= options.largeFileBytes else { return options.memoryBytes }

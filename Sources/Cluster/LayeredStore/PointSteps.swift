@@ -18,13 +18,30 @@ public struct PointSteps {
     private let store: LayeredStore
     private let pace: PointPace
     private let batchBytes: Int
+    private let sealedBytes: Int
+    private let sealedRows: Int
     private var stage: Stage
+
+    /// A flush should end when the next one has gathered this share of its size.
+    private static let completionTarget: Double = 0.75
 
     init(_ store: LayeredStore, sealed: [MemoryLayer], pace: PointPace) {
         self.store = store
         self.pace = pace
         batchBytes = sealed.first.map { $0.size / max($0.transactions, 1) } ?? 0
+        sealedBytes = sealed.reduce(0) { $0 + $1.size }
+        sealedRows = sealed.reduce(0) { $0 + $1.amount.versions }
         stage = sealed.isEmpty ? .holding : .writingOut(LayerWriter(sealed, store.options))
+    }
+
+    /// Whether a large flush can wait before its next piece and still keep up with the writes that go on meanwhile.
+    var isAheadOfWrites: Bool {
+        guard case .writingOut(let writer) = stage, pace == .gentle,
+            sealedBytes >= store.options.pacedFromBytes, !store.isNearlyBehind
+        else { return false }
+        let gathered: Double = Double(store.newestLayerBytes) / Double(sealedBytes)
+        return gathered > 0
+            && gathered < Self.completionTarget * Double(writer.rowsWritten) / Double(sealedRows)
     }
 
     /// Takes the next step; false when there was none.

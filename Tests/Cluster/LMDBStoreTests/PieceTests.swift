@@ -36,11 +36,36 @@ private final class Disk: Sendable {
     private func key(_ number: Int) -> [UInt8] { bytes("key\(100_000 + number)") }
 
     /// 24,000 rows, about 34 on each page.
-    private func filled() throws -> LayeredStore {
-        let store = try LMDBStore.open(directory.store, options: disk.options)
+    private func filled(pacedFromBytes: Int = .max, memoryBytes: Int = 256 << 20) throws -> LayeredStore {
+        var options = disk.options
+        (options.layers.pacedFromBytes, options.layers.memoryBytes) = (pacedFromBytes, memoryBytes)
+        let store = try LMDBStore.open(directory.store, options: options)
         try store.write { for number in 0..<24_000 { try $0.append(value, for: key(number), in: .history) } }
         try store.synchronize()
         return store
+    }
+
+    @Test(
+        "a large flush may pause only while it is ahead of the writes and memory is plentiful",
+        arguments: [
+            (0, 1, 256 << 20, false), (1, 1, 256 << 20, true), (2_000, 1, 256 << 20, false),
+            (1, 16 << 20, 256 << 20, false), (1, 1, 640 << 10, false),
+        ])
+    func pauses(rowsMeanwhile: Int, pacedFromBytes: Int, memoryBytes: Int, expected: Bool) throws {
+        let store = try filled(pacedFromBytes: pacedFromBytes, memoryBytes: memoryBytes)
+        for number in 0..<2_000 { try store.write { try $0.put(value, for: key(number), in: .index) } }
+        var written = 0
+        var wasAhead: Bool?
+        try store.synchronize(at: .gentle) { isAhead in
+            if written > 0 || rowsMeanwhile == 0 { wasAhead = wasAhead ?? isAhead }
+            while written < rowsMeanwhile {
+                written += 1
+                #expect(throws: Never.self) {
+                    try store.write { try $0.put(value, for: key(written), in: .attachment) }
+                }
+            }
+        }
+        #expect(wasAhead == expected)
     }
 
     @Test("a piece is measured in pages, not in rows", arguments: [false, true])

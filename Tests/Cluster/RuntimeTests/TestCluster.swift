@@ -197,6 +197,6 @@ extension MemoryStore: ServerStore {
     public var isBehind: Bool { false }
     public var isFull: Bool { false }
     public var syncFailure: StoreError? { nil }
-    public func synchronize(at pace: PointPace) throws { try synchronize() }
+    public func synchronize(at pace: PointPace, afterStep: (Bool) -> Void) throws { try synchronize() }
     public func openPoint() throws -> any OrderedView { try openView() }
 }

@@ -15,7 +15,7 @@ protocol ServerStore: OrderedStore {
     var isFull: Bool { get }
     /// What a sync has failed with: what is read may be wrong since, and no later `synchronize` passes.
     var syncFailure: StoreError? { get }
-    func synchronize(at pace: PointPace) throws
+    func synchronize(at pace: PointPace, afterStep: (_ isAhead: Bool) -> Void) throws
     /// What a restart would find, to be read by one thread at a time, and only while nobody synchronises.
     func openPoint() throws -> any OrderedView
 }

@@ -17,6 +17,10 @@ final class StoreMaintenance: Sendable {
         case stop
     }
 
+    /// A pause in a flush lasts this many times as long as the step before it.
+    private static let pausePerStep: UInt64 = 4
+    private static let longestPause: TimeSpan = .milliseconds(50)
+
     private let mailbox = Mailbox<Work>(capacity: .max)
     private let store: CurrentStore
     private let folders: StoreFolders
@@ -71,9 +75,7 @@ final class StoreMaintenance: Sendable {
         case .stop: break
         case .synchronize(let slot):
             do {
-                let begun = MonotonicClock.now()
-                try store.store.synchronize(at: .gentle)
-                instruments.storeSync.record(MonotonicClock.now().since(begun))
+                instruments.storeSync.record(try flush())
                 host.send(.stored(upTo: slot))
             } catch {
                 host.send(.storeFailed(storeError(error)))
@@ -109,6 +111,24 @@ final class StoreMaintenance: Sendable {
             host.send(.storePlaced(result.mapError { storeError($0) }))
         case .discard(let copy): folders.discard(copy.folder)
         }
+    }
+
+    /// Flushes the store, and returns the time that this took without its pauses.
+    ///
+    /// All members flush at about the same time. At full speed, a large flush takes a core and the disk from the
+    /// requests for seconds. The pauses are bounded, so that a flush also ends when the writes have stopped.
+    private func flush() throws -> TimeSpan {
+        var stepBegun: Instant = MonotonicClock.now()
+        var busyNanoseconds: UInt64 = 0
+        try store.store.synchronize(at: .gentle) { isAhead in
+            let step: TimeSpan = MonotonicClock.now().since(stepBegun)
+            busyNanoseconds += step.nanoseconds
+            if isAhead, !isStopping.load(ordering: .relaxed) {
+                pause(min(step * Self.pausePerStep, Self.longestPause))
+            }
+            stepBegun = MonotonicClock.now()
+        }
+        return TimeSpan(nanoseconds: busyNanoseconds)
     }
 
     /// The member asks for no durable point while a copy is made. What is written meanwhile is brought to the disk here,
