@@ -20,6 +20,11 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         #expect(MemberRun.run(MemberRun.Options(seed: 73_006_919)).violation == nil)
     }
 
+    @Test("a full store does not refuse a repeated write to the cell while its first attempt can take effect")
+    func repeatedWriteToFullStore() {
+        #expect(MemberRun.run(MemberRun.Options(seed: 77_000_804)).violation == nil)
+    }
+
     @Test("the expiry of a lease does not take effect after the next leader has renewed the lease")
     func recoveredExpiry() {
         #expect(MemberRun.run(MemberRun.Options(seed: 68_006_625)).violation == nil)

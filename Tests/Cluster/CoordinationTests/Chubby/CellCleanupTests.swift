@@ -46,6 +46,26 @@ import Testing
         #expect(!client.hasEnded && client.leaseMillis == 12_000)
     }
 
+    @Test("a late copy of a write that a full store has refused takes no effect")
+    func lateCopyOfRefusedWrite() throws {
+        let client = try cell.client()
+        let file = try cell.open("/f", by: client)
+        func write(_ number: UInt64) throws -> CellRefusal.Kind? {
+            try refusal {
+                try cell.call(.setContents, by: client, file) {
+                    ($0.number, $0.contents) = (number, Array("\(number)".utf8))
+                }
+            }
+        }
+        let full = Alarm(member: 1, kind: .noSpace)
+        try cell.cell.setAlarm(full, raised: true)
+        #expect(try write(1) == .overLimit && write(2) == .overLimit)
+        try cell.cell.setAlarm(full, raised: false)
+        #expect(try write(1) == .overLimit && write(2) == .overLimit)
+        #expect(try cell.text(of: file, by: client) == "")
+        #expect(try write(3) == nil && cell.text(of: file, by: client) == "3")
+    }
+
     /// Anna holds a lock with a lock-delay of 5 s and falls silent. Returns Bob's waiting call.
     private func waitForFailedHolder() throws -> UInt64 {
         let (anna, bob) = (try cell.client("anna"), try cell.client("bob"))

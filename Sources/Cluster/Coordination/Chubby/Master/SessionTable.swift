@@ -18,6 +18,8 @@ package struct SessionTable: Hashable, Sendable {
         package fileprivate(set) var end: Instant
         package var lastCall: Instant
         package fileprivate(set) var cached = SortedSet<CacheKey>()
+        /// The number of the last write that was refused for lack of space.
+        fileprivate(set) var refusedWrite: UInt64 = 0
         fileprivate var lastNotice: UInt64 = 0
         /// Notices up to this one have left on the link.
         fileprivate var lastSent: UInt64 = 0
@@ -54,6 +56,10 @@ package struct SessionTable: Hashable, Sendable {
     package private(set) var recovering = 0
 
     package init() {}
+
+    mutating func noteRefusedWrite(_ number: UInt64, of id: UInt64) {
+        sessions.change(id) { $0.refusedWrite = max($0.refusedWrite, number) }
+    }
 
     // MARK: Leases
 

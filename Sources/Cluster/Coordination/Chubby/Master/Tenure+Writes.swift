@@ -76,12 +76,18 @@ extension Tenure {
                 }
                 vanishing[path] = []
             }
+            if wasRefused(pending.write) {
+                try onWritten(pending, Self.noSpace, reader)
+                continue
+            }
             propose(.write(pending.write), for: .write(pending))
         }
     }
 
     mutating func onWritten(_ pending: PendingWrite, _ outcome: CellOutcome, _ reader: CellReader) throws {
-        let (path, outcome) = (pending.write.path, try earlierOutcome(of: pending.write, outcome, reader))
+        let path: CellPath = pending.write.path
+        let outcome: CellOutcome = binding(
+            try earlierOutcome(of: pending.write, outcome, reader), of: pending.write)
         table.finish(pending.touched)
         if case .written = outcome { try tellEvents(of: pending.write, reader) }
         var isSettled = true
@@ -115,6 +121,23 @@ extension Tenure {
         let earlier = try reader.session(write.session)?.outcome(of: write.number, creates: creates)
         if let earlier, case .repeated = earlier { return earlier }
         return outcome
+    }
+
+    /// The store does not record a refusal for lack of space, so another copy of the write could still take effect. A copy
+    /// that is already proposed makes the client try again, and `wasRefused` stops one that arrives later.
+    private mutating func binding(_ outcome: CellOutcome, of write: NodeWrite) -> CellOutcome {
+        guard write.number != 0, outcome == Self.noSpace else { return outcome }
+        guard !awaitsCopy(of: write) else {
+            return .refused(CellRefusal(.unavailable, "an earlier attempt of this write has no outcome yet"))
+        }
+        table.noteRefusedWrite(write.number, of: write.session)
+        return outcome
+    }
+
+    private static var noSpace: CellOutcome { CellOutcome(refused: .noSpace, revision: 0) }
+
+    private func wasRefused(_ write: NodeWrite) -> Bool {
+        write.number != 0 && write.number <= table.sessions[write.session]?.refusedWrite ?? 0
     }
 
     /// Events follow the change, so a client that reads on hearing one sees the change or a later one (Burrows 2006, 2.5).

@@ -84,6 +84,16 @@ struct Tenure: Sendable {
 
     func awaits(_ token: UInt64) -> Bool { proposed[token] != nil }
 
+    /// Whether a proposal of the same numbered write awaits its outcome.
+    func awaitsCopy(of write: NodeWrite) -> Bool {
+        var isAwaited: Bool = false
+        proposed.visit { (_: UInt64, purpose: Purpose) in
+            guard case .write(let other) = purpose else { return }
+            if other.write.session == write.session, other.write.number == write.number { isAwaited = true }
+        }
+        return isAwaited
+    }
+
     func origin(ofProposal token: UInt64) -> (call: UInt64, principal: String)? {
         guard case .write(let pending)? = proposed[token], let call: UInt64 = pending.call else { return nil }
         return (call, table.sessions[pending.write.session]?.principal ?? "")
