@@ -34,7 +34,7 @@ final class PeerConnection: @unchecked Sendable {
     private let foundAbsent: @Sendable () -> Void
 
     private struct Queue {
-        var bytes = ByteBuffer()
+        var bytes: SendBuffer = SendBuffer()
         /// Of `bytes`, what the budget does not know of.
         var uncounted = 0
         var budget: SendBudget
@@ -54,7 +54,7 @@ final class PeerConnection: @unchecked Sendable {
                 guard budget.admit(count, at: MonotonicClock.now()) else { return false }
                 uncounted = 0
             }
-            bytes.writeBytes(frame)
+            bytes.append(frame)
             return true
         }
 
@@ -63,7 +63,7 @@ final class PeerConnection: @unchecked Sendable {
         }
 
         mutating func reset() {
-            bytes = ByteBuffer()
+            bytes = SendBuffer()
             uncounted = 0
             budget.reset()
         }
@@ -72,13 +72,8 @@ final class PeerConnection: @unchecked Sendable {
         mutating func next(afterWriting count: Int) -> ByteBuffer? {
             carried(count)
             isFlushScheduled = false
-            guard bytes.readableBytes > 0 else { return nil }
             uncounted = 0
-            guard bytes.readableBytes > PeerConnection.sliceBytes else {
-                defer { bytes = ByteBuffer() }
-                return bytes
-            }
-            return bytes.readSlice(length: PeerConnection.sliceBytes)
+            return bytes.take(upTo: PeerConnection.sliceBytes)
         }
     }
     private let queue: Mutex<Queue>
@@ -164,7 +159,7 @@ final class PeerConnection: @unchecked Sendable {
 
     func flush() {
         let schedules = queue.withLock { queue in
-            guard queue.isConnected, !queue.isFlushScheduled, queue.bytes.readableBytes > 0 else {
+            guard queue.isConnected, !queue.isFlushScheduled, !queue.bytes.isEmpty else {
                 return false
             }
             queue.isFlushScheduled = true

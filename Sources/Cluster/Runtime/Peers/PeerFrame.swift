@@ -81,10 +81,15 @@ enum PeerFrame {
 /// Cuts a stream of bytes into frames.
 struct PeerFrameReader {
     private var buffer: ByteBuffer? = nil
+
+    var allocatedBytes: Int { buffer?.capacity ?? 0 }
+
     mutating func receive(_ bytes: ByteBuffer) {
         if buffer == nil || buffer!.readableBytes == 0 {
             buffer = bytes
         } else {
+            // On a busy connection no read ends with a frame, so the buffer is never empty and would grow for ever.
+            buffer!.discardReadBytes()
             buffer!.writeImmutableBuffer(bytes)
         }
     }
