@@ -450,7 +450,7 @@ let tests: [Floor] = [
         level: 10, name: "EtcdDialectTests",
         uses: [
             "EtcdDialect", "EtcdProtobuf", "Automata", "Coordination", "Endpoints", "Listening", "Member",
-            "GRPC", "GRPCTestSupport", "CZlib",
+            "GRPC", "GRPCTestSupport", "CZlib", "Simulation",
         ],
         external: [nio, nioEmbedded, nioPosix, nioHTTP1, protobuf]),
     Floor(

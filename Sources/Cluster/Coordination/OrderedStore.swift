@@ -45,12 +45,16 @@ public protocol OrderedCursor: AnyObject {
     /// them the cursor may then report the end of the table, instead of stepping over deleted rows to the
     /// next entry. Do not call this on a shared cursor.
     func confine(toPrefix prefix: [UInt8])
+    /// The same promise for a caller that only moves forward, among the keys before `end`.
+    func confine(before end: [UInt8])
     /// As `seek(atOrAfter:)`, confined to `prefix` for this one search.
     func seek(atOrAfter key: UnsafeRawBufferPointer, confinedTo prefix: UnsafeRawBufferPointer) throws -> Bool
 }
 
 extension OrderedCursor {
     public func confine(toPrefix prefix: [UInt8]) {}
+
+    public func confine(before end: [UInt8]) {}
 
     public func seek(atOrAfter key: UnsafeRawBufferPointer, confinedTo prefix: UnsafeRawBufferPointer) throws
         -> Bool

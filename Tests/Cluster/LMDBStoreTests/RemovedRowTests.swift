@@ -65,6 +65,27 @@ import Testing
         #expect(passedByWrites <= 10 * removed)
     }
 
+    @Test("reading and deleting a range just before compacted keys", arguments: [false, true])
+    func neighboringRange(hasKey: Bool) throws {
+        let store = try LMDBStore.open(directory.store)
+        var ledger = try store.read { try Ledger(Ledger.families, from: $0) }
+        let commands =
+            (0..<Self.count).flatMap(Pattern.ascendingKeys.commands)
+            + [.put(PutOperation(key: bytes(hasKey ? "jobs/1" : "a"), value: []))]
+            + [.compact(revision: Int64(2 * Self.count + 2))]
+        try store.write { try apply(commands.map(\.command), to: &ledger, in: $0) }
+        var removed = 0
+        while try store.write({ try ledger.removeCompacted(limit: 32, in: $0, removed: &removed) }) {}
+        let before = try rowsPassed(in: store)
+        let jobs = KeyRange(key: bytes("jobs/"), end: bytes("jobs0"))
+        try store.write { transaction in
+            #expect(try KeyValueReader(transaction).range(RangeQuery(range: jobs)).count == (hasKey ? 1 : 0))
+            try apply(
+                [KeyValueCommand.delete(DeleteOperation(range: jobs)).command], to: &ledger, in: transaction)
+        }
+        #expect(try rowsPassed(in: store) - before <= 10)
+    }
+
     @Test("revoking leases", arguments: [false, true])
     func leases(isDescending: Bool) throws {
         let store = try LMDBStore.open(directory.store)

@@ -118,6 +118,7 @@ public struct FamilyTable: Sendable {
             self.end = end
             self.cursor = cursor
             self.allowance = allowance
+            if end.isEmpty { cursor.confine(toPrefix: prefix) } else { cursor.confine(before: prefix + end) }
         }
 
         mutating func advance() throws -> Bool {

@@ -18,6 +18,7 @@ final class MergedCursor: OrderedCursor {
     private var isForward = true
     /// Empty unless the cursor is confined.
     private var prefix: [UInt8] = []
+    private var end: [UInt8] = []
 
     init(_ view: LayeredView, _ table: StoreTable, _ file: any DataFileCursor) {
         self.view = view
@@ -46,10 +47,13 @@ final class MergedCursor: OrderedCursor {
         standing = .nowhere
         period = 0
         prefix = []
+        end = []
         file.release()
     }
 
     func confine(toPrefix prefix: [UInt8]) { self.prefix = prefix }
+
+    func confine(before end: [UInt8]) { self.end = end }
 
     func seek(atOrAfter key: UnsafeRawBufferPointer) throws -> Bool {
         try seek(atOrAfter: key, confinedTo: UnsafeRawBufferPointer(start: nil, count: 0))
@@ -155,7 +159,9 @@ final class MergedCursor: OrderedCursor {
                 standing = .layer
                 return true
             }
-            guard node.key.starts(with: prefix), searchPrefix.map(node.key.starts(with:)) ?? true else {
+            guard node.key.starts(with: prefix), searchPrefix.map(node.key.starts(with:)) ?? true,
+                end.isEmpty || end.withUnsafeBytes({ compareBytes(node.key, $0) < 0 })
+            else {
                 standing = .nowhere
                 return false
             }

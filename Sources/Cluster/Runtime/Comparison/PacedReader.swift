@@ -43,6 +43,7 @@ final class PacedReader: OrderedReader {
         func next() throws -> Bool { try paced().next() }
         func previous() throws -> Bool { try paced().previous() }
         func confine(toPrefix prefix: [UInt8]) { base.confine(toPrefix: prefix) }
+        func confine(before end: [UInt8]) { base.confine(before: end) }
 
         private func paced() throws -> any OrderedCursor {
             try pace()

@@ -46,6 +46,7 @@ final class MeteredView: OrderedReader {
         func next() throws -> Bool { try charged().next() }
         func previous() throws -> Bool { try charged().previous() }
         func confine(toPrefix prefix: [UInt8]) { cursor.confine(toPrefix: prefix) }
+        func confine(before end: [UInt8]) { cursor.confine(before: end) }
 
         var key: UnsafeRawBufferPointer { cursor.key }
 

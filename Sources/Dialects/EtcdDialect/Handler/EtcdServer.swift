@@ -38,6 +38,7 @@ public final class EtcdServer: Sendable {
     let service: any CoordinationService
     /// For what would keep an event loop too long.
     let reads: ReadPool
+    let pageCounts: PageCounts = PageCounts()
     let access: AccessSettings
     let log: LogSwitch
     let authorizer: ClusterAuthorizer

@@ -24,7 +24,7 @@ final class LargeRead {
 
         init(
             _ read: UnaryCall.Read, _ header: ResponseHeader, isStream: Bool,
-            in service: any CoordinationService
+            in service: any CoordinationService, counting counts: PageCounts
         ) throws {
             self.isStream = isStream
             view = try service.openView()
@@ -32,8 +32,9 @@ final class LargeRead {
                 let reader = KeyValueReader(view)
                 switch read {
                 case .range(let query) where isStream:
-                    plan = try AnswerPlan(streaming: reader.plan(query), header: header)
-                case .range(let query): plan = try AnswerPlan(.range(reader.plan(query)), header: header)
+                    plan = try AnswerPlan(streaming: reader.plan(query, counting: counts), header: header)
+                case .range(let query):
+                    plan = try AnswerPlan(.range(reader.plan(query, counting: counts)), header: header)
                 case .transaction(let transaction):
                     plan = try AnswerPlan(reader.plan(transaction), header: header)
                 case .other: preconditionFailure("a read that is never large")
@@ -75,10 +76,11 @@ final class LargeRead {
     func start(_ read: UnaryCall.Read) {
         let service = call.endpoint.service
         let header = call.endpoint.header
+        let counts: PageCounts = call.endpoint.server.pageCounts
         let reading = UnsafeRead(read: read)
         let isStream: Bool = call.method == .rangeStream
         inBackground {
-            let work = try Work(reading.read, header, isStream: isStream, in: service)
+            let work = try Work(reading.read, header, isStream: isStream, in: service, counting: counts)
             return (work, try work.firstPiece())
         } then: { (read, result: (Work, [UInt8])) in
             let (work, piece) = result

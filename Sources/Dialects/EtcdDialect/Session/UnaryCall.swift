@@ -153,7 +153,7 @@ final class UnaryCall: EtcdCall, TurnReader {
             switch read {
             case .range(let query):
                 try endpoint.judge(credential, in: reader) { $0.mayRead(query.range) }
-                let result = try reader.range(query)
+                let result = try reader.range(query, counting: endpoint.server.pageCounts)
                 try respond { writer, header throws(EtcdFault) in
                     guard method == .rangeStream else { return writer.rangeResponse(result, header: header) }
                     writer.message(field: 1) { $0.rangeResponse(result, header: header) }

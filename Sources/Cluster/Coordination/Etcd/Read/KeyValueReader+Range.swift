@@ -61,9 +61,14 @@ extension KeyValueReader {
             if fetched.count < limit {
                 fetched.append(RangeEntry(version: version, key: query.keysOnly ? walk.userKey : []))
             }
-            if count == enough, revision == .max, try KeyCounts.areKept(in: reader) {
+            guard count == enough else { continue }
+            if revision == .max, try KeyCounts.areKept(in: reader) {
                 let rest = KeyRange(key: walk.userKey + [0], end: query.range.end)
                 count += try KeyCounts.Stretches.count(rest, in: reader, within: allowance)
+                break
+            }
+            if let earlierPage, earlierPage.precedes(query) {
+                count = try earlierPage.remaining(from: query.range.key, in: reader, within: allowance)
                 break
             }
         }
@@ -102,7 +107,8 @@ extension RangeQuery {
     /// How many entries are to be looked at closely: the limit and one more, unless all must be seen.
     fileprivate var fetchLimit: Int {
         if countOnly { return 0 }
-        guard limit > 0, order == .none, !hasFilters else { return .max }
+        let isInKeyOrder: Bool = order == .none || order == .ascending && target == .key
+        guard limit > 0, isInKeyOrder, !hasFilters else { return .max }
         return limit < .max ? Int(limit) + 1 : .max
     }
 

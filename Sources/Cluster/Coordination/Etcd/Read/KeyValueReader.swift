@@ -5,6 +5,7 @@ public struct KeyValueReader {
     let knownRevision: Int64?
     /// What ranges may cost; nil: as much as they do.
     let allowance: WorkAllowance?
+    private(set) var earlierPage: RangeCount?
 
     public init(_ reader: any OrderedReader, within allowance: WorkAllowance? = nil) {
         self.reader = reader
@@ -16,6 +17,13 @@ public struct KeyValueReader {
         self.reader = reader
         self.allowance = allowance
         knownRevision = revision
+    }
+
+    /// A reader that derives the count of a later page from this one.
+    package func following(_ page: RangeCount?) -> KeyValueReader {
+        var reader: KeyValueReader = self
+        reader.earlierPage = page
+        return reader
     }
 
     /// That of the last change of any family; a new store is at revision 1.

@@ -16,13 +16,12 @@ struct VersionWalk {
     private var isOver = false
     private let allowance: WorkAllowance?
 
-    /// Uses the view's shared cursor on the index until the walk is over.
     init(
         over range: KeyRange, at revision: Int64, in reader: any OrderedReader,
         within allowance: WorkAllowance? = nil
     ) throws {
         self.allowance = allowance
-        cursor = try reader.sharedCursor(in: .index)
+        cursor = try reader.cursor(in: .index)
         self.revision = revision
         seekKey = IndexKey.prefix(of: range.key)
         switch range.end {
@@ -33,6 +32,7 @@ struct VersionWalk {
         case let end? where end.isEmpty: self.end = nil
         case let end?: self.end = IndexKey.prefix(of: end)
         }
+        if let end { cursor.confine(before: end) }
         prefix.reserveCapacity(64)
     }
 
