@@ -1,6 +1,9 @@
 /// What a call has to say and its client has not taken: bytes that were copied here, then whole pieces that
 /// were handed over and are let go of one by one as they leave.
 struct AnswerQueue: ~Copyable {
+    /// More would be copied again whenever `bytes` grows.
+    private static let contiguousBytes: Int = 1 << 20
+
     private var bytes = ByteQueue()
     private var pieces: [[UInt8]] = []
     /// The first piece that has not left, and how much of it has.
@@ -9,11 +12,13 @@ struct AnswerQueue: ~Copyable {
     private(set) var count = 0
 
     var isEmpty: Bool { count == 0 }
+    /// Includes pieces that have left and are not removed yet.
+    var pieceCount: Int { pieces.count }
 
     /// Adds `count` bytes that `fill` writes.
     mutating func append(byteCount: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
         guard byteCount > 0 else { return }
-        if first == pieces.count {
+        if first == pieces.count, bytes.count < Self.contiguousBytes {
             fill(UnsafeMutableRawBufferPointer(start: bytes.extend(byteCount), count: byteCount))
         } else {
             pieces.append(
@@ -56,8 +61,9 @@ struct AnswerQueue: ~Copyable {
         pieces[first] = []
         first += 1
         offset = 0
-        if first == pieces.count {
-            pieces.removeAll(keepingCapacity: true)
+        // A stream that always has a backlog never comes to its last piece.
+        if first >= pieces.count - first {
+            pieces.removeFirst(first)
             first = 0
         }
     }

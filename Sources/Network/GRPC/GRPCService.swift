@@ -41,6 +41,8 @@ public protocol GRPCCall: AnyObject {
     func send(_ message: UnsafeRawBufferPointer)
     /// Queues one message of exactly `byteCount` bytes, which `fill` writes in place.
     func send(byteCount: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void)
+    /// Queues one message that consists of these pieces. A transport that can avoids copying them.
+    func send(pieces: [[UInt8]])
     /// Begins one message of exactly `byteCount` bytes, which `append` brings. Nothing else is sent before
     /// they are complete; a call that is finished earlier leaves the client with a message cut short.
     func begin(byteCount: Int)
@@ -58,6 +60,8 @@ public protocol GRPCCall: AnyObject {
 }
 
 extension GRPCCall {
+    public func send(pieces: [[UInt8]]) { pieces.reduce(into: [], +=).withUnsafeBytes { send($0) } }
+
     public func send(byteCount: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
         withUnsafeTemporaryAllocation(byteCount: byteCount, alignment: 16) { bytes in
             fill(bytes)

@@ -164,6 +164,11 @@ final class HTTP2Stream: GRPCCall {
         onQueued(byteCount + 5, session)
     }
 
+    func send(pieces: [[UInt8]]) {
+        begin(byteCount: pieces.reduce(0) { $0 + $1.count })
+        for piece: [UInt8] in pieces { append(piece) }
+    }
+
     func begin(byteCount: Int) {
         guard let session, status == nil, !session.isEvicted else { return }
         precondition(announced == 0, "a message within a message")

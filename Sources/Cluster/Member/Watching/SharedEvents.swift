@@ -10,7 +10,11 @@ struct SharedEvents: Sendable {
         var whole: Part?
         /// Of one event each, by its position; empty until the first is made.
         var singles: [Part?] = []
+        /// The latest of the others, such as the events below one prefix.
+        var subsets: [(positions: [Int32], part: Part)] = []
     }
+
+    private static let maxSubsets: Int = 8
 
     private let all: [Change]
     private let previous: PreviousVersions
@@ -39,7 +43,13 @@ struct SharedEvents: Sendable {
             parts.whole = whole
             return whole
         }
-        guard positions.count == 1 else { return weighed(positions.map(event)) }
+        guard positions.count == 1 else {
+            if let known = parts.subsets.last(where: { $0.positions == positions }) { return known.part }
+            let subset: Part = weighed(positions.map(event))
+            if parts.subsets.count == Self.maxSubsets { parts.subsets.removeFirst() }
+            parts.subsets.append((positions, subset))
+            return subset
+        }
         let place = Int(positions[0])
         if parts.singles.isEmpty { parts.singles = Array(repeating: nil, count: all.count) }
         if let single = parts.singles[place] { return single }

@@ -122,6 +122,11 @@ class EtcdCall: GRPCReceiver, ServiceCaller {
         bytes.withUnsafeBytes { transport.send($0) }
     }
 
+    final func send(pieces: [[UInt8]]) {
+        endpoint.counters.sent(method, bytes: pieces.reduce(0) { $0 + $1.count })
+        transport?.send(pieces: pieces)
+    }
+
     /// Begins a message of so many bytes, which `append` brings.
     final func begin(byteCount: Int) {
         endpoint.counters.sent(method, bytes: byteCount)

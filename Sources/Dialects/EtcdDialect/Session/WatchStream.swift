@@ -147,6 +147,8 @@ final class WatchStream: EtcdCall {
 
     /// Room in a response for what is not an event.
     private static var fieldBytes: Int { 64 }
+    /// From this size on, the watches that get the same events queue the same memory instead of a copy each.
+    private static var sharedBytes: Int { 16 << 10 }
 
     private func sendEvents(_ batch: WatchBatch, _ encoded: EncodedEvents, _ watcher: Watcher) {
         let header = endpoint.header
@@ -154,6 +156,12 @@ final class WatchStream: EtcdCall {
         let pieces =
             watcher.fragment && encoded.bytes.count + Self.fieldBytes >= limit
             ? encoded.fragments(limit: limit, overhead: Self.fieldBytes) : [0..<encoded.bytes.count]
+        if pieces.count == 1, encoded.bytes.count >= Self.sharedBytes {
+            var front: ProtobufWriter = ProtobufWriter()
+            front.watchEvents(
+                header, revision: batch.revision, watchID: watcher.watchID, events: [], fragment: false)
+            return send(pieces: [front.bytes, encoded.bytes])
+        }
         for (index, piece) in pieces.enumerated() {
             write { writer in
                 writer.watchEvents(
