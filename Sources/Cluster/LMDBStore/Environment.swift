@@ -12,6 +12,8 @@ final class Environment: @unchecked Sendable {
     let long: MDB_dbi
     let descriptor: Int32
     let pageBytes: Int
+    private let memoryBytes: Int
+    private let mapBytes: Int
     let pointFile: PointFile
     let integrity: StoreIntegrity
     private let faults: MemoryFaults.Registration?
@@ -60,7 +62,9 @@ final class Environment: @unchecked Sendable {
         faults = MemoryFaults.register(
             opened.integrity.mapped.start, length: information.me_mapsize, path: data,
             cachePath: cache?.checksumsPath)
+        (memoryBytes, mapBytes) = (options.memoryBytes, information.me_mapsize)
         mdb_env_set_assert(handle) { _, _ in MemoryFaults.exitIfInStore(0) }
+        integrity.compareSize(toMemory: memoryBytes, mapBytes: mapBytes)
     }
 
     deinit {
@@ -249,6 +253,7 @@ final class Environment: @unchecked Sendable {
             // LMDB does not count a transaction that changed nothing.
             guard view.number != integrity.latest.meta.transaction else { return }
             try integrity.publish(try meta(of: view.number))
+            integrity.compareSize(toMemory: memoryBytes, mapBytes: mapBytes)
         } catch let error as StoreError {
             // A second commit could reuse pages that readers of the published one still need.
             throw integrity.record(error)

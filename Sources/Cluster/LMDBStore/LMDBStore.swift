@@ -22,6 +22,8 @@ public enum LMDBStore {
         /// A store of at least this size keeps its checksums in a file, and opens without reading every page. Nil
         /// verifies the whole store when it is opened.
         package var checksumCacheFromBytes: Int?
+        /// The memory that the process may use. A larger data file is read with `ReadAhead`.
+        package var memoryBytes: Int = .max
         public var layers = LayeredStore.Options()
         public init() {}
     }

@@ -36,5 +36,10 @@ struct MappedPages: @unchecked Sendable {
         if usedBytes <= Self.mostBytes { unmapAll(usedBytes: usedBytes) }
     }
 
+    func disableReadAhead(mapBytes: Int) { madvise(start, mapBytes, MADV_RANDOM) }
+
+    /// Starts to read these bytes from the disk, unless they are cached.
+    func prefetch(_ bytes: Range<Int>) { madvise(start + bytes.lowerBound, bytes.count, MADV_WILLNEED) }
+
     func unmapAll(usedBytes: Int) { madvise(start, usedBytes, MADV_DONTNEED) }
 }

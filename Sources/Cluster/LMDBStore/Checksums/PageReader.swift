@@ -19,6 +19,7 @@ final class PageReader {
     private let pageBytes: Int
     private let cache: UnsafeMutablePointer<Verified>
     private var use: UInt64 = 0
+    private var readAhead: ReadAhead = ReadAhead()
     private(set) var snapshot: TreeSnapshot
     /// The leaf of the last lookup in this use. A row is often read and then removed, and rows are often read in order.
     private var lastLeaf: (tree: Int, page: TreePage)?
@@ -108,6 +109,9 @@ final class PageReader {
     private func verify(_ first: Int, count: Int) throws {
         guard first >= 2, first <= snapshot.lastPage + 1 - count else {
             throw integrity.record(StoreError(checksumOf: first, in: integrity.path))
+        }
+        if integrity.exceedsMemory, let pages: Range<Int> = readAhead.request(before: first..<first + count) {
+            integrity.mapped.prefetch(pages.lowerBound * pageBytes..<pages.upperBound * pageBytes)
         }
         for page in first..<first + count where !checksums.matches(map + page * pageBytes, page: page) {
             throw integrity.record(StoreError(checksumOf: page, in: integrity.path))

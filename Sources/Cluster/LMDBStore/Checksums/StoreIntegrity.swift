@@ -18,6 +18,7 @@ package final class StoreIntegrity: @unchecked Sendable {
     let cache: ChecksumCache?
     private let index: Mutex<PageIndex>
     private let state: Mutex<(snapshot: TreeSnapshot, damage: StoreError?)>
+    private let isLargerThanMemory: Atomic<Bool> = Atomic(false)
 
     /// Reads every page in use, before LMDB does. Throws `.damaged` if they are not those of `point`. A point
     /// that a release before 0.4 wrote has no digest, so only the structure of its trees can be checked.
@@ -53,6 +54,16 @@ package final class StoreIntegrity: @unchecked Sendable {
     }
 
     package var damage: StoreError? { state.withLock { $0.damage } }
+
+    /// Whether readers have to read ahead themselves.
+    var exceedsMemory: Bool { isLargerThanMemory.load(ordering: .relaxed) }
+
+    /// Call this whenever the file may have grown.
+    func compareSize(toMemory memoryBytes: Int, mapBytes: Int) {
+        guard !exceedsMemory, latest.lastPage * checksums.pageBytes > memoryBytes else { return }
+        isLargerThanMemory.store(true, ordering: .relaxed)
+        mapped.disableReadAhead(mapBytes: mapBytes)
+    }
 
     /// The latest commit, for its size. Use `readable` to read its pages.
     var latest: TreeSnapshot { state.withLock { $0.snapshot } }
