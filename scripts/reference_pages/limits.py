@@ -110,6 +110,11 @@ def storage(flags: Flags) -> list[Limit]:
         ),
         Limit("Writes that wait for the WAL's disk", size(constant("Cluster/Member/Store/LogBacklog.swift", "limitBytes"))),
         Limit(
+            "Log that the leader keeps for a [lagging follower](../operations/membership.md#let-a-member-catch-up)",
+            "1/8 of the memory of the cgroup or machine, at most 4 GiB",
+            "max-follower-log-bytes",
+        ),
+        Limit(
             "Time that a request waits for the cluster",
             f"{duration(timeout)}: {duration(base / 1000)} plus {count(elections)} election timeouts",
             "election-timeout",

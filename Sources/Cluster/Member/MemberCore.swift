@@ -30,6 +30,10 @@ public struct MemberCore: Automaton, Sendable {
         public var autoCompaction = AutoCompaction.off
         /// What is applied is made durable at the latest after this many entries.
         public var checkpointEntries = 100_000
+        /// The upper bound of `FollowerRetention.limitBytes`.
+        package var followerLogBytes: Int = 0
+        /// From this size on, a checkpoint costs so much that the leader retains its log for every lagging follower.
+        package var largeStoreBytes: Int = 256 << 20
         /// The member takes back its own alarm for want of room once there is some again.
         public var disarmsNoSpace = false
         /// As leader, the member restores the vote of a voter that has caught up on a new disk.
@@ -117,6 +121,14 @@ public struct MemberCore: Automaton, Sendable {
     var me: ProcessID { replica.settings.process }
     var leader: ProcessID? { leadership.leader }
     var isLeading: Bool { leader == me }
+
+    /// A log that is larger than the store would take longer to send than a checkpoint.
+    mutating func updateFollowerRetention(storeBytes: Int) {
+        let limit: Int = min(settings.followerLogBytes, max(storeBytes, settings.largeStoreBytes))
+        replica.followerRetention = FollowerRetention(
+            limitBytes: room.isDiskShort ? 0 : limit,
+            coversAllFollowers: storeBytes >= settings.largeStoreBytes)
+    }
 
     // MARK: steps
 

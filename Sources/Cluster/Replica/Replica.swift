@@ -90,6 +90,8 @@ public struct Replica: Automaton, Hashable, Sendable {
     var resendCount: UInt64 = 0
     /// To whom a checkpoint is being sent, in ascending order.
     var checkpointReceivers: [ProcessID] = []
+    /// The host may change it at any time.
+    package var followerRetention: FollowerRetention = FollowerRetention()
 
     /// The instant of the step under way.
     var now: Instant = .zero

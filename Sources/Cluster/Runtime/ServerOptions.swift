@@ -86,6 +86,10 @@ public struct ServerOptions: Sendable {
     public var forcesNewCluster = false
     /// Entries that are kept behind a durable point for members that lag.
     public var catchUpEntries = 5_000
+    /// The most log that a leader retains beyond those, so that a follower needs no checkpoint, or no second one.
+    package var followerLogBytes: Int = 256 << 20
+    /// The memory that the process may use, including the page cache.
+    package var memoryBytes: Int = .max
     /// The relative error of clock rates that reads answered by the leader's lease may rely on; `nil` leaves
     /// such reads off.
     public var leaseReadsClockDriftPPM: UInt64? = nil

@@ -157,6 +157,7 @@ WAITING = Group(
         Entry("moved-members", "System/moved_members.py", "cluster"),
         Entry("released-directories", "System/released_directories.py", "storage"),
         Entry("store-repair", "System/test_store_repair.py", "storage cluster"),
+        Entry("lagging-follower", "System/test_lagging_follower.py", "storage cluster"),
         Entry("large-store-repair", "System/test_large_store_repair.py", "storage cluster long"),
         Entry("lost-disk", "System/lost_disk.py", "storage cluster"),
         Entry("kubernetes", "System/kubernetes_stream.py --seconds 15 --watches 200", "etcd"),

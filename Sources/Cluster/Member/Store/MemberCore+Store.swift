@@ -129,6 +129,7 @@ extension MemberCore {
         checkQuota(&outputs)
         // With a tenth to spare, so that the alarm does not come and go with every write.
         if !room.isWanting, quota <= 0 || countedBytes < quota / 10 * 9 { disarmNoSpace(&outputs) }
+        updateFollowerRetention(storeBytes: store.bytesInUse)
         // A copy brings a point of its own; one of the store that it replaces would let the log be trimmed for nothing.
         let isDue =
             !renewal.isUnderWay

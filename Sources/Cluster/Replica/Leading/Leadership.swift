@@ -33,6 +33,8 @@ struct Leadership: Hashable, Sendable {
     var isSecondQuestionDue = false
     var reads = WaitingReads()
     var doubts = Doubts()
+    /// Set while the log is longer than usual for a follower's sake.
+    var retained: RetainedEntries?
 
     /// A process leads that holds everything up to `chosenUpTo` itself.
     init(_ ballot: Ballot, chosenUpTo: Slot, secondQuestionDelay: TimeSpan?) {
@@ -176,6 +178,11 @@ extension Leadership {
     /// Something that this process's clients have proposed is chosen.
     mutating func noteChosen(of process: ProcessID) {
         if let index = peer(process) { peers[index].isWaiting = true }
+    }
+
+    /// - Parameter slot: the least that a checkpoint for this process holds; nil if its transfer has failed.
+    mutating func noteCheckpoint(at slot: Slot?, for process: ProcessID) {
+        if let index: Int = peer(process) { peers[index].checkpointSlot = slot }
     }
 
     /// What the receiver said before it had installed the checkpoint may still be on its way.

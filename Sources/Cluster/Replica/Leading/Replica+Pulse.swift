@@ -13,6 +13,8 @@ extension Replica {
             replicate(index, fresh: nil, &outputs)
         }
         leadership!.peers.removeAll { $0.pulsesUntilGone == 0 }
+        // An idle store is not flushed again, so no other trim would release what was retained.
+        if leadership!.retained != nil { trim(&outputs) }
         countDownTransfer(&outputs)
     }
 

@@ -16,6 +16,7 @@ extension Replica {
         guard !checkpointReceivers.contains(process) else { return }
         checkpointReceivers.append(process)
         checkpointReceivers.sort()
+        leadership?.noteCheckpoint(at: max(appliedUpTo, storedUpTo), for: process)
         outputs.append(.sendCheckpoint(to: process))
     }
 
@@ -26,6 +27,7 @@ extension Replica {
 
     mutating func onCheckpointFailed(_ other: ProcessID) {
         checkpointReceivers.removeAll { $0 == other }
+        leadership?.noteCheckpoint(at: nil, for: other)
         preparing?.noteCheckpointFailed(other)
     }
 

@@ -22,8 +22,13 @@ extension Replica {
     package mutating func freeTrimmed() { acceptor.freeTrimmed() }
 
     /// Drops what lies further behind the stored slot than members may lag, a quarter of that at a time.
-    private mutating func trim(_ outputs: inout [ReplicaOutput]) {
-        guard let floor = dueFloor(of: acceptor.accepted) else { return }
+    mutating func trim(_ outputs: inout [ReplicaOutput]) {
+        guard let due: Slot = dueFloor(of: acceptor.accepted) else {
+            leadership?.retained = nil
+            return
+        }
+        let floor: Slot = floorSparingFollowers(due)
+        guard floor > logFloor else { return }
         acceptor.trim(upTo: floor)
         outputs.append(.trim(before: floor.next))
     }

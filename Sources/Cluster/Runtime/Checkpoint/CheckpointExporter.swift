@@ -166,9 +166,11 @@ final class CheckpointExporter: Sendable {
         do {
             let bootstrap = ClientBootstrap(group: loop)
                 .channelOption(ChannelOptions.tcpOption(.tcp_nodelay), value: 1)
-                .channelOption(.tcpUserTimeout, value: times.unacknowledgedMilliseconds)
                 .connectTimeout(TimeAmount(times.connecting))
             let channel = try route.connect(bootstrap, for: handler, by: encryption).wait()
+            // A receiver reads nothing while it waits for its disk, and the kernel would end the connection for that.
+            // The handler notices a receiver that is gone.
+            _ = channel.setOption(.tcpUserTimeout, value: 0)
             let isStopping = state.withLock { state in
                 state.channels.append(channel)
                 return state.isStopping

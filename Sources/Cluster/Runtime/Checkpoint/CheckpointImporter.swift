@@ -22,6 +22,9 @@ struct CheckpointArrival: Sendable {
 /// A checkpoint gives up its place before its sender or the replica thread hears what became of it, so that the next one,
 /// which may follow from the news, is taken.
 final class CheckpointImporter: Sendable {
+    /// Small flushes bound the memory, and the time in which the sender sees no progress.
+    private static let flushBytes: Int = 32 << 20
+
     private let stores: StoreFolders
     private let families: [any Space.Type]
     private let tell: @Sendable (HostInput) -> Void
@@ -103,6 +106,7 @@ final class CheckpointImporter: Sendable {
                 case .abandoned(let reason): throw PeerProtocolError(reason)
                 case .frame(let kind, let body):
                     try body.withUnsafeBytes { try reader.take(kind, $0, into: store) }
+                    if store.bytesWrittenSincePoint >= Self.flushBytes { try store.synchronize() }
                     guard kind == .head else { break }
                     report(
                         .info,

@@ -86,6 +86,10 @@ struct HostRecovery {
         settings.heartbeatInterval = options.heartbeatInterval
         settings.electionTimeout = options.electionTimeout
         settings.secondQuestionDelay = TimeSpan(nanoseconds: options.heartbeatInterval.nanoseconds / 50)
+        // The limit in bytes grows with the limit in entries, which it would otherwise make void.
+        let factor: Double = min(
+            max(Double(options.catchUpEntries) / Double(settings.catchUpEntries), 1), 1e6)
+        settings.catchUpBytes = Int(Double(settings.catchUpBytes) * factor)
         settings.catchUpEntries = options.catchUpEntries
         settings.leaseReadsClockDriftPPM = options.leaseReadsClockDriftPPM
         let replica = Replica(settings: settings, recovered: durable)
@@ -147,6 +151,7 @@ struct HostRecovery {
         settings.pendingBytesLimit = options.pendingBytesLimit
         settings.autoCompaction = options.autoCompaction
         settings.checkpointEntries = options.checkpointEntries
+        settings.followerLogBytes = options.followerLogBytes
         settings.restoresVotes = options.restoresVotes
         settings.disarmsNoSpace = options.disarmsNoSpace
         settings.comparisonInterval = options.comparisonInterval

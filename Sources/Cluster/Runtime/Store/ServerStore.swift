@@ -34,6 +34,7 @@ extension ServerStore {
 func openLMDBStore(_ path: String, _ options: ServerOptions) throws -> any ServerStore {
     var storeOptions = LMDBStore.Options()
     storeOptions.synchronises = options.synchronises
+    storeOptions.memoryBytes = options.memoryBytes
     // A smaller store is verified within a second or two.
     storeOptions.checksumCacheFromBytes = 1 << 30
     return try LMDBStore.open(path, options: storeOptions)

@@ -5,10 +5,16 @@ let featureFlags: [ServerFlag] = [
     ServerFlag(
         name: "snapshot-catchup-entries", section: .features, kind: .unsigned, standard: "5000",
         help: """
-            Number of log entries to keep after a store flush for slow followers. A follower that is further \
-            behind receives a checkpoint of the whole store instead.
+            Number of log entries to keep after a store flush for slow followers, up to 16 MiB for every 5,000 \
+            entries. A follower that needs an entry which is no longer kept receives a checkpoint of the whole store.
             """,
         aliases: ["experimental-snapshot-catchup-entries", "experimental-snapshot-catch-up-entries"]),
+    ServerFlag(
+        name: "max-follower-log-bytes", section: .features, kind: .unsigned, standard: "0",
+        help: """
+            Maximum size of the additional log entries that the leader keeps in memory and in its WAL for a follower \
+            that is catching up. 0 means an eighth of the available memory, at most 4 GiB.
+            """),
     ServerFlag(
         name: "lease-reads-clock-drift", section: .features, kind: .unsigned, standard: "0",
         help: """

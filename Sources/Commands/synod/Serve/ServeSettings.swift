@@ -252,6 +252,10 @@ struct ServeSettings: Sendable {
             throw UsageError(message: "--snapshot-count must be >0 (set to 0)")
         }
         server.catchUpEntries = try values.number("snapshot-catchup-entries")
+        server.memoryBytes = ProcessResources.memoryBytes
+        let followerLog: Int = Int(clamping: UInt64(values["max-follower-log-bytes"]) ?? .max)
+        server.followerLogBytes =
+            followerLog > 0 ? followerLog : min(server.memoryBytes / 8, 4 << 30)
         let quota = Int(values["quota-backend-bytes"]) ?? 0
         server.limits.quotaBytes = quota == 0 ? 2 << 30 : max(quota, 0)
         server.restoresVotes = GoSyntax.bool(values["auto-restore-votes"]) != false

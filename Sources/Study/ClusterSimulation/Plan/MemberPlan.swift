@@ -72,6 +72,7 @@ struct MemberPlan {
         var member = MemberCore.Settings(electionTimeout: replica.electionTimeout, firstNumber: 1)
         member.limits.requestTimeout = MemberRun.requestTimeout
         member.checkpointEntries = random.element([1, 5, 20, 100])
+        member.chooseFollowerRetention(by: options.seed)
         hasQuota = random.chance(150_000)
         member.limits.quotaBytes = hasQuota ? random.number(in: 1_500...8_000) : 0
         member.disarmsNoSpace = hasQuota && member.limits.quotaBytes.isMultiple(of: 2)
@@ -125,6 +126,15 @@ struct MemberPlan {
         let disks = voters.map { Configuration.MemberDisk($0, names.disk(of: $0)) }
         return Configuration(
             voters: voters, learners: learners, disks: options.flaw == .emptyMembersVote ? [] : disks)
+    }
+}
+
+extension MemberCore.Settings {
+    /// In one run of five, leaders retain their log for lagging followers.
+    mutating func chooseFollowerRetention(by seed: UInt64) {
+        guard seed % 5 == 3 else { return }
+        followerLogBytes = [2_000, 20_000, 1 << 20][Int(seed / 5 % 3)]
+        largeStoreBytes = [2_000, 1 << 20][Int(seed / 15 % 2)]
     }
 }
 
