@@ -48,7 +48,8 @@ import Testing
         #expect(store.integrity?.exceedsMemory == true)
         try store.read { reader in
             for key in 1...200 as ClosedRange<UInt8> {
-                #expect(try reader.value(of: [key], in: .lease) == value)
+                let stored = try reader.value(of: [key], in: .lease)
+                #expect(stored == value)
             }
         }
     }

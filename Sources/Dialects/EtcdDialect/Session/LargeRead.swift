@@ -15,28 +15,36 @@ final class LargeRead {
     private static var patience: TimeAmount { .seconds(5) }
     private static var idleTimes: Int { 12 }
 
+    private struct Piece {
+        let bytes: [UInt8]
+        let isLast: Bool
+    }
+
     /// What the other thread works on, one job at a time.
     private final class Work: @unchecked Sendable {
+        private enum Source {
+            case message(AnswerPlan)
+            /// Each piece is a message of its own.
+            case stream(RangeScan, ResponseHeader)
+        }
+
         let view: any OrderedView
-        var plan: AnswerPlan
-        /// Whether each piece is a message of its own.
-        let isStream: Bool
+        private var source: Source
 
         init(
             _ read: UnaryCall.Read, _ header: ResponseHeader, isStream: Bool,
             in service: any CoordinationService, counting counts: PageCounts
         ) throws {
-            self.isStream = isStream
             view = try service.openView()
             do {
                 let reader = KeyValueReader(view)
                 switch read {
-                case .range(let query) where isStream:
-                    plan = try AnswerPlan(streaming: reader.plan(query, counting: counts), header: header)
+                case .range(let query) where isStream: source = .stream(RangeScan(query), header)
                 case .range(let query):
-                    plan = try AnswerPlan(.range(reader.plan(query, counting: counts)), header: header)
+                    source = .message(
+                        try AnswerPlan(.range(reader.plan(query, counting: counts)), header: header))
                 case .transaction(let transaction):
-                    plan = try AnswerPlan(reader.plan(transaction), header: header)
+                    source = .message(try AnswerPlan(reader.plan(transaction), header: header))
                 case .other: preconditionFailure("a read that is never large")
                 }
             } catch {
@@ -45,25 +53,40 @@ final class LargeRead {
             }
         }
 
+        /// Nil for a stream.
+        var messageBytes: Int? { if case .message(let plan) = source { plan.byteCount } else { nil } }
+
         /// Set if the response is too large for one message.
-        var fault: EtcdFault? { isStream ? nil : EtcdFault(answerBytes: plan.byteCount) }
+        var fault: EtcdFault? { messageBytes.flatMap { EtcdFault(answerBytes: $0) } }
 
         /// Copied by the job that planned: most answers are one piece, and a second job would cost them two
         /// more changes of thread. Empty where the answer is too large to be sent.
-        func firstPiece() throws -> [UInt8] {
-            guard fault == nil else { return [] }
+        func firstPiece() throws -> Piece {
+            guard fault == nil else { return Piece(bytes: [], isLast: true) }
             do {
-                return try plan.next(LargeRead.pieceBytes)
+                return try nextPiece()
             } catch {
                 view.close()
                 throw error
+            }
+        }
+
+        func nextPiece() throws -> Piece {
+            switch source {
+            case .message(var plan):
+                defer { source = .message(plan) }
+                return Piece(bytes: try plan.next(LargeRead.pieceBytes), isLast: plan.isComplete)
+            case .stream(var scan, let header):
+                defer { source = .stream(scan, header) }
+                let part: RangePlan = try scan.next(bytes: LargeRead.pieceBytes, in: KeyValueReader(view))
+                var plan: AnswerPlan = try AnswerPlan(streaming: part, header: scan.isComplete ? header : nil)
+                return Piece(bytes: try plan.next(.max), isLast: scan.isComplete)
             }
         }
     }
 
     private unowned let call: UnaryCall
     private var work: Work?
-    private var remaining = 0
     private var isWorking = false
     private var isLate = false
     private var timer: Scheduled<Void>?
@@ -82,7 +105,7 @@ final class LargeRead {
         inBackground {
             let work = try Work(reading.read, header, isStream: isStream, in: service, counting: counts)
             return (work, try work.firstPiece())
-        } then: { (read, result: (Work, [UInt8])) in
+        } then: { (read, result: (Work, Piece)) in
             let (work, piece) = result
             read.work = work
             guard !read.call.isOver else { return read.close() }
@@ -90,8 +113,7 @@ final class LargeRead {
                 read.call.fail(fault)
                 return read.close()
             }
-            read.remaining = work.plan.byteCount
-            if !isStream { read.call.begin(byteCount: read.remaining) }
+            if let byteCount: Int = work.messageBytes { read.call.begin(byteCount: byteCount) }
             read.send(piece)
             if !read.call.isOver { read.waitForClient() }
         }
@@ -128,23 +150,22 @@ final class LargeRead {
         guard !isWorking, let work, let queued = call.queuedBytes else { return }
         guard queued < (isLate ? Self.lateQueueBound : Self.queueBound) else { return }
         inBackground {
-            try work.plan.next(Self.pieceBytes)
+            try work.nextPiece()
         } then: { read, piece in
             guard !read.call.isOver else { return read.close() }
             read.send(piece)
         }
     }
 
-    private func send(_ piece: [UInt8]) {
-        remaining -= piece.count
+    private func send(_ piece: Piece) {
         if call.method == .rangeStream {
             var front: ProtobufWriter = ProtobufWriter()
-            front.lengthField(1, count: piece.count)
-            call.begin(byteCount: front.bytes.count + piece.count)
-            call.append(front.bytes)
+            front.lengthField(1, count: piece.bytes.count)
+            call.send(pieces: [front.bytes, piece.bytes])
+        } else {
+            call.append(piece.bytes)
         }
-        call.append(piece)
-        if remaining == 0 { call.finish() } else { produce() }
+        if piece.isLast { call.finish() } else { produce() }
     }
 
     private func inBackground<Value: Sendable>(

@@ -20,6 +20,8 @@ struct AnswerPlan {
     private var pair = 0
     private var writtenBytes = 0
 
+    var isComplete: Bool { writtenBytes == byteCount }
+
     init(_ plan: ReadPlan, header: ResponseHeader) throws {
         var writer = ProtobufWriter()
         switch plan {
@@ -34,9 +36,10 @@ struct AnswerPlan {
         }
     }
 
-    /// For `RangeStream`: every piece is a range response of its own, and the last has the header, `more` and `count`.
-    init(streaming range: RangePlan, header: ResponseHeader) throws {
+    /// One message of `RangeStream`. Only the last has a header.
+    init(streaming range: RangePlan, header: ResponseHeader?) throws {
         try add(range)
+        guard let header else { return }
         var writer: ProtobufWriter = ProtobufWriter()
         writer.header(header, revision: range.revision)
         add(writer.bytes)

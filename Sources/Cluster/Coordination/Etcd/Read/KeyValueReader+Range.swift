@@ -35,7 +35,7 @@ extension KeyValueReader {
         return entries
     }
 
-    private func readRevision(of query: RangeQuery, current: Int64) throws -> Int64 {
+    func readRevision(of query: RangeQuery, current: Int64) throws -> Int64 {
         guard query.revision > 0 else { return .max }
         if query.revision > current { throw KeyValueRefusal.futureRevision }
         if query.revision < (try compactRevision()) { throw KeyValueRefusal.compacted }

@@ -1,11 +1,11 @@
-import Coordination
 import Member
 import Simulation
 import Testing
 
+@testable import Coordination
 @testable import EtcdDialect
 
-@Suite("Counts of paged lists") struct PageCountsTests {
+@Suite("Paged and streamed lists") struct ListTests {
     private let service: MemoryService
 
     init() throws { service = try MemoryService() }
@@ -37,7 +37,35 @@ import Testing
         return next
     }
 
-    @Test("are those of a full walk, while keys change and lists interleave", arguments: 1...4)
+    @Test("a scan returns in parts what one range returns", arguments: 1...4)
+    func scan(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        fill(200)
+        apply((0..<60).map { _ in .delete(DeleteOperation(range: KeyRange(key: key(random.index(200))))) })
+        for _ in 0..<60 {
+            var query = firstPage(limit: random.element([0, 0, 1, 10, 50, 200, 300]))
+            query.range.key = key(random.index(100))
+            query.range.end = random.element([nil, [], key(50), key(150), Array("l".utf8)])
+            query.revision = random.element([0, 120, 201])
+            (query.keysOnly, query.countOnly) = (random.coin(), random.chance(100_000))
+            let bytes = random.element([1, 400, 100_000])
+            try service.read { view in
+                let reader = KeyValueReader(view)
+                var (scan, merged) = (RangeScan(query), RangeResult())
+                while !scan.isComplete {
+                    #expect(!merged.more && merged.count == 0)
+                    let part = try RangeResult(scan.next(bytes: bytes, in: reader))
+                    #expect(part.keyValues.count <= bytes / 32 + 1)
+                    let earlier = merged.keyValues
+                    merged = part
+                    merged.keyValues = earlier + part.keyValues
+                }
+                #expect(try merged == reader.range(query))
+            }
+        }
+    }
+
+    @Test("counts are those of a full walk, while keys change and lists interleave", arguments: 1...4)
     func exact(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         fill(900)
@@ -71,7 +99,7 @@ import Testing
         #expect(derived > 10)
     }
 
-    @Test("make a list that three members serve in turn cost linear work")
+    @Test("a list that three members serve in turn takes linear work")
     func linear() throws {
         let keys = 8_000
         fill(keys)
@@ -90,7 +118,7 @@ import Testing
         #expect(pages == 50)
     }
 
-    @Test("are kept for a limited number of lists, with keys of a limited length")
+    @Test("counts are kept for a limited number of lists, with keys of a limited length")
     func limits() {
         let counts = PageCounts()
         var query = firstPage(limit: 10)
