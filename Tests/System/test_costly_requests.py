@@ -1,5 +1,7 @@
 """Requests whose cost is the product of two things that a client controls, and commands that wait for a frozen server."""
 
+import http.client
+import json
 import signal
 import subprocess
 
@@ -41,6 +43,30 @@ def test_unread_watch_events_stay_within_the_memory_limit():
         assert member.reading("VmHWM") < 400_000
         for connection in connections:
             connection.close()
+
+
+def test_watches_on_one_stream_share_a_large_event():
+    value = b"0123456789" * 100_000
+    with Cluster("synod", 1, [f"--max-buffered-bytes={1 << 30}"]) as cluster:
+        member = cluster.members[0]
+        watch = b"\x0a\x03\x0a\x01w"
+        connection = http2.Connection("127.0.0.1", member.client_port)
+        stream = connection.begin("/etcdserverpb.Watch/Watch", watch, ends=False)
+        for _ in range(399):
+            connection.send(stream, watch)
+        assert all(connection.next_message(stream) for _ in range(400))
+        gateway = http.client.HTTPConnection("127.0.0.1", member.client_port, timeout=60)
+        gateway.request("POST", "/v3/watch", json.dumps({"create_request": {"key": encode("w")}}))
+        lines = gateway.getresponse()
+        assert json.loads(lines.readline())["result"]["created"]
+        member.gateway.put("w", value)
+        assert json.loads(lines.readline())["result"]["events"][0]["kv"]["value"] == encode(value)
+        messages = (connection.next_message(stream) for _ in range(400))
+        assert len({message.removesuffix(value) for message in messages if message.endswith(value)}) == 400
+        # A copy for each watch would take 400 MB.
+        assert member.reading("VmHWM") < 200_000
+        connection.close()
+        gateway.close()
 
 
 def test_a_member_that_has_not_started_does_not_block_the_first_use_of_an_api():
