@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 DOCS = Path(__file__).resolve().parent.parent / "docs"
 # The page's sections, and their headings in the chart.
-SYSTEMS = {"etcd": "etcd 3.5.1", "ZooKeeper": "ZooKeeper 3.8.0", "Consul": "Consul 1.7.3"}
+SYSTEMS = {"etcd": "etcd 3.7.1", "ZooKeeper": "ZooKeeper 3.9.5", "Consul": "Consul 1.7.3"}
 WIDTH, TOP, ROW_HEIGHT, PIXELS_PER_DOUBLING = 840, 112, 22, 48
 # The chart has its own background, so it stays readable where the page's theme differs from the system's.
 STYLE = """
