@@ -35,7 +35,7 @@ struct ReadAhead {
         return wanted.count > 1 ? wanted : nil
     }
 
-    /// If no run ends just before the page, the one that was used least recently begins anew.
+    /// If no run ends just before the page, a new run replaces the least recently used one.
     private mutating func runIndex(continuedAt page: Int) -> Int {
         var oldest: Int = 0
         for index: Int in runs.indices {

@@ -180,7 +180,7 @@ extension Leadership {
         if let index = peer(process) { peers[index].isWaiting = true }
     }
 
-    /// - Parameter slot: the least that a checkpoint for this process holds; nil if its transfer has failed.
+    /// - Parameter slot: a lower bound of the checkpoint's last slot; nil if its transfer has failed.
     mutating func noteCheckpoint(at slot: Slot?, for process: ProcessID) {
         if let index: Int = peer(process) { peers[index].checkpointSlot = slot }
     }

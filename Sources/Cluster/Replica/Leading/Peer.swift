@@ -33,7 +33,7 @@ struct Peer: Hashable, Sendable {
     var reachedAtPulse: Slot?
     /// A checkpoint is not sent because of what it said in answer to rounds up to this one.
     var checkpointRound: UInt64 = 0
-    /// The least that the checkpoint holds from which it is catching up; nil once it has caught up.
+    /// A lower bound of the last slot of the checkpoint that it receives; nil once it has caught up.
     var checkpointSlot: Slot?
     /// No member any more; it is told so for a while.
     var pulsesUntilGone: UInt64?
