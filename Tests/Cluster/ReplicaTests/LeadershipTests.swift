@@ -8,7 +8,8 @@ import Testing
     @Test("it is neither ready nor open until it has chosen something among the new members")
     func readiness() {
         var leadership = Leadership(
-            Ballot(round: 1, process: ProcessID(1)), chosenUpTo: .zero, secondQuestionDelay: nil)
+            Ballot(round: 1, process: ProcessID(1)), chosenUpTo: .zero,
+            Replica.Settings(process: ProcessID(1)))
         leadership.open(from: Slot(1))
         leadership.close(behind: Slot(2))
         #expect(leadership.isReady(at: Slot(2)))

@@ -82,7 +82,8 @@ public enum ReplicaTimer: Hashable, Sendable {
     case heartbeat
     /// Phase 1 and what was forwarded to the leader are sent again, or given up.
     case resend
-    /// A leader looks whether the quorum that it has asked first is late.
+    /// A leader looks whether the quorum that it has asked first is late, or whether the next write is, which was to
+    /// tell the followers what is chosen.
     case secondQuestion
 }
 

@@ -28,6 +28,8 @@ extension Replica {
         /// For reads a leader asks the quorum first that was the quickest of late, and everybody when that takes this much
         /// longer than usual; see `PromptQuorum`. `nil`: everybody at once.
         public var secondQuestionDelay: TimeSpan? = nil
+        /// Nil: an idle leader always tells its followers at once what is chosen.
+        package var commitPiggyback: CommitPiggyback.Policy? = nil
         /// Entries kept behind the stored slot for members that lag.
         public var catchUpEntries = 5_000
         public var catchUpBytes = 16 << 20

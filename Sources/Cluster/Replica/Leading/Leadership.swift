@@ -29,16 +29,18 @@ struct Leadership: Hashable, Sendable {
     var rounds = QuorumRounds()
     /// Who is asked first whether the ballot still stands.
     var prompt: PromptQuorum
-    /// The timer is set that looks whether these are late.
-    var isSecondQuestionDue = false
+    var piggyback: CommitPiggyback
+    /// When the timer fires that `prompt` and `piggyback` share; nil if it is not set.
+    var secondQuestionDue: Instant?
     var reads = WaitingReads()
     var doubts = Doubts()
     /// Set while the log is longer than usual for a follower's sake.
     var retained: RetainedEntries?
 
     /// A process leads that holds everything up to `chosenUpTo` itself.
-    init(_ ballot: Ballot, chosenUpTo: Slot, secondQuestionDelay: TimeSpan?) {
-        prompt = PromptQuorum(delay: secondQuestionDelay)
+    init(_ ballot: Ballot, chosenUpTo: Slot, _ settings: Replica.Settings) {
+        prompt = PromptQuorum(delay: settings.secondQuestionDelay)
+        piggyback = CommitPiggyback(settings.commitPiggyback)
         self.ballot = ballot
         tally = AcceptanceTally(ballot: ballot)
         tally.record(ballot.process, upTo: chosenUpTo)

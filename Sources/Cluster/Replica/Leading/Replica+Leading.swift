@@ -4,8 +4,7 @@ import Paxos
 /// Leading, from phase 1 to the end of it.
 extension Replica {
     mutating func beginLeading(_ promises: [Preparing.Progress], _ outputs: inout [ReplicaOutput]) {
-        var leadership = Leadership(
-            acceptor.promised, chosenUpTo: chosenUpTo, secondQuestionDelay: settings.secondQuestionDelay)
+        var leadership = Leadership(acceptor.promised, chosenUpTo: chosenUpTo, settings)
         leadership.addPeers(of: configuration, next: acceptedUpTo.next, settings)
         leadership.begin(with: promises, chosenUpTo: chosenUpTo)
         self.leadership = leadership

@@ -11,6 +11,7 @@ extension Replica {
             preconditionFailure("\(first) at \(leadership!.ballot) does not continue \(acceptor)")
         }
         acceptedUpTo = acceptedUpTo.advanced(by: entries.count)
+        leadership!.piggyback.noteProposal(at: now)
         let record = persistAccepted(first, entries, chosenUpTo: chosenUpTo, &outputs)
         leadership!.ownAcceptances.append(upTo: acceptedUpTo, in: record)
         let bytes = entries.reduce(0) { $0 + $1.sizeHint }
@@ -46,16 +47,28 @@ extension Replica {
         learn(upTo: chosen, &outputs)
     }
 
-    /// The word that something is chosen travels with phase 2a messages, unless none is on its way or the
+    /// The word that something is chosen travels with phase 2a messages, unless none is expected or the
     /// clients of a process wait for it.
     mutating func tellChosen(_ outputs: inout [ReplicaOutput]) {
         let isIdle = acceptedUpTo == chosenUpTo
+        let isDeferred: Bool = awaitNextProposal(isIdle: isIdle, &outputs)
         for index in leadership!.peers.indices where leadership!.peers[index].told < chosenUpTo {
-            guard isIdle || leadership!.peers[index].isWaiting else { continue }
+            guard isIdle && !isDeferred || leadership!.peers[index].isWaiting else { continue }
             leadership!.peers[index].told = chosenUpTo
             leadership!.peers[index].isWaiting = false
             let message = ReplicaMessage.Chosen(ballot: leadership!.ballot, upTo: chosenUpTo)
             send(.chosen(message), to: leadership!.peers[index].process, &outputs)
         }
+    }
+
+    /// Whether the leader expects another proposal soon. If so, its timer is set to end the wait.
+    private mutating func awaitNextProposal(isIdle: Bool, _ outputs: inout [ReplicaOutput]) -> Bool {
+        guard let deadline: Instant = leadership!.piggyback.deadline(isIdle: isIdle, at: now),
+            leadership!.isOpen, !leadership!.isDispensable
+        else { return false }
+        if leadership!.secondQuestionDue.map({ deadline < $0 }) ?? true {
+            setSecondQuestionTimer(to: deadline, &outputs)
+        }
+        return true
     }
 }

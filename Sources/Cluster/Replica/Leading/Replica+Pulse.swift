@@ -45,14 +45,18 @@ extension Replica {
 
     /// Sets the timer, unless it is set: to set it anew for each round would cost more than to let it fire for nothing.
     private mutating func awaitPromptQuorum(_ outputs: inout [ReplicaOutput]) {
-        guard let late = leadership!.prompt.lateFrom, !leadership!.isSecondQuestionDue else { return }
-        leadership!.isSecondQuestionDue = true
-        outputs.append(.setTimer(.secondQuestion, after: late.since(now)...late.since(now)))
+        guard let late = leadership!.prompt.lateFrom, leadership!.secondQuestionDue == nil else { return }
+        setSecondQuestionTimer(to: late, &outputs)
+    }
+
+    mutating func setSecondQuestionTimer(to due: Instant, _ outputs: inout [ReplicaOutput]) {
+        leadership!.secondQuestionDue = due
+        outputs.append(.setTimer(.secondQuestion, after: due.since(now)...due.since(now)))
     }
 
     mutating func onSecondQuestionTimer(_ outputs: inout [ReplicaOutput]) {
         guard isLeader else { return }
-        leadership!.isSecondQuestionDue = false
+        leadership!.secondQuestionDue = nil
         if let late = leadership!.prompt.lateFrom, late <= now {
             leadership!.prompt.forget()
             beginRound(isPulse: false, &outputs)

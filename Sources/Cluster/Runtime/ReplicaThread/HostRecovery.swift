@@ -86,6 +86,8 @@ struct HostRecovery {
         settings.heartbeatInterval = options.heartbeatInterval
         settings.electionTimeout = options.electionTimeout
         settings.secondQuestionDelay = TimeSpan(nanoseconds: options.heartbeatInterval.nanoseconds / 50)
+        settings.commitPiggyback = CommitPiggyback.Policy(
+            shortPause: .milliseconds(1), runLength: 32, maxDelay: .milliseconds(5))
         // The limit in bytes grows with the limit in entries, which it would otherwise make void.
         let factor: Double = min(
             max(Double(options.catchUpEntries) / Double(settings.catchUpEntries), 1), 1e6)

@@ -14,7 +14,9 @@ struct Timers {
 
     /// The delay is drawn from the range; what was set before is replaced.
     mutating func set(_ timer: ReplicaTimer, after range: ClosedRange<TimeSpan>, now: Instant) {
-        let delay = UInt64.random(in: range.lowerBound.nanoseconds...range.upperBound.nanoseconds)
+        let (least, most): (UInt64, UInt64) = (range.lowerBound.nanoseconds, range.upperBound.nanoseconds)
+        // A random number costs a system call.
+        let delay: UInt64 = least == most ? least : UInt64.random(in: least...most)
         let due = now + TimeSpan(nanoseconds: delay)
         if let index = set.firstIndex(where: { $0.timer == timer }) {
             set[index].due = due

@@ -58,6 +58,7 @@ struct MemberPlan {
         replica.electionTimeout = replica.heartbeatInterval * random.element([5, 10])
         replica.catchUpEntries = random.element([0, random.number(in: 0...20), random.number(in: 0...200)])
         replica.chooseSecondQuestionDelay(by: options.seed)
+        replica.chooseCommitPiggyback(by: options.seed)
         if random.coin() { replica.entriesInFlightLimit = random.number(in: 4...60) }
         if random.coin() { replica.unappliedEntriesLimit = random.number(in: 10...200) }
         if options.processes == nil, let bytes = troubles.batchBytes { replica.batchBytesLimit = bytes }
@@ -142,5 +143,13 @@ extension Replica.Settings {
     /// Leaders ask all members at once in one run of four, and else wait 0 to 10 ms for a prompt quorum.
     mutating func chooseSecondQuestionDelay(by seed: UInt64) {
         secondQuestionDelay = [nil, .zero, .milliseconds(1), .milliseconds(10)][Int(seed % 4)]
+    }
+
+    /// In one run of seven, idle leaders wait for the next write before they tell followers what is chosen.
+    mutating func chooseCommitPiggyback(by seed: UInt64) {
+        guard seed % 7 == 5 else { return }
+        let pause: TimeSpan = .milliseconds([1, 10, 100][Int(seed / 7 % 3)])
+        commitPiggyback = CommitPiggyback.Policy(
+            shortPause: pause, runLength: 1 + Int(seed / 21 % 2), maxDelay: pause * 5)
     }
 }
