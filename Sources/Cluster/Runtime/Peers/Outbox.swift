@@ -63,10 +63,10 @@ struct Outbox {
         if !touched.contains(where: { $0 === connection }) { touched.append(connection) }
     }
 
-    /// Lets go what was sent since the last call: one write for each connection.
-    mutating func flush() {
+    /// Lets go what was sent since the last call: one write for each connection. See `PeerConnection.flush`.
+    mutating func flush(mayWrite: Bool) {
         guard !touched.isEmpty else { return }
-        for connection in touched { connection.flush() }
+        for connection in touched { connection.flush(mayWrite: mayWrite) }
         touched.removeAll(keepingCapacity: true)
         encoded = nil
     }

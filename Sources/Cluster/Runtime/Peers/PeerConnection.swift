@@ -44,6 +44,8 @@ final class PeerConnection: @unchecked Sendable {
         var route: PeerRoute?
         var isFlushScheduled = false
         var dropped: UInt64 = 0
+        /// Nil unless the connection is unencrypted.
+        var socket: DirectSocket?
 
         /// False when there is no room for it.
         mutating func append(_ frame: [UInt8]) -> Bool {
@@ -66,6 +68,15 @@ final class PeerConnection: @unchecked Sendable {
             bytes = SendBuffer()
             uncounted = 0
             budget.reset()
+            socket = nil
+        }
+
+        /// Writes on the caller's thread if only a few bytes wait, and returns how many have left.
+        mutating func writeDirectly() -> Int {
+            guard let socket, budget.waiting == 0 else { return 0 }
+            let count: Int = bytes.drain(by: socket.write)
+            if bytes.isEmpty { uncounted = 0 }
+            return count
         }
 
         /// What is to be written now, at most a slice; nil when nothing waits.
@@ -73,7 +84,9 @@ final class PeerConnection: @unchecked Sendable {
             carried(count)
             isFlushScheduled = false
             uncounted = 0
-            return bytes.take(upTo: PeerConnection.sliceBytes)
+            let slice: ByteBuffer? = bytes.take(upTo: PeerConnection.sliceBytes)
+            if slice != nil { socket?.beginChannelWrite() }
+            return slice
         }
     }
     private let queue: Mutex<Queue>
@@ -157,14 +170,15 @@ final class PeerConnection: @unchecked Sendable {
         }
     }
 
-    func flush() {
-        let schedules = queue.withLock { queue in
-            guard queue.isConnected, !queue.isFlushScheduled, !queue.bytes.isEmpty else {
-                return false
-            }
-            queue.isFlushScheduled = true
-            return true
+    /// - Parameter mayWrite: whether the caller has the time for a system call, which is quicker than the event loop.
+    func flush(mayWrite: Bool) {
+        let (written, schedules): (Int, Bool) = queue.withLock { queue in
+            guard queue.isConnected, !queue.isFlushScheduled, !queue.bytes.isEmpty else { return (0, false) }
+            let written: Int = mayWrite ? queue.writeDirectly() : 0
+            queue.isFlushScheduled = !queue.bytes.isEmpty
+            return (written, queue.isFlushScheduled)
         }
+        instruments.peerBytesSent.add(written)
         if schedules { loop.execute { self.writeQueued() } }
     }
 
@@ -182,9 +196,9 @@ final class PeerConnection: @unchecked Sendable {
     func writeQueued() {
         var written = 0
         while let channel, channel.isWritable {
-            let bytes = queue.withLock { $0.next(afterWriting: written) }
+            let (bytes, socket) = queue.withLock { ($0.next(afterWriting: written), $0.socket) }
             guard let bytes else { return }
-            written = write(bytes, to: channel)
+            written = write(bytes, to: channel, beside: socket)
         }
         queue.withLock { queue in
             queue.isFlushScheduled = false
@@ -193,15 +207,19 @@ final class PeerConnection: @unchecked Sendable {
     }
 
     /// Returns how many of the bytes count as carried already.
-    private func write(_ bytes: ByteBuffer, to channel: any Channel) -> Int {
+    private func write(_ bytes: ByteBuffer, to channel: any Channel, beside socket: DirectSocket?) -> Int {
         let count = bytes.readableBytes
         instruments.peerBytesSent.add(count)
-        guard count >= PeerConnection.uncountedBytes else {
+        let isCounted: Bool = count >= PeerConnection.uncountedBytes
+        guard isCounted || socket != nil else {
             channel.writeAndFlush(bytes, promise: nil)
             return count
         }
-        channel.writeAndFlush(bytes).whenSuccess { [self] in queue.withLock { $0.carried(count) } }
-        return 0
+        channel.writeAndFlush(bytes).whenComplete { [self] result in
+            socket?.endChannelWrite()
+            if isCounted, case .success = result { queue.withLock { $0.carried(count) } }
+        }
+        return isCounted ? 0 : count
     }
 
     private func schedule(in delay: TimeAmount) {
@@ -272,8 +290,10 @@ final class PeerConnection: @unchecked Sendable {
         _ = channel.setOption(
             ChannelOptions.writeBufferWaterMark, value: .init(low: Self.sliceBytes / 4, high: Self.sliceBytes)
         )
+        let socket: DirectSocket? = route.url?.isSecure == false ? DirectSocket(channel) : nil
         queue.withLock { queue in
             queue.reset()
+            queue.socket = socket
             queue.isConnected = true
             queue.welcome = welcome
             queue.route = route

@@ -84,7 +84,8 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
             channel.close(promise: nil)
         } else if channel.isWritable {
             // What else is on its way says as much.
-            channel.writeAndFlush(ByteBuffer(bytes: PeerFrame.alive), promise: nil)
+            connection.enqueue(PeerFrame.alive)
+            connection.flush(mayWrite: true)
         }
     }
 

@@ -5,6 +5,8 @@ import NIOCore
 /// It appends to one buffer and takes slices from another. A single buffer would keep the bytes already sent for as
 /// long as a backlog lasts, and every append would copy all of it while the socket holds a slice.
 struct SendBuffer {
+    private static let reusedBytes: Int = 4 << 10
+
     private var sending: ByteBuffer = ByteBuffer()
     private var appended: ByteBuffer = ByteBuffer()
 
@@ -20,5 +22,15 @@ struct SendBuffer {
         if sending.readableBytes > limit { return sending.readSlice(length: limit) }
         defer { sending = ByteBuffer() }
         return sending
+    }
+
+    /// Removes as many of the oldest bytes as `write` says that it has taken, and returns their number.
+    mutating func drain(by write: (UnsafeRawBufferPointer) -> Int) -> Int {
+        if sending.readableBytes == 0 { swap(&sending, &appended) }
+        let count: Int = sending.readWithUnsafeReadableBytes(write)
+        if sending.readableBytes == 0 {
+            if sending.capacity > Self.reusedBytes { sending = ByteBuffer() } else { sending.clear() }
+        }
+        return count
     }
 }

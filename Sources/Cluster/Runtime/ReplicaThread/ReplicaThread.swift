@@ -320,7 +320,8 @@ final class ReplicaThread {
 
     /// Hands messages to the event loops and records to the log thread.
     func letGo() {
-        outbox.flush()
+        // Under load the replica thread limits the throughput, and leaves the system calls to the event loop.
+        outbox.flush(mayWrite: isVisited)
         guard !works.isEmpty else { return }
         // Whoever is in this thread's place has others to serve, and does not wait for a disk.
         if !(isVisited && log.begin(works)) { log.handOver(works) }

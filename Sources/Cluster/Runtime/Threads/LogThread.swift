@@ -226,7 +226,7 @@ final class LogThread {
         guard !promises.isEmpty else { return }
         for case .send(let message, let receiver) in promises { outbox.send(message, to: receiver) }
         promises.removeAll(keepingCapacity: true)
-        outbox.flush()
+        outbox.flush(mayWrite: true)
     }
 
     /// Returns when everything that was written is durable, and says whether there was anything to make so.
