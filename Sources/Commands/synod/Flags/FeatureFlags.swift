@@ -5,15 +5,17 @@ let featureFlags: [ServerFlag] = [
     ServerFlag(
         name: "snapshot-catchup-entries", section: .features, kind: .unsigned, standard: "5000",
         help: """
-            Number of log entries to keep after a store flush for slow followers, up to 16 MiB for every 5,000 \
-            entries. A follower that needs an entry which is no longer kept receives a checkpoint of the whole store.
+            Number of log entries to keep after a store flush for slow followers, up to 16 MiB, or 16 MiB for every \
+            5,000 entries if that is more. A follower that needs an entry which is no longer kept receives a checkpoint \
+            of the whole store.
             """,
         aliases: ["experimental-snapshot-catchup-entries", "experimental-snapshot-catch-up-entries"]),
     ServerFlag(
         name: "max-follower-log-bytes", section: .features, kind: .unsigned, standard: "0",
         help: """
             Maximum size of the additional log entries that the leader keeps in memory and in its WAL for a follower \
-            that is catching up. 0 means an eighth of the available memory, at most 4 GiB.
+            that is catching up. 0 means an eighth of the available memory, at most 4 GiB. The leader never keeps \
+            more than the size of the store, or 256 MiB if that is more.
             """),
     ServerFlag(
         name: "lease-reads-clock-drift", section: .features, kind: .unsigned, standard: "0",
