@@ -1,9 +1,9 @@
 # run | package | test | conformance | core | lab | lint | check | simulate | mutations | bench | format | docs | reference
 # Also long-tests, client-tests, faults, torture, bit-flips, migrations, fuzz, overload, agent-fleet and upgrade, and the targets that these depend on.
-# `check` and `test` never change tracked files; `format` and `reference` do.
+# `check` and `test` never change tracked files; `format`, `reference` and `function-order` do.
 
 .DEFAULT_GOAL := run
-.PHONY: run package test tests long-tests client-tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips migrations group-faults fuzz overload agent-fleet upgrade format docs reference bootstrap release release-tests
+.PHONY: run package test tests long-tests client-tests conformance core lab lint check simulate simulate-members sweeper mutations bench load client-load group-bench faults torture bit-flips migrations group-faults fuzz overload agent-fleet upgrade format docs reference function-order bootstrap release release-tests
 
 # Everything that swift-format holds in form; generated messages are as their generator wrote them.
 FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift \
@@ -215,6 +215,12 @@ format:
 # Regenerates flags.md, ports.md, metrics.md and limits.md in docs/reference from the release binary.
 reference: release
 	$(SHIPPED) scripts/reference
+
+# Regenerates the order in which the linker places the release's functions, and links the release again. Needs x86-64.
+function-order: release load
+	$(SHIPPED) python3 -u Benchmarks/function_order.py Packaging/function-order.txt
+	rm .build/release/synod
+	$(RELEASE_BUILD) --product synod
 
 # Pages that are written from the sources: those of the public libraries, which
 # are not part of the tree and lie in .build-docs/pages and .build-docs-client/pages.

@@ -634,13 +634,17 @@ func executableTarget(_ floor: Floor) -> Target {
     return .executableTarget(
         name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
         path: path(floor), swiftSettings: swiftSettings(of: floor),
-        linkerSettings: floor.name == command.name ? [packedRelocations()] : [])
+        linkerSettings: floor.name == command.name ? [releaseLayout()] : [])
 }
 
-/// Makes the server's binary 3 MB smaller. It needs glibc 2.36, and the toolchain's default linker cannot do it.
-func packedRelocations() -> LinkerSetting {
-    .unsafeFlags(
-        ["-use-ld=lld", "-Xlinker", "-z", "-Xlinker", "pack-relative-relocs"], .when(configuration: .release))
+/// Packed relocations make the server's binary 3 MB smaller. They need glibc 2.36, and the toolchain's default linker
+/// cannot write them. `Benchmarks/function_order.py` explains the order of the functions.
+func releaseLayout() -> LinkerSetting {
+    let flags: [String] = [
+        "-z", "pack-relative-relocs", "--no-warn-symbol-ordering",
+        "--symbol-ordering-file=\(Context.packageDirectory)/Packaging/function-order.txt",
+    ]
+    return .unsafeFlags(["-use-ld=lld"] + flags.flatMap { ["-Xlinker", $0] }, .when(configuration: .release))
 }
 
 let systemLibraries: [Target] = [

@@ -4,6 +4,7 @@ import contextlib
 import json
 import math
 import os
+import platform
 import re
 import shlex
 import shutil
@@ -309,6 +310,27 @@ def test_histories(tmp_path):
 def test_model_checker(model):
     output = run(places.synod(), "check", *model.split(), "--workers", 1)
     assert min(numbers("^# distinct states, .* # states/s .* # bytes/state", output)) > 0
+
+
+@runs("function_order.py")
+@runs("function_tracer.py")
+@pytest.mark.skipif(platform.machine() != "x86_64", reason="the tracer needs x86-64")
+def test_function_order(tmp_path):
+    script("function_order.py", "--smoke", tmp_path / "order.txt")
+    single, others = (part.split() for part in (tmp_path / "order.txt").read_text().split("# Start and load"))
+    assert "swift_retain" in single and "_start" in others
+    assert any("EtcdDialect" in name for name in single) and not any("Impossibility" in name for name in single)
+
+
+def test_the_release_has_its_hot_functions_together():
+    if "/debug/" in os.path.realpath(places.synod()):
+        pytest.skip("only the release is linked in this order")
+    listed = set((ROOT / "Packaging/function-order.txt").read_text().partition("# Start and load")[0].splitlines())
+    rows = (line.split() for line in run("nm", "--defined-only", places.synod()).splitlines())
+    # They span 2.5 MiB, with sections of libraries that the linker cannot split, and 13 MiB without the order.
+    own = re.compile(r"\$s(7Runtime|7Replica|6Member|12Coordination|11EtcdDialect|9LMDBStore)")
+    addresses = sorted(int(row[0], 16) for row in rows if len(row) == 3 and row[2] in listed and own.match(row[2]))
+    assert addresses[len(addresses) * 9 // 10] - addresses[len(addresses) // 10] < 5 << 20
 
 
 def test_every_script_has_a_smoke_run():
