@@ -215,9 +215,10 @@ final class PeerConnection: @unchecked Sendable {
             channel.writeAndFlush(bytes, promise: nil)
             return count
         }
-        channel.writeAndFlush(bytes).whenComplete { [self] result in
+        // A failed write may have left part of a frame, so no direct write follows it.
+        channel.writeAndFlush(bytes).whenSuccess { [self] in
             socket?.endChannelWrite()
-            if isCounted, case .success = result { queue.withLock { $0.carried(count) } }
+            if isCounted { queue.withLock { $0.carried(count) } }
         }
         return isCounted ? 0 : count
     }
