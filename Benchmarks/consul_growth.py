@@ -1,11 +1,13 @@
 """The server's CPU time for one request of Consul's API, with some data and with ten times as much.
 
 At --scale 1 the smaller size has 500 nodes with 5,000 instances of 50 services, 1,000 sessions and 1,000 TTL checks on
-one node each, and 10,000 keys. Each of the three kinds of data gets a new server of one member.
+one node each, and 10,000 keys. Each of the three kinds of data gets a new server of one member. The servers take
+turns after every row, so that a change in the machine's speed affects both.
 """
 
 import argparse
 import base64
+import contextlib
 import json
 import resource
 import statistics
@@ -157,9 +159,10 @@ def measure(kinds: list[str], options: argparse.Namespace) -> dict[str, dict[str
     costs: dict[str, dict[str, list[Cost]]] = {}
     for part in (catalog, one_node, keys):
         for count in (nodes, 10 * nodes):
-            for kind in kinds:
-                with started(kind, options.smoke) as probe:
-                    for name, cost in part(probe, count):
+            with contextlib.ExitStack() as stack:
+                probes = [stack.enter_context(started(kind, options.smoke)) for kind in kinds]
+                for row in zip(*(part(probe, count) for probe in probes), strict=True):
+                    for kind, (name, cost) in zip(kinds, row, strict=True):
                         costs.setdefault(name, {}).setdefault(kind, []).append(cost)
     print_table(costs)
     return {name: {kind: [cost.milliseconds for cost in pair] for kind, pair in row.items()} for name, row in costs.items()}
