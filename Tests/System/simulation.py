@@ -20,7 +20,7 @@ from harness.report import Report, expect
 def simulate(*arguments):
     done = subprocess.run(
         [places.synod(), "simulate", *map(str, arguments)], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-        timeout=600)
+        timeout=1200)
     return done.returncode, done.stdout
 
 

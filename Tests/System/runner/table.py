@@ -70,7 +70,9 @@ class Entry:
         program = ("scripts/pytest", "-q", "--durations=5") if self.is_native else ("python3", "-u")
         priority: tuple[str, ...] = ("nice", "-n", "5") if self.has_low_priority else ()
         command = (*priority, *namespace, *program, *f"Tests/{self.command}".split())
-        return Stage(self.name, command, self.group.limit_seconds, resource=self.resource)
+        # With a low priority, a stage gets less than half a core while others are busy.
+        limit: float = self.group.limit_seconds * (2 if self.has_low_priority else 1)
+        return Stage(self.name, command, limit, resource=self.resource)
 
 
 @dataclass(frozen=True)
