@@ -9,6 +9,7 @@ the mangled names of the functions that serve single requests, and then of the o
 load. Each part is sorted, so that a new list differs little from the last.
 
 The linker ignores names that it does not find. An outdated list therefore costs some memory and CPU time, and nothing else.
+To measure the gain, keep a release that was linked with an empty list, and pass it to `bench.py --earlier`.
 --smoke traces only one small load, to show that the script works.
 """
 

@@ -82,8 +82,8 @@ public enum ReplicaTimer: Hashable, Sendable {
     case heartbeat
     /// Phase 1 and what was forwarded to the leader are sent again, or given up.
     case resend
-    /// A leader looks whether the quorum that it has asked first is late, or whether the next write is, which was to
-    /// tell the followers what is chosen.
+    /// A leader looks whether the quorum that it has asked first is late. It also ends the leader's wait for a write
+    /// that would tell the followers what is chosen. A separate case for that would break programs' exhaustive switches.
     case secondQuestion
 }
 

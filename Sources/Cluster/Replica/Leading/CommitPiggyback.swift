@@ -33,7 +33,7 @@ package struct CommitPiggyback: Hashable, Sendable {
     mutating func deadline(isIdle: Bool, at now: Instant) -> Instant? {
         guard let policy else { return nil }
         if isIdle, idleSince == nil { idleSince = now }
-        // A busy leader has a deadline too, so that its timer keeps running. Starting it costs the host more than that.
+        // A busy leader has a deadline too, so that its timer keeps running: each restart would wake a thread of the host.
         let deadline: Instant = (idleSince ?? now) + policy.maxDelay
         if deadline <= now { shortPauses = 0 }
         return shortPauses >= policy.runLength ? deadline : nil

@@ -83,7 +83,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
             reason = "no data received from the peer for \(connection.times.silence)"
             channel.close(promise: nil)
         } else if channel.isWritable {
-            // What else is on its way says as much.
+            // What else is on its way says as much. It goes through the queue, so that it cannot split a frame.
             connection.enqueue(PeerFrame.alive)
             connection.flush(mayWrite: true)
         }
