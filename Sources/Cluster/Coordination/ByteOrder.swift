@@ -26,7 +26,7 @@ func compareBytes(_ a: [UInt8], _ b: [UInt8]) -> Int {
 
 extension UnsafeRawBufferPointer {
     @inlinable
-    func starts(withBytes prefix: UnsafeRawBufferPointer) -> Bool {
+    package func starts(withBytes prefix: UnsafeRawBufferPointer) -> Bool {
         count >= prefix.count
             && compareBytes(UnsafeRawBufferPointer(rebasing: self[..<prefix.count]), prefix) == 0
     }

@@ -71,6 +71,31 @@ public protocol OrderedTransaction: OrderedReader {
     func append(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable) throws
     /// Whether there was such a key. The key may not point into the store.
     @discardableResult func remove(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws -> Bool
+    /// Removes every row whose key begins with `prefix`. `willRemove` sees the rows in order, and must not use the
+    /// transaction. If it throws, the transaction must be rolled back.
+    func removeRows(
+        beginningWith prefix: [UInt8], in table: StoreTable,
+        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+    ) throws
+}
+
+extension OrderedTransaction {
+    public func removeRows(
+        beginningWith prefix: [UInt8], in table: StoreTable,
+        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+    ) throws {
+        var keys: [[UInt8]] = []
+        do {
+            let cursor: any OrderedCursor = try self.cursor(in: table)
+            var hasRow: Bool = try cursor.seek(atOrAfter: prefix)
+            while hasRow, cursor.key.starts(with: prefix) {
+                try willRemove(cursor.key, cursor.value)
+                keys.append([UInt8](cursor.key))
+                hasRow = try cursor.next()
+            }
+        }
+        for key: [UInt8] in keys { try remove(key, in: table) }
+    }
 }
 
 /// One writer, any number of readers that neither wait for it nor make it wait.

@@ -52,6 +52,9 @@ package enum Gzip {
         guard begun == Z_OK else { return nil }
         defer { inflateEnd(&stream) }
         var output: [UInt8] = []
+        // The trailer states the size. It may lie, so it counts only as far as deflate could have compressed.
+        let stated: Int = bytes.suffix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
+        output.reserveCapacity(min(stated, limit, bytes.count * 1032))
         var piece = [UInt8](repeating: 0, count: 64 << 10)
         return bytes.withUnsafeBytes { input -> [UInt8]? in
             stream.next_in = UnsafeMutablePointer(mutating: input.bindMemory(to: UInt8.self).baseAddress)

@@ -167,6 +167,53 @@ import Testing
         }
     }
 
+    @Test("removing the rows below a prefix agrees with a sorted array", arguments: Kind.allCases)
+    func removeRows(_ kind: Kind) throws {
+        struct Refused: Error {}
+        for seed in UInt64(1)...4 {
+            let directory = TestDirectory()
+            let store: any OrderedStore =
+                kind == .memory ? MemoryStore() : try LMDBStore.open(directory.store)
+            var (random, model, keys) = (
+                SeededRandom(state: seed), SortedModel(), KeyMaker(isLong: seed == 4)
+            )
+            var removed = 0
+            for round in 0..<24 {
+                let (before, view) = (model, try store.openView())
+                do {
+                    try store.write { transaction throws in
+                        for step in 0..<30 {
+                            let key = keys.next(&random)
+                            guard step % 10 == 9 else {
+                                try transaction.put([UInt8(round), UInt8(step)], for: key, in: .index)
+                                model.put([UInt8(round), UInt8(step)], for: key)
+                                continue
+                            }
+                            let expected = model.entries.filter { $0.key.starts(with: key) }
+                            var seen: [(key: [UInt8], value: [UInt8])] = []
+                            try transaction.removeRows(beginningWith: key, in: .index) {
+                                seen.append(([UInt8]($0), [UInt8]($1)))
+                            }
+                            #expect(same(seen, expected))
+                            removed += seen.count
+                            for entry in expected { _ = model.remove(entry.key) }
+                            for entry in expected {
+                                try agree(transaction, model, entry.key, steps: 1, &random)
+                            }
+                        }
+                        if round % 5 == 4 { throw Refused() }
+                    }
+                } catch is Refused { model = before }
+                #expect(same(try contents(view, .index), before.entries))
+                view.close()
+                if round % 4 == 1 { _ = (store as? LayeredStore)?.seal() }
+                if round % 8 == 3 { try store.synchronize() }
+                #expect(same(try store.read { try contents($0, .index) }, model.entries))
+            }
+            #expect(removed > 20)
+        }
+    }
+
     /// A transaction that fails in the end.
     private func rollBack(
         _ store: any OrderedStore, _ keys: inout KeyMaker, _ random: inout SeededRandom

@@ -131,6 +131,10 @@ import Testing
         #expect((6000..<7000).contains(usage[.keyValue]) && (1000..<2000).contains(usage[.catalog]))
         #expect(usage[.tree] > 0 && usage[.cell] == 0)
 
+        for key: [UInt8] in [[98, 1], [98, 2]] {
+            try apply(CatalogCommand.key(.put(key, value: key, flags: 0, .none), fence: nil).command)
+        }
+        try apply(CatalogCommand.key(.deleteTree([98]), fence: nil).command)
         try apply(CatalogCommand.key(.delete([97], index: nil), fence: nil).command)
         for command in ledger.compactions(at: ledger.revision) { try apply(command) }
         var removed = 0

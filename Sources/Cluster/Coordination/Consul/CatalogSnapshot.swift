@@ -6,6 +6,9 @@ public struct SnapshotRow: Hashable, Sendable {
     public var key: [UInt8]
     public var value: [UInt8]
 
+    /// The `table` of a row that holds a key of the KV store.
+    static let keysTable: UInt8 = 1
+
     public init(table: UInt8, key: [UInt8], value: [UInt8]) {
         (self.table, self.key, self.value) = (table, key, value)
     }
@@ -27,6 +30,7 @@ public struct SnapshotPart: Hashable, Sendable {
 
 extension CommandEncoder {
     mutating func write(_ part: SnapshotPart) {
+        reserve(part.rows.reduce(32) { $0 + $1.key.count + $1.value.count + 8 })
         writeRest(part.picture.tableKey)
         write(part.number)
         write(part.isLast ? UInt8(1) : 0)
@@ -76,20 +80,20 @@ extension CatalogReader {
 
     /// Whether the rows can be read, so that none is refused when it is too late.
     public static func check(_ rows: [SnapshotRow]) throws {
-        for row in rows {
-            guard pictured.contains(where: { $0.number == row.table }) else {
-                throw StoreError(
-                    .damaged, "a Consul snapshot has a row for the unexpected table \(row.table)")
-            }
-            guard case .key(let key)? = try SnapshotRecord(row), key.lockIndex > highestRestoredLockIndex
-            else {
-                continue
-            }
-            throw StoreError(
-                .damaged,
-                "the LockIndex \(key.lockIndex) of key \"\(String(decoding: row.key.prefix(200), as: UTF8.self))\" "
-                    + "exceeds the limit of \(highestRestoredLockIndex)")
+        for row: SnapshotRow in rows { try check(row) }
+    }
+
+    package static func check(_ row: SnapshotRow) throws {
+        guard row.table == SnapshotRow.keysTable else {
+            if try SnapshotRecord(row) != nil { return }
+            throw StoreError(.damaged, "a Consul snapshot has a row for the unexpected table \(row.table)")
         }
+        let lockIndex: UInt64 = try row.value.withUnsafeBytes { try KeyRow($0).lockIndex }
+        guard lockIndex > highestRestoredLockIndex else { return }
+        throw StoreError(
+            .damaged,
+            "the LockIndex \(lockIndex) of key \"\(String(decoding: row.key.prefix(200), as: UTF8.self))\" "
+                + "exceeds the limit of \(highestRestoredLockIndex)")
     }
 }
 

@@ -15,12 +15,7 @@ private struct StagedSnapshot {
     var isReadable: Bool = true
 
     static func tableKey(of number: UInt64, in id: UniqueID) -> [UInt8] {
-        var key: [UInt8] = []
-        key.reserveCapacity(24)
-        key.appendBigEndian(id.high)
-        key.appendBigEndian(id.low)
-        key.appendBigEndian(number)
-        return key
+        withUnsafeBytes(of: (id.high.bigEndian, id.low.bigEndian, number.bigEndian)) { [UInt8]($0) }
     }
 
     /// Returns nil unless the staged rows of the snapshot are exactly those numbered `0..<count`.
@@ -33,7 +28,7 @@ private struct StagedSnapshot {
             guard !hasGap else { return false }
             try turn.allowance?.spend(10)
             try turn.allowance?.spend(bytes: value.count)
-            add(try Self.row(in: value), at: next)
+            try add(value, at: next)
             next += 1
             return true
         }
@@ -41,15 +36,23 @@ private struct StagedSnapshot {
         keys.sort { compareBytes($0.key, $1.key) < 0 }
     }
 
-    private mutating func add(_ row: SnapshotRow, at number: UInt64) {
+    private mutating func add(_ staged: UnsafeRawBufferPointer, at number: UInt64) throws {
+        var reader: CommandDecoder = CommandDecoder(staged)
+        guard try reader.byte() == SnapshotRow.keysTable else {
+            return addOther(try Self.row(in: staged), at: number)
+        }
+        keys.append((try reader.string(), number))
+        if (try? KeyRow(reader.rest())) == nil { isReadable = false }
+    }
+
+    private mutating func addOther(_ row: SnapshotRow, at number: UInt64) {
         do {
             switch try SnapshotRecord(row) {
-            case .key?: keys.append((row.key, number))
             case .node?: nodes.append(number)
             case .service?, .check?: servicesAndChecks.append(number)
             case .query?: queries.append(number)
             case .document?: documents.append(number)
-            case nil: break
+            case .key?, nil: break
             }
         } catch {
             isReadable = false
@@ -69,10 +72,29 @@ private struct StagedSnapshot {
         return (row.key, record)
     }
 
+    /// Compares the staged keys with the stored ones in one pass. `isUnchanged` has an element for each of `keys`.
+    func compareKeys(in turn: Turn) throws -> (isUnchanged: [Bool], obsolete: [[UInt8]]) {
+        var isUnchanged: [Bool] = [Bool](repeating: false, count: keys.count)
+        var (obsolete, next): ([[UInt8]], Int) = ([], 0)
+        try CatalogTable.keys.visit(in: turn.transaction) { key, value in
+            var isStaged: Bool = false
+            while next < keys.count {
+                let order: Int = keys[next].key.withUnsafeBytes { compareBytes($0, key) }
+                guard order <= 0 else { break }
+                if order == 0 {
+                    isStaged = true
+                    isUnchanged[next] = try matches(keys[next].number, KeyRow(value), in: turn)
+                }
+                next += 1
+            }
+            if !isStaged { obsolete.append([UInt8](key)) }
+            return true
+        }
+        return (isUnchanged, obsolete)
+    }
+
     /// Whether restoring the row of a key would leave the stored key as it is. It copies no value.
-    func matchesStoredKey(_ number: UInt64, _ name: [UInt8], in turn: Turn) throws -> Bool {
-        guard let known: KeyRow = try CatalogTable.keys.withValue(of: name, in: turn.transaction, KeyRow.init)
-        else { return false }
+    private func matches(_ number: UInt64, _ known: KeyRow, in turn: Turn) throws -> Bool {
         let key: [UInt8] = Self.tableKey(of: number, in: id)
         return try CatalogTable.arriving.withValue(of: key, in: turn.transaction) { value in
             var reader: CommandDecoder = CommandDecoder(value)
@@ -89,8 +111,9 @@ extension CatalogSpace {
         if part.number == 0 { try removeArrived(in: turn.transaction) }
         // Row numbers that wrap around leave a gap, so the last part refuses the snapshot.
         var number = part.number
+        var encoder: CommandEncoder = CommandEncoder(capacity: 256)
         for row in part.rows {
-            var encoder = CommandEncoder(capacity: row.key.count + row.value.count + 16)
+            encoder.reset()
             encoder.write(row.table)
             encoder.write(row.key)
             encoder.writeRest(row.value)
@@ -108,9 +131,7 @@ extension CatalogSpace {
 
     /// Also removes the rows of snapshots that were never completed.
     private func removeArrived(in transaction: any OrderedTransaction) throws {
-        for key in try all(CatalogTable.arriving, in: transaction, { key, _ in [UInt8](key) }) {
-            try CatalogTable.arriving.remove(key, in: transaction)
-        }
+        try CatalogTable.arriving.removeAll(in: transaction)
     }
 
     /// Collects one small value per row, because a table cannot be written while it is being visited.
@@ -177,12 +198,13 @@ extension CatalogSpace {
 
     /// No restored key is held by a session, and no `lockIndex` decreases.
     private mutating func restoreKeys(_ staged: StagedSnapshot, in turn: inout Turn) throws {
+        let (isUnchanged, obsolete): ([Bool], [[UInt8]]) = try staged.compareKeys(in: turn)
         var draft = KeyDraft(turn.transaction)
-        for (name, number) in staged.keys {
+        for (index, (name, number)) in staged.keys.enumerated() {
             // Rows with the same key share a draft, so that they make one change.
             if draft.entries.last?.key != name {
                 try commitIfLarge(&draft, in: &turn)
-                if try staged.matchesStoredKey(number, name, in: turn) { continue }
+                if isUnchanged[index] { continue }
             }
             guard case .key(var key) = try staged.read(number, in: turn).record else { continue }
             let known = try draft[name]
@@ -198,14 +220,6 @@ extension CatalogSpace {
         }
         try commit(draft, in: &turn)
 
-        var obsolete: [[UInt8]] = []
-        var next = 0
-        try CatalogTable.keys.visit(in: turn.transaction) { key, _ in
-            let name = [UInt8](key)
-            while next < staged.keys.count, compareBytes(staged.keys[next].key, name) < 0 { next += 1 }
-            if next == staged.keys.count || staged.keys[next].key != name { obsolete.append(name) }
-            return true
-        }
         draft = KeyDraft(turn.transaction)
         for name in obsolete {
             try draft.set(name, nil)

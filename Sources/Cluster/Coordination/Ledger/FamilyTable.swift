@@ -60,6 +60,19 @@ public struct FamilyTable: Sendable {
         try withKey(key) { try transaction.remove($0, in: .family) }
     }
 
+    /// Removes the entries whose keys begin with `start`. `willRemove` sees them in order, and must not use the
+    /// transaction.
+    func removeAll(
+        beginningWith start: [UInt8] = [], in transaction: any OrderedTransaction,
+        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void = {
+            _, _ in
+        }
+    ) throws {
+        try transaction.removeRows(beginningWith: prefix + start, in: .family) { key, value in
+            try willRemove(UnsafeRawBufferPointer(rebasing: key[prefix.count...]), value)
+        }
+    }
+
     /// Calls `body` with the last entry whose key is not after `key`; nil when there is none. It must not write.
     public func withLast<R>(
         notAfter key: [UInt8], in reader: any OrderedReader,

@@ -65,6 +65,12 @@ public struct Turn {
         sub += 1
     }
 
+    /// Allocates the memory for a large number of changes at once.
+    mutating func expect(changes count: Int) {
+        guard count > consequences.changes.count else { return }
+        consequences.changes.reserveCapacity(consequences.changes.count + count)
+    }
+
     /// What is written from now on belongs to a revision of its own.
     mutating func closeRevision() {
         revisionBefore = revision

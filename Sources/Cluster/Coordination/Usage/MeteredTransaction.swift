@@ -42,6 +42,16 @@ package final class MeteredTransaction: OrderedTransaction {
         return try base.remove(key, in: table)
     }
 
+    package func removeRows(
+        beginningWith prefix: [UInt8], in table: StoreTable,
+        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+    ) throws {
+        try base.removeRows(beginningWith: prefix, in: table) { key, value in
+            try willRemove(key, value)
+            change.addRows(-1, key: key, value: value, in: table)
+        }
+    }
+
     private func subtractRow(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws {
         guard !key.isEmpty, StorageUsage.account(ofKey: key, in: table) != nil,
             let value = try base.value(of: key, in: table)

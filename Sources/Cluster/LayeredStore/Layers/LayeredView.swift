@@ -159,6 +159,24 @@ final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Send
         return true
     }
 
+    /// Needs no lookup for each row. A removal is linked in behind the cursor, which therefore never meets it.
+    func removeRows(
+        beginningWith prefix: [UInt8], in table: StoreTable,
+        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+    ) throws {
+        let (cursor, layer): (any OrderedCursor, MemoryLayer) = (try cursor(in: table), layers[0])
+        defer { releaseCursors(of: table) }
+        cursor.confine(toPrefix: prefix)
+        try prefix.withUnsafeBytes { (prefix: UnsafeRawBufferPointer) in
+            var hasRow: Bool = try cursor.seek(atOrAfter: prefix)
+            while hasRow, case let key:UnsafeRawBufferPointer = cursor.key, key.starts(withBytes: prefix) {
+                try willRemove(key, cursor.value)
+                remember(layer.insert(nil, for: key, in: table, by: transactionNumber), table)
+                hasRow = try cursor.next()
+            }
+        }
+    }
+
     private func insert(
         _ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable,
         isLikelyLast: Bool

@@ -105,19 +105,22 @@ package enum SnapshotArchive {
     }
 
     private static func rows(in content: [UInt8]) throws(Fault) -> [SnapshotRow] {
-        var (rows, rest): ([SnapshotRow], ArraySlice<UInt8>) = ([], content.dropFirst(mark.count))
+        var (rows, offset): ([SnapshotRow], Int) = ([], mark.count)
         func part() throws(Fault) -> [UInt8] {
-            let count = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
-            guard rest.count >= 4 + count else {
+            let start: Int = offset + 4
+            let count: Int = content[offset..<min(start, content.count)].reduce(0) { $0 << 8 | Int($1) }
+            guard start + count <= content.count else {
                 throw Fault(text: "the snapshot is truncated in the middle of a row")
             }
-            defer { rest = rest.dropFirst(4 + count) }
-            return Array(rest.dropFirst(4).prefix(count))
+            offset = start + count
+            return content.withUnsafeBytes { [UInt8](UnsafeRawBufferPointer(rebasing: $0[start..<offset])) }
         }
-        while let table = rest.popFirst() {
+        while offset < content.count {
+            let table: UInt8 = content[offset]
+            offset += 1
             let row = SnapshotRow(table: table, key: try part(), value: try part())
             // Each row is checked at once, so that a file of zeros does not become millions of empty rows.
-            do { try CatalogReader.check([row]) } catch {
+            do { try CatalogReader.check(row) } catch {
                 throw Fault(text: "the snapshot cannot be read: \(error)")
             }
             rows.append(row)

@@ -42,6 +42,22 @@ import Testing
         #expect(try catalog.read { try $0.sessions() }.isEmpty)
     }
 
+    @Test("a restore changes only the keys that differ, and the last of several rows for a key wins")
+    func onlyDifferences() throws {
+        let catalog = try Catalog()
+        for name in ["a", "b", "c", "d", "e", "g"] { try catalog.put(name, "old") }
+        let before = try catalog.read { try $0.keysIndex() }
+        let staged = [("f", "new"), ("c", "old"), ("b", "old"), ("d", "new"), ("c", "new"), ("d", "old")]
+        let rows = staged.map {
+            SnapshotRow(key: Catalog.bytes($0), value: Catalog.bytes($1), flags: 0, lockIndex: 0)
+        }
+        try catalog.apply(.restore(SnapshotPart(of: picture, from: 0, rows, isLast: true)))
+        #expect(try catalog.names("") == ["b", "c", "d", "f"])
+        let keys = try ["b", "c", "d", "f"].map { try #require(try catalog.key($0)) }
+        #expect(keys.map(\.value) == ["old", "new", "old", "new"].map(Catalog.bytes))
+        #expect(keys[0].modified < before && keys[1].modified > before)
+    }
+
     @Test("what came of a picture that nobody has ended goes with the next one's beginning")
     func brokenOff() throws {
         let catalog = try filled()

@@ -6,6 +6,12 @@ struct CommandEncoder {
 
     init(capacity: Int) { bytes.reserveCapacity(capacity) }
 
+    /// Allocates the memory for that many more bytes at once.
+    mutating func reserve(_ count: Int) { bytes.reserveCapacity(bytes.count + count) }
+
+    /// Starts over, and keeps the memory.
+    mutating func reset() { bytes.removeAll(keepingCapacity: true) }
+
     mutating func write(_ byte: UInt8) { bytes.append(byte) }
     mutating func write(_ number: UInt64) { bytes.appendNumber(number) }
     mutating func write(_ number: Int64) { write(UInt64(bitPattern: number)) }
