@@ -9,7 +9,7 @@ enum IndexKey {
     /// Appends the part that all versions of `key` share.
     static func append(prefixOf key: UnsafeRawBufferPointer, to bytes: inout [UInt8]) {
         var rest = key
-        while let zero = rest.firstIndex(of: 0) {
+        while let zero: Int = firstZero(in: rest) {
             bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: rest[...zero]))
             bytes.append(0xFF)
             rest = UnsafeRawBufferPointer(rebasing: rest[(zero + 1)...])
@@ -17,6 +17,17 @@ enum IndexKey {
         bytes.append(contentsOf: rest)
         bytes.append(0)
         bytes.append(1)
+    }
+
+    /// Few keys have a zero byte, so this skips eight bytes at a time.
+    private static func firstZero(in key: UnsafeRawBufferPointer) -> Int? {
+        var start: Int = 0
+        while start &+ 8 <= key.count {
+            let word: UInt64 = key.loadUnaligned(fromByteOffset: start, as: UInt64.self)
+            guard (word &- 0x0101_0101_0101_0101) & ~word & 0x8080_8080_8080_8080 == 0 else { break }
+            start &+= 8
+        }
+        return key[start...].firstIndex(of: 0)
     }
 
     static func prefix(of key: [UInt8]) -> [UInt8] {
