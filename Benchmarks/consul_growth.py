@@ -11,6 +11,7 @@ import contextlib
 import json
 import resource
 import statistics
+import time
 import urllib.parse
 from collections.abc import Iterator
 from typing import Any
@@ -23,6 +24,9 @@ SERVICE = "s0-0"
 PATTERN = urllib.parse.quote('Output matches "(?i)timeout|refused"')
 # Consul's limit.
 TRANSACTION_OPERATIONS = 64
+RENEWED_SESSIONS = 1_000
+# Synod writes a renewal up to this long after its response.
+RENEWAL_DELAY_SECONDS = 0.25
 
 
 def transactions(operations: list[Any], size: int = TRANSACTION_OPERATIONS) -> list[list[Any]]:
@@ -89,6 +93,19 @@ def catalog(probe: Probe, nodes: int) -> Rows:
     yield from snapshot(probe, "catalog")
 
 
+def renewal(probe: Probe) -> Cost:
+    """Each session is renewed once, as in a cluster with many clients. Writes that follow the responses are included."""
+    sessions = [session["ID"] for session in json.loads(probe.ask("GET", "session/list"))][:RENEWED_SESSIONS]
+
+    def renew() -> int:
+        size = sum(len(probe.ask("PUT", f"session/renew/{session}")) for session in sessions)
+        time.sleep(0 if probe.is_smoke else RENEWAL_DELAY_SECONDS)
+        return size
+
+    total = probe.once(renew)
+    return Cost(total.milliseconds / len(sessions), total.size // len(sessions))
+
+
 def one_node(probe: Probe, nodes: int) -> Rows:
     def set_check(name: str, status: str, turn: int = 0) -> bytes:
         return probe.ask("PUT", "catalog/register", {
@@ -99,8 +116,7 @@ def one_node(probe: Probe, nodes: int) -> Rows:
     probe.fill("session/create", [session] * (2 * nodes))
     yield "session/list", probe.get("session/list")
     yield "create a session", probe.repeated(lambda _: probe.ask("PUT", "session/create", session))
-    renewed = json.loads(probe.ask("PUT", "session/create", session))["ID"]
-    yield "renew a session", probe.repeated(lambda _: probe.ask("PUT", f"session/renew/{renewed}"))
+    yield "renew a session", renewal(probe)
     yield "a check fails beside the sessions", probe.repeated(lambda turn: set_check(f"other{turn}", "critical", turn))
     checks = [{"CheckID": f"t{number}", "TTL": "1h", "Status": "passing"} for number in range(2 * nodes)]
     for number, some in enumerate(transactions(checks, 250)):

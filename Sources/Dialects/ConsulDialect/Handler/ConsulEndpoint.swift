@@ -24,6 +24,8 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var nextAgentTick: Instant = Instant.zero
     private var hadLeader: Bool = false
     private var isFlushDue = false
+    private var renewals: DeferredRenewals = DeferredRenewals()
+    private var renewalTimer: Scheduled<Void>?
     /// Shared by the reads of one view.
     private var statusOfView: ServiceStatus?
 
@@ -67,10 +69,32 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
 
     func drain() {
         for call in Array(waiting.values) { call.endWait() }
+        proposeRenewals()
         flush()
     }
 
-    func close() { shell.close() }
+    func close() {
+        renewalTimer?.cancel()
+        shell.close()
+    }
+
+    // MARK: Renewing sessions
+
+    /// Proposes the renewal within `DeferredRenewals.delay`.
+    func deferRenewal(of session: UniqueID) {
+        renewals.add(session)
+        guard !renewals.isFull else { return proposeRenewals() }
+        guard renewalTimer == nil, !shell.isClosed else { return }
+        renewalTimer = eventLoop.scheduleTask(in: .nanoseconds(Int64(DeferredRenewals.delay.nanoseconds))) {
+            self.proposeRenewals()
+            self.shell.flushAfterTurn()
+        }
+    }
+
+    private func proposeRenewals() {
+        renewalTimer.take()?.cancel()
+        for command: CatalogCommand in renewals.takeCommands() { shell.submit(.command(command.command)) }
+    }
 
     // MARK: Waiting for a change
 

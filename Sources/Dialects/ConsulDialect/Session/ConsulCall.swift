@@ -409,6 +409,15 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
+    /// As `inspect`, with a view that includes every write that was committed before the request.
+    func inspectAfterLinearizableRead(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) {
+        perform { [self] in
+            guard !isOver else { return }
+            inspection = body
+            endpoint.submit(.linearizableRead, for: self)
+        }
+    }
+
     // MARK: Changing
 
     /// - Parameter body: the answer; nil where it has asked for something else first.

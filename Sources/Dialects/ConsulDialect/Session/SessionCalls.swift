@@ -118,9 +118,16 @@ extension ConsulCall {
         let missing = ConsulFault(.notFound, "Session id '\(text)' not found")
         guard let id = try id(text) else { throw missing }
         try demandWriting(id)
-        submit(.renewSession(id)) { [isPretty] outcome in
-            guard case .session(let session) = outcome else { throw missing }
-            return try Self.list([(id, session)], isPretty: isPretty, within: .unlimited)
+        inspectAfterLinearizableRead { [self] seen in
+            guard let session: CatalogSession = try seen.all.sessionWithDeferrableRenewal(id) else {
+                submit(.renewSession(id)) { [isPretty] outcome in
+                    guard case .session(let session) = outcome else { throw missing }
+                    return try Self.list([(id, session)], isPretty: isPretty, within: .unlimited)
+                }
+                return nil
+            }
+            if session.span > 0 { perform { [endpoint] in endpoint.deferRenewal(of: id) } }
+            return try Self.list([(id, session)], isPretty: isPretty, within: seen.budget)
         }
     }
 

@@ -86,7 +86,8 @@ extension MemberRun {
             case .answered(let client, let result, _, let seen) where client.port == TreeClients.port:
                 try trees.onAnswer(client.token, result, revision: seen?.revision, &judge)
             case .answered(let client, let result, _, _) where client.port == CatalogClients.port:
-                try places.onAnswer(client.token, result, &judge)
+                let door: CatalogDoor? = catalogDoor(process)
+                try places.onAnswer(client.token, result, at: door, &judge, cluster.now)
             case .answered(let client, let result, _, _) where client.port == CellClients.port:
                 cells.onAnswer(client.token, result)
             case .answered(let client, let result, let slot, let seen):

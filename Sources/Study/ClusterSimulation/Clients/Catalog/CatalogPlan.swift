@@ -16,6 +16,8 @@ struct CatalogPlan {
     var silences: UInt64 = 0
     /// The share of a client's turns, in parts per million, in which it sends a request of `ConsulWorkload`.
     var workloadPPM: UInt64 = 0
+    /// Whether members confirm renewals as `DeferredRenewals` describes. Otherwise they write each, as release 0.3 does.
+    var defersRenewals: Bool = false
 
     /// One that a client registers once, and on which its session depends: it is over when the session's own time is, to the
     /// millisecond.
@@ -35,5 +37,6 @@ struct CatalogPlan {
         delay = .milliseconds(random.element([0, 400, 2_000]))
         silences = random.element([10, 40, 100])
         workloadPPM = random.element([0, 300_000, 600_000])
+        defersRenewals = seed % 8 == 3
     }
 }

@@ -31,7 +31,7 @@ extension MemberRun {
         cluster.wake(Wake.catalog, after: .milliseconds(20))
     }
 
-    private func catalogDoor(_ process: ProcessID) -> CatalogDoor? {
+    func catalogDoor(_ process: ProcessID) -> CatalogDoor? {
         let time = cluster.clock(of: process)
         return cluster.inspect(process) { host in
             host.member.map {
