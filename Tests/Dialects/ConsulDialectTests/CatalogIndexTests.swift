@@ -175,6 +175,17 @@ import Testing
         let metrics = try world.ask("GET", "/v1/agent/metrics?format=prometheus").body
         #expect(metrics.contains("\nconsul_state_nodes 404\n"))
         #expect(metrics.contains("\nconsul_state_service_instances 510\n"))
+        let json = try world.ask("GET", "/v1/agent/metrics")
+        #expect(json.headers["content-type"] == "application/json")
+        #expect(
+            json.body.contains(#/^\{"Timestamp":"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \+0000 UTC","Gauges":\[\{/#))
+        #expect(json.body.contains(#",{"Name":"consul.state.nodes","Value":404,"Labels":{}},"#))
+        #expect(
+            json.body.contains(#"{"Name":"consul.pool.refused.work","Count":0,"Sum":0,"Mean":0,"Labels":{}}"#)
+        )
+        let pretty = try world.ask("GET", "/v1/agent/metrics?pretty").body
+        #expect(pretty.contains("\n    \"Points\": [],\n"))
+        _ = try [json.body, pretty].map { try JSONReader.value(in: Array($0.utf8)) }
         #expect(world.server.pool.counters.started == started)
         #expect(index.buildCount == 1)
     }

@@ -67,6 +67,9 @@ final class CatalogIndex: Sendable {
         return contents.withLock { $0?.totals } ?? IndexContents.Totals()
     }
 
+    /// The number of nodes at the last update, or 0 before the first. It serves only to estimate a request's cost.
+    var estimatedNodeCount: Int { contents.withLock { $0?.totals.nodes ?? 0 } }
+
     /// Whether the index has been built and lacks changes that the view has.
     func isBehind(_ view: any OrderedReader) throws -> Bool {
         guard contents.withLock({ $0 != nil }) else { return false }

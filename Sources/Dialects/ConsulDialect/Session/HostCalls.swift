@@ -100,8 +100,13 @@ enum AgentMetrics {
     }
 
     static func answer(_ readings: [Reading], to query: QueryParameters) -> ConsulAnswer {
-        query.values("format").first == "prometheus"
-            ? ConsulAnswer(body: .raw(Array(page(readings).utf8))) : .json(json(readings))
+        guard query.values("format").first != "prometheus" else {
+            return ConsulAnswer(body: .raw(Array(page(readings).utf8)))
+        }
+        let writer: JSONWriter = JSONWriter()
+        writer.metrics(readings, at: Timestamp.now)
+        let body: JSONWriter = query.contains("pretty") ? writer.indented(by: "    ") : writer
+        return ConsulAnswer(body: .raw(body.bytes), type: "application/json")
     }
 
     static func page(_ readings: [Reading]) -> String {
@@ -116,33 +121,5 @@ enum AgentMetrics {
         }
         text.process()
         return text.text
-    }
-
-    static func json(_ readings: [Reading]) -> JSONValue {
-        func number(_ value: Double) -> JSONValue {
-            value == value.rounded() && abs(value) < 1e15 ? .number(Int64(value)) : .number("\(value)")
-        }
-        func sample(_ name: String, _ count: Double, _ sum: Double) -> JSONValue {
-            .object([
-                "Name": .text(name), "Count": number(count), "Sum": number(sum),
-                "Mean": number(count > 0 ? sum / count : 0), "Labels": .object([:]),
-            ])
-        }
-        var (gauges, counters, samples): ([JSONValue], [JSONValue], [JSONValue]) = ([], [], [])
-        for reading in readings {
-            switch reading.value {
-            case .gauge(let value):
-                gauges.append(
-                    .object(["Name": .text(reading.name), "Value": number(value), "Labels": .object([:])]))
-            case .counter(let value): counters.append(sample(reading.name, value, value))
-            case .times(let count, let sum): samples.append(sample(reading.name, count, sum))
-            }
-        }
-        let time = Timestamp.text(Timestamp.now).replacing("T", with: " ").replacing("Z", with: " +0000 UTC")
-        return .object([
-            "Timestamp": .text(time), "Gauges": .list(gauges), "Points": .list([]),
-            "Counters": .list(counters),
-            "Samples": .list(samples),
-        ])
     }
 }
