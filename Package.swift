@@ -191,7 +191,7 @@ let floors: [Floor] = [
             "Automata", "Coordination", "Endpoints", "Listening", "HTTP", "GRPC", "TLS", "DNS", "TextForms",
             "CCrypto", "CLinux", "CRE2",
         ],
-        external: [nio, nioPosix, nioHTTP1]),
+        external: [nio, nioPosix, nioHTTP1, nioTLS]),
     Floor(
         level: 6, name: "ChubbyDialect", in: .dialects,
         uses: [

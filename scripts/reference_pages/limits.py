@@ -41,12 +41,12 @@ def duration(seconds: float) -> str:
     return f"{seconds:g} s"
 
 
-def share_of_descriptors(name: str) -> str:
-    """Describes `min(MOST, max(LEAST, descriptors / SHARE))` in the initializer of ResourceLimits."""
-    start = rf"\b{name} = (?:chosen\([\w.]+, or: )?min\("
-    most = literal(RESOURCES, start + "#")
-    least = literal(RESOURCES, start + r"\w+, max\(#")
-    share = literal(RESOURCES, start + r"\w+, max\(\w+, descriptors / #")
+def share_of_descriptors(name: str, path: str = RESOURCES) -> str:
+    """Describes `name = min(MOST, max(LEAST, descriptors / SHARE))` in that file."""
+    start = rf"\b{name}(?:: Int)? = (?:chosen\([\w.]+, or: )?min\("
+    most = literal(path, start + "#")
+    least = literal(path, start + r"\w+, max\(#")
+    share = literal(path, start + r"\w+, max\(\w+, descriptors / #")
     return f"1/{count(share)} of the limit on open files, from {count(least)} to {count(most)}"
 
 
@@ -317,7 +317,7 @@ def consul_state() -> list[Limit]:
         Limit("Services and checks of one agent", count(constant(CONSUL + "Agent/State/LocalState.swift", "maxItems"))),
         Limit("Their definitions together", size(constant(CONSUL + "Agent/State/LocalState.swift", "maxBytes"))),
         Limit("Output of a TTL check", size(constant(CONSUL + "Agent/API/AgentEvaluation+Changes.swift", "maxOutputBytes"))),
-        Limit("Script checks that an agent runs at once", count(constant(CONSUL + "Probing/ScriptThreads.swift", "maxThreads"))),
+        Limit("Script checks that an agent runs at once", share_of_descriptors("maxThreads", CONSUL + "Probing/ScriptThreads.swift")),
         Limit("Records in a snapshot of Consul", count(constant(CONSUL + "Import/ConsulStateImport.swift", "maxRecords"))),
         Limit("Values in one of those records", count(constant(CONSUL + "Import/MessagePackReader.swift", "maxElements"))),
         Limit("Deleted keys that are remembered for blocking queries", f"{count(deletions / 2)} to {count(deletions)}"),
@@ -335,6 +335,10 @@ def consul_checks() -> list[Limit]:
         Limit("Default timeout of other checks", duration(constant(probe, "usualTimeout"))),
         Limit("Output that a script check keeps", size(constant(CONSUL + "Probing/ScriptProbe.swift", "mostBytes"))),
         Limit("Response body that an HTTP check keeps", size(constant(http, "mostBytes"))),
+        Limit(
+            "Shortest `DeregisterCriticalServiceAfter`",
+            duration(constant(CONSUL + "Agent/API/RequestFields+Registrations.swift", "minDeregisterMilliseconds") / 1000),
+        ),
         Limit("Redirects that an HTTP check follows", count(constant(http, "mostMoves"))),
     ]
 

@@ -37,6 +37,12 @@ import Testing
         #expect(try ask("GET", "/v1/acl/" + path).status == 404)
     }
 
+    @Test("the legacy ACL API says that it is not supported", arguments: ["create", "list", "info/x"])
+    func legacy(path: String) throws {
+        let answer = try ask("PUT", "/v1/acl/" + path)
+        #expect(answer.status == 410 && answer.body.contains("legacy ACL system"))
+    }
+
     @Test("a proxy needs the right to itself and to what it stands for, or nothing is registered")
     func proxies() throws {
         let web = try token(#"service "web" { policy = "write" } node_prefix "" { policy = "write" }"#)

@@ -30,7 +30,7 @@ import Testing
         var schedule = CheckSchedule()
         schedule.update([check()], at: at(0))
         func isTold(_ status: String, _ output: String, after seconds: UInt64) -> Bool {
-            schedule.onResult(.init(status: status, output: output), of: "c", at: at(seconds))
+            schedule.onResult(.init(status: status, output: output), of: "c", at: at(seconds)) != nil
         }
         #expect(isTold("passing", "1", after: 1))
         schedule.update([check("passing", output: "1")], at: at(1))
@@ -47,14 +47,28 @@ import Testing
         check.probe = #"{"SuccessBeforePassing": 2, "FailuresBeforeCritical": 3}"#
         schedule.update([check], at: at(0))
         let results = ["critical", "critical", "passing", "critical", "critical", "critical"]
-        let told = results.map { schedule.onResult(.init(status: $0, output: ""), of: "c", at: at(1)) }
+        let told = results.map { schedule.onResult(.init(status: $0, output: ""), of: "c", at: at(1)) != nil }
         #expect(told == [false, false, false, false, false, true])
         check.status = "critical"
         schedule.update([check], at: at(2))
         let well = ["passing", "passing"].map {
-            schedule.onResult(.init(status: $0, output: ""), of: "c", at: at(3))
+            schedule.onResult(.init(status: $0, output: ""), of: "c", at: at(3)) != nil
         }
         #expect(well == [false, true])
+    }
+
+    @Test("failures make a check warn before they make it critical", arguments: ["passing", "critical"])
+    func warningThreshold(first: String) {
+        var (schedule, check) = (CheckSchedule(), check(first))
+        check.probe = #"{"FailuresBeforeWarning": 2, "failures_before_critical": 4}"#
+        let statuses = (UInt64(1)...5).map { number in
+            schedule.update([check], at: at(number))
+            let update = schedule.onResult(.init(status: "critical", output: ""), of: "c", at: at(number))
+            check.status = update?.status ?? check.status
+            return check.status
+        }
+        let expected = ["passing", "warning", "warning", "critical", "critical"]
+        #expect(statuses == (first == "passing" ? expected : Array(repeating: first, count: 5)))
     }
 
     @Test("a service goes that was not well for as long as its client has said")

@@ -12,6 +12,8 @@ import Testing
             ("a.b.web.service.consul", .service("web", tag: "a.b")),
             ("_web._tcp.service.consul", .service("web", tag: nil)),
             ("_web._v1.consul", .service("web", tag: "v1")),
+            ("_web._tcp.dc1.consul", .service("web", tag: nil)), ("_web._tcp.dc2.consul", .nothing),
+            ("_web._tcp.service.dc1.consul", .service("web", tag: nil)),
             ("dc1.service.consul", .service("dc1", tag: nil)),
             ("web.service.dc2.consul", .nothing), ("alpha.node.dc1.consul", .node("alpha")),
             ("host.example.org.node.consul", .node("host.example.org")),

@@ -13,6 +13,23 @@ import Testing
         #expect(answer.body == "true")
     }
 
+    @Test("the names of queries and templates match in any letter case")
+    func letterCase() throws {
+        let world = try ConsulWorld()
+        try register("one", tags: "", status: "passing", in: world)
+        func create(_ name: String, _ more: String = "") throws -> Int {
+            try world.ask("POST", "/v1/query", #"{"Name":"\#(name)",\#(more)"Service":{"Service":"db"}}"#)
+                .status
+        }
+        #expect(try create("MyDB") == 200 && create("MYDB") == 500)
+        #expect(try create("geo-", #""Template":{"Type":"name_prefix_match"},"#) == 200)
+        for name in ["mydb", "MyDB", "GEO-Web"] {
+            #expect(
+                try world.ask("GET", "/v1/query/\(name)/execute").body.contains(#""Node":"one""#), "\(name)")
+        }
+        #expect(try world.ask("GET", "/v1/query/mydb2/execute").status == 404)
+    }
+
     @Test("a template asks what its name says, and the longest beginning counts")
     func template() throws {
         let world = try ConsulWorld()

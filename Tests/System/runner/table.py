@@ -214,6 +214,7 @@ WAITING = Group(
         Entry("sockets", "System/sockets.py", "operations", needs_default_ports=True),
         Entry("apply-limits", "System/apply_limits.py", "limits"),
         Entry("consul-limits", "System/consul_limits.py", "consul limits"),
+        Entry("consul-check-settings", "System/test_consul_check_settings.py", "consul"),
         Entry("consul-keys", "System/test_consul_keys.py", "consul"),
         Entry("consul-sharing", "System/test_consul_sharing.py", "consul"),
         Entry("discovery", "System/discovery.py", "cluster"),

@@ -88,9 +88,6 @@ public struct CatalogCheck: Hashable, Sendable {
     public internal(set) var created: Int64 = 0
     public internal(set) var modified: Int64 = 0
 
-    /// Whether its client has said how well it is; not kept.
-    public var hasStatus = false
-
     public init(id: String) { self.id = id }
 
     /// As agents tell it, who know of no indexes.

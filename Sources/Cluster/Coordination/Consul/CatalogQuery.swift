@@ -125,10 +125,17 @@ extension CatalogReader {
         } ?? 0
     }
 
-    /// The one of that name, or the template with the longest beginning of it.
+    /// The one of that name, or the template with the longest beginning of it. Letter case counts only between names
+    /// that differ in nothing else, which release 0.3 accepted.
     public func query(named name: String) throws -> CatalogQuery? {
-        let all = try queries()
-        return all.first { !$0.isTemplate && $0.name == name && !name.isEmpty }
-            ?? all.filter { $0.isTemplate && name.hasPrefix($0.name) }.max { $0.name.count < $1.name.count }
+        let wanted: [UInt8] = CatalogNames.key(name)
+        let candidates: [CatalogQuery] = try queries().filter { (query: CatalogQuery) in
+            let own: [UInt8] = CatalogNames.key(query.name)
+            return query.isTemplate ? wanted.starts(with: own.dropLast()) : !name.isEmpty && wanted == own
+        }
+        func rank(_ query: CatalogQuery) -> (Int, Int, Int) {
+            (query.isTemplate ? 0 : 1, query.name.count, name.hasPrefix(query.name) ? 1 : 0)
+        }
+        return candidates.max { rank($0) < rank($1) }
     }
 }

@@ -58,7 +58,7 @@ extension LocalAgent {
     {
         let request: AgentRequest = AgentRequest(
             route: definition.item.kind == .service ? .registerService : .registerCheck,
-            query: QueryParameters(uri: "?" + AgentDefinition.keepStatusParameter),
+            query: QueryParameters(uri: ""),
             body: Array(definition.body.utf8),
             node: settings.node, datacenter: "", allowsScripts: settings.scripts != .none)
         let outcome: AgentRequest.Outcome

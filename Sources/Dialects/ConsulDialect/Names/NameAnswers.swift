@@ -53,7 +53,8 @@ struct NameAnswers {
         case .node(let name): return try node(name, question)
         case .query(let name):
             guard let kept = try reader.all.query(named: name) else { return nothing(.noSuchName) }
-            let prepared = try PreparedQuery(kept, askedAs: name, within: reader.budget)
+            // Resolvers may change the letter case, which must not matter to a template's pattern.
+            let prepared = try PreparedQuery(kept, askedAs: name.lowercased(), within: reader.budget)
             let instances = try prepared.instances(in: try access.reader(for: prepared, of: reader), own: own)
             return answer(instances, question, seconds: prepared.ttl(default: settings))
         case .address(let bytes):
@@ -85,9 +86,11 @@ struct NameAnswers {
     private func servers(_ type: RecordType) throws -> DomainAnswer {
         var answer = DomainAnswer()
         let nodes = try reader.all.offers(of: MemberNodes.service).map(\.node)
-        let servers = nodes.map { DomainRecord(domain, .nameServer(name(of: $0))) }
+        let servers = nodes.map { DomainRecord(domain, .nameServer(name(of: $0)), seconds: settings.nodeTTL) }
         answer.additional = nodes.compactMap { node in
-            Self.address(node.address).map { DomainRecord(name(of: node), .address($0)) }
+            Self.address(node.address).map {
+                DomainRecord(name(of: node), .address($0), seconds: settings.nodeTTL)
+            }
         }
         if type == .authority {
             answer.found = [.init(authority)]
@@ -196,7 +199,12 @@ struct NameAnswers {
         } else {
             // Texts are asked for by whoever wants to see anything.
             let type = question.type == .text ? .any : question.type
-            let records = instances.compactMap { record(question.name, $0.address, type) }
+            let records: [DomainRecord] = instances.compactMap { (instance: ServiceInstance) in
+                let own: DomainRecord? = record(question.name, instance.address, type)
+                // A service that advertises its own DNS name is reached at its node.
+                return own?.data == .alias(question.name)
+                    ? record(question.name, instance.node.address, type) : own
+            }
             // A name may not have addresses and another name.
             let addresses = records.filter { $0.type != .alias && seen.insert($0.data).inserted }
                 .prefix(settings.addressLimit > 0 ? settings.addressLimit : .max)

@@ -28,7 +28,8 @@ enum NameMeaning: Equatable {
         let kinds = ["service", "node", "addr", "query"]
         func isKind(_ label: String?) -> Bool { label.map { kinds.contains($0.lowercased()) } ?? false }
         // A node or a service may be called as the datacenter is: what stands behind a kind is one.
-        if labels.count > 1, !isKind(labels.last), isKind(labels[labels.count - 2]) {
+        let isRFC2782: Bool = labels.count == 3 && labels.prefix(2).allSatisfy { $0.hasPrefix("_") }
+        if labels.count > 1, !isKind(labels.last), isRFC2782 || isKind(labels[labels.count - 2]) {
             guard labels.removeLast().lowercased() == datacenter.lowercased() else {
                 self = .nothing
                 return

@@ -36,8 +36,10 @@ final class CheckRunner: Sendable {
                 guard case .success(let result) = outcome else {
                     return schedule.withLock { $0.onNoResult(of: check.id) }
                 }
-                guard schedule.withLock({ $0.onResult(result, of: check.id, at: now) }) else { return }
-                report(.update(check: check.id, status: result.status, output: result.output))
+                let update: Probe.Result? = schedule.withLock { $0.onResult(result, of: check.id, at: now) }
+                if let update {
+                    report(.update(check: check.id, status: update.status, output: update.output))
+                }
             }
         }
     }

@@ -4,6 +4,9 @@ import TextForms
 
 /// When this node's checks are to be run, and what of their results the catalog is to know.
 struct CheckSchedule {
+    /// How many results in a row change the status: successes to their own, and failures to warning and to critical.
+    typealias Thresholds = (well: Int64, warning: Int64, critical: Int64)
+
     struct Entry {
         var check: CatalogCheck
         let interval: TimeSpan
@@ -12,8 +15,7 @@ struct CheckSchedule {
         /// When the catalog was told last.
         var told: Instant?
         var criticalSince: Instant?
-        /// How many results in a row change the status: those that are well, or a warning, and others.
-        var needed: (well: Int64, critical: Int64) = (0, 0)
+        var needed: Thresholds = (0, 0, 0)
         var inARow: (isWell: Bool, count: Int64) = (true, 0)
     }
 
@@ -46,12 +48,15 @@ struct CheckSchedule {
         }
     }
 
-    private static func needed(_ probe: String) -> (well: Int64, critical: Int64) {
-        guard let value = try? JSONReader.value(in: Array(probe.utf8)) else { return (0, 0) }
+    private static func needed(_ probe: String) -> Thresholds {
+        guard let value = try? JSONReader.value(in: Array(probe.utf8)) else { return (0, 0, 0) }
         func number(_ name: String) -> Int64 {
             if case .number(let text)? = value[name] { Int64(text) ?? 0 } else { 0 }
         }
-        return (number("SuccessBeforePassing"), number("FailuresBeforeCritical"))
+        let (warning, critical): (Int64, Int64) = (
+            number("FailuresBeforeWarning"), number("FailuresBeforeCritical")
+        )
+        return (number("SuccessBeforePassing"), warning > 0 ? min(warning, critical) : critical, critical)
     }
 
     /// Checks that are to be run now.
@@ -81,20 +86,24 @@ struct CheckSchedule {
         }
     }
 
-    /// Whether the catalog is to be told.
-    mutating func onResult(_ result: Probe.Result, of check: String, at now: Instant) -> Bool {
-        guard let index = positions[Array(check.utf8)] else { return false }
+    /// Returns what the catalog is to be told, if anything.
+    mutating func onResult(_ result: Probe.Result, of check: String, at now: Instant) -> Probe.Result? {
+        guard let index = positions[Array(check.utf8)] else { return nil }
         entries[index].isRunning = false
         let (isWell, before) = (result.status != CatalogCheck.critical, entries[index].inARow)
-        entries[index].inARow = (isWell, before.isWell == isWell ? before.count + 1 : 1)
-        let needed = isWell ? entries[index].needed.well : entries[index].needed.critical
-        guard entries[index].inARow.count >= needed else { return false }
+        let (count, needed): (Int64, Thresholds) = (
+            before.isWell == isWell ? before.count + 1 : 1, entries[index].needed
+        )
+        entries[index].inARow = (isWell, count)
+        guard count >= (isWell ? needed.well : needed.warning) else { return nil }
         let known = entries[index].check
+        // Failures must not improve a check that is critical already.
+        let warns: Bool = !isWell && count < needed.critical && known.status != CatalogCheck.critical
+        let status: String = warns ? CatalogCheck.warning : result.status
         let isDue = entries[index].told.map { now.since($0) >= Self.outputInterval } ?? true
-        guard
-            known.status != result.status || known.output != result.output && (isDue || known.output.isEmpty)
-        else { return false }
+        guard known.status != status || known.output != result.output && (isDue || known.output.isEmpty)
+        else { return nil }
         entries[index].told = now
-        return true
+        return Probe.Result(status: status, output: result.output)
     }
 }

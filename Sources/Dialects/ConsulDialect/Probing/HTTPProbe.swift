@@ -11,6 +11,10 @@ struct HTTPProbe: Sendable {
     private var body: String
     private let encryption: ProbeEncryption
     private let followsMoves: Bool
+    private let outputLimit: Int
+
+    /// Tells the `AnswerReader` that the check's time is over.
+    private struct Timeout: Sendable {}
 
     /// What came back, and where it sends its client.
     private struct Answer: Sendable {
@@ -37,6 +41,7 @@ struct HTTPProbe: Sendable {
         body = try fields.text("Body") ?? ""
         encryption = try ProbeEncryption(fields)
         followsMoves = fields.value["DisableRedirects"] != .flag(true)
+        outputLimit = try fields.outputLimit()
         var headers: [(String, String)] = []
         if case .members(let members)? = fields.value["Header"] {
             for member in members {
@@ -89,16 +94,21 @@ struct HTTPProbe: Sendable {
         let answer = loop.makePromise(of: Answer.self)
         let (host, port) = (place.host, place.port)
         let named = "\(method.rawValue) \(url)"
+        let connection: EventLoopFuture<any Channel> = ClientBootstrap(group: loop).connectTimeout(timeout)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    if place.isEncrypted { try encryption.encrypt(channel, host: host) }
+                    try channel.pipeline.syncOperations.addHTTPClientHandlers()
+                    try channel.pipeline.syncOperations.addHandler(
+                        AnswerReader(named, outputLimit: outputLimit, answer))
+                }
+            }.connect(host: host, port: port)
         let timer = loop.scheduleTask(in: timeout) {
+            // As in Consul, a status that has arrived decides, even if the body has not ended.
+            connection.whenSuccess { $0.pipeline.fireUserInboundEventTriggered(Timeout()) }
             answer.succeed(.init(result: .init(status: "critical", output: "\(named): no answer in time")))
         }
-        ClientBootstrap(group: loop).connectTimeout(timeout).channelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture {
-                if place.isEncrypted { try encryption.encrypt(channel, host: host) }
-                try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                try channel.pipeline.syncOperations.addHandler(AnswerReader(named, answer))
-            }
-        }.connect(host: host, port: port).whenComplete { result in
+        connection.whenComplete { result in
             switch result {
             case .failure(let error):
                 let output = "\(named): dial tcp \(host):\(port): \(Probe.reason(of: error))"
@@ -137,14 +147,21 @@ struct HTTPProbe: Sendable {
         private static let redirects: [UInt] = [301, 302, 303, 307, 308]
 
         private let request: String
+        private let outputLimit: Int
         private let answer: EventLoopPromise<Answer>
         private var status: HTTPResponseStatus?
         private var location: String?
         private var body: [UInt8] = []
         private var failure: String?
 
-        init(_ request: String, _ answer: EventLoopPromise<Answer>) {
-            (self.request, self.answer) = (request, answer)
+        init(_ request: String, outputLimit: Int, _ answer: EventLoopPromise<Answer>) {
+            (self.request, self.outputLimit, self.answer) = (
+                request, min(outputLimit, Self.mostBytes), answer
+            )
+        }
+
+        func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+            if event is Timeout, status != nil { finish() }
         }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -154,7 +171,7 @@ struct HTTPProbe: Sendable {
                 if Self.redirects.contains(head.status.code) {
                     location = head.headers.first(name: "location")
                 }
-            case .body(let bytes): body = (body + bytes.readableBytesView).suffix(Self.mostBytes)
+            case .body(let bytes): body = (body + bytes.readableBytesView).suffix(outputLimit)
             case .end: finish()
             }
         }

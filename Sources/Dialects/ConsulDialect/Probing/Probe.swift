@@ -7,8 +7,7 @@ import TextForms
 /// How a node finds out how well something is.
 struct Probe: Sendable {
     enum Way: Sendable {
-        /// Whether somebody listens there.
-        case connection(host: String, port: Int)
+        case connection(TCPProbe)
         case packet(PacketProbe)
         case request(HTTPProbe)
         case call(GRPCProbe)
@@ -38,14 +37,16 @@ struct Probe: Sendable {
         let usual = arguments.isEmpty ? Self.usualTimeout : Self.usualScriptTimeout
         timeout = span > 0 ? min(.nanoseconds(span), Self.maxTimeout) : usual
         let (node, service) = (try fields.text("AliasNode") ?? "", try fields.text("AliasService") ?? "")
-        if let (host, port) = try Self.address("TCP", fields) {
-            way = .connection(host: host, port: port)
+        if try fields.text("HTTP") ?? "" != "" {
+            way = .request(try HTTPProbe(fields))
+        } else if let (host, port) = try Self.address("TCP", fields) {
+            way = .connection(try TCPProbe(host: host, port: port, fields))
         } else if let (host, port) = try Self.address("UDP", fields) {
             way = .packet(PacketProbe(host: host, port: port))
         } else if let target = try fields.text("GRPC"), !target.isEmpty {
             way = .call(try GRPCProbe(target, fields))
         } else if !arguments.isEmpty {
-            way = .script(ScriptProbe(arguments: arguments))
+            way = .script(ScriptProbe(arguments: arguments, outputLimit: try fields.outputLimit()))
         } else if !node.isEmpty || !service.isEmpty {
             way = .alias(AliasProbe(node: node, service: service))
         } else {
@@ -83,16 +84,7 @@ struct Probe: Sendable {
 
     func run(on loop: any EventLoop) -> EventLoopFuture<Result> {
         switch way {
-        case .connection(let host, let port):
-            let address = "\(host):\(port)"
-            return ClientBootstrap(group: loop).connectTimeout(timeout).connect(host: host, port: port)
-                .map { channel in
-                    channel.close(promise: nil)
-                    return Result(status: "passing", output: "TCP connect \(address): Success")
-                }
-                .flatMapErrorThrowing {
-                    Result(status: "critical", output: "dial tcp \(address): \(Self.reason(of: $0))")
-                }
+        case .connection(let connection): return connection.run(on: loop, timeout: timeout)
         case .request(let request): return request.run(on: loop, timeout: timeout)
         case .call(let call): return call.run(on: loop, timeout: timeout)
         case .packet(let packet): return packet.run(on: loop, timeout: timeout)
@@ -111,5 +103,12 @@ struct Probe: Sendable {
             return error.errnoCode == ECONNREFUSED ? "connect: connection refused" : "connect: \(error)"
         }
         return "\(error)"
+    }
+}
+
+extension RequestFields {
+    /// A check's `OutputMaxSize` in bytes. It can only lower the agent's limit.
+    func outputLimit() throws(ConsulFault) -> Int {
+        try number("OutputMaxSize").flatMap { $0 > 0 ? Int(clamping: $0) : nil } ?? .max
     }
 }

@@ -8,6 +8,7 @@ struct ScriptProbe: Sendable {
     private static let mostBytes = 4096
 
     let arguments: [String]
+    var outputLimit: Int = .max
 
     func run(on loop: any EventLoop, timeout: TimeAmount) -> EventLoopFuture<Probe.Result> {
         ScriptThreads.shared.run(on: loop) { run(within: timeout) }
@@ -92,7 +93,7 @@ struct ScriptProbe: Sendable {
             let length = Glibc.read(descriptor, &chunk, chunk.count)
             if length < 0, errno == EINTR { continue }
             guard length > 0 else { return String(decoding: output, as: UTF8.self) }
-            output = (output + chunk[..<length]).suffix(Self.mostBytes)
+            output = (output + chunk[..<length]).suffix(min(outputLimit, Self.mostBytes))
         }
     }
 

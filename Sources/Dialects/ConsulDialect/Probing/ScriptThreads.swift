@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 import Synchronization
@@ -5,8 +6,11 @@ import Synchronization
 /// Gives each running script check a thread of its own, so that a slow script does not delay the others.
 final class ScriptThreads: Sendable {
     static let shared: ScriptThreads = ScriptThreads()
-    /// Each running script also holds a file descriptor. Further scripts wait for the least busy thread.
-    private static let maxThreads: Int = 32
+    /// Each running script also holds a file descriptor, so scripts get a part of those that are reserved for files.
+    /// Further scripts wait for the least busy thread.
+    private static let maxThreads: Int = min(1024, max(32, descriptors / 32))
+
+    private static var descriptors: Int { sysconf(Int32(_SC_OPEN_MAX)) }
 
     private let threads: Mutex<[(pool: NIOThreadPool, jobs: Int)]> = Mutex([])
 

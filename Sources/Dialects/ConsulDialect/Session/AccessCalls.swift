@@ -3,6 +3,10 @@ import TextForms
 
 // `/v1/acl/`: who clients are, and what they may do.
 extension ConsulCall {
+    private static let legacyPaths: [String] = [
+        "create", "update", "destroy/", "info/", "clone/", "list", "rules/translate",
+    ].map { "/v1/acl/" + $0 }
+
     func answerAccess(_ route: AccessRoute) throws(ConsulFault) {
         guard endpoint.server.access.settings.isOn else {
             throw ConsulFault(.unauthorized, "ACL support disabled")
@@ -23,6 +27,10 @@ extension ConsulCall {
         case .template(let name): try showTemplate(name)
         case .preview(let name): try preview(name)
         case .agentToken(let name): try setAgentToken(name)
+        case .former where Self.legacyPaths.contains(where: path.hasPrefix):
+            throw ConsulFault(
+                .gone,
+                "The legacy ACL system from before Consul 1.4 is not supported. Use /v1/acl/token instead.")
         case .former: respond(.nothingThere)
         }
     }

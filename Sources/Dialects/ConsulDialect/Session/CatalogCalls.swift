@@ -23,6 +23,7 @@ extension ConsulCall {
         }
         if let value = fields.value["Service"], value != .null {
             registration.service = try RequestFields(value).service()
+            try registration.service?.refuseUnspecifiedAddress(with: .internalServerError)
         }
         var checks: [JSONValue] = []
         if let value = fields.value["Check"], value != .null { checks.append(value) }
@@ -157,6 +158,7 @@ extension ConsulCall {
             let filter = try filter(of: FilterSchema.node)
             let nearness = nearness
             try find { reader, _ in
+                try reader.budget.expect(units: catalogIndex.estimatedNodeCount)
                 let list: ListResponse = ListResponse(within: reader.budget)
                 if nearness.node.isEmpty {
                     try reader.all.visitRows(of: .nodes) { _, stored in
@@ -245,7 +247,9 @@ extension ConsulCall {
             let found = tags.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map {
                 (name: String(decoding: $0.key, as: UTF8.self), tags: $0.value.distinctByBytes())
             }
-            let index = try reader.all.servicesIndex()
+            // Metadata and filters select services by their nodes.
+            let readsNodes: Bool = !meta.isEmpty || filter.expression != nil
+            let index: Int64 = try max(reader.all.servicesIndex(), readsNodes ? reader.all.nodesIndex() : 0)
             return Finding(
                 answer: .json(.members(found.map { .init(name: $0.name, value: .texts($0.tags)) })),
                 index: index,

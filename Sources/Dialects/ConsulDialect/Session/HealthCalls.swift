@@ -49,7 +49,10 @@ extension ConsulCall {
                     else { return }
                     try list.next().check(check, on: node, of: service)
                 }
-                let index = try reader.all.checksIndex()
+                // A check is shown with its service's name and tags, and metadata selects it by its node.
+                let index: Int64 = try max(
+                    reader.all.checksIndex(), reader.all.servicesIndex(),
+                    meta.isEmpty ? 0 : reader.all.nodesIndex())
                 return Finding(
                     answer: try list.answer(isPretty: isPretty), index: index,
                     changed: index,

@@ -56,11 +56,19 @@ extension ConsulCall {
             query.session = holder
         }
         try demandWriting(id, name)
+        let taken: ConsulFault = ConsulFault(
+            "raft apply failed: name '\(name)' aliases an existing query name")
+        // The state machine refuses only the same spelling, as members of release 0.3 do.
+        let namesakes: [CatalogQuery] = try now { try $0.all.queries() }.filter {
+            !name.isEmpty && CatalogNames.areSame($0.name, name)
+        }
+        guard namesakes.isEmpty || namesakes.contains(where: { $0.id == id || $0.name == name }) else {
+            throw taken
+        }
         submit(.setQuery(query, isNew: isNew)) { outcome in
             switch outcome {
             case .refusedQuery(.absent): throw Self.absent("\(id)")
-            case .refusedQuery(.nameTaken):
-                throw ConsulFault("raft apply failed: name '\(name)' aliases an existing query name")
+            case .refusedQuery(.nameTaken): throw taken
             case .refusedQuery(.noSession):
                 throw ConsulFault("raft apply failed: invalid session \"\(session)\"")
             default: return answer()

@@ -23,9 +23,7 @@ extension AgentEvaluation {
         let kept: [CatalogCheck] = try checks.map { (check: CatalogCheck) in
             guard let known: CatalogCheck = try records.check(check.id) else { return check }
             try demand(check: known)
-            let keeps: Bool =
-                (!check.hasStatus || keepsStatus) && CatalogNames.areSame(known.serviceID, service.id)
-            return keeps ? check.withResult(of: known) : check
+            return CatalogNames.areSame(known.serviceID, service.id) ? check.withResult(of: known) : check
         }
         let replaces: Bool =
             request.query.values("replace-existing-checks").first.map { !["0", "false"].contains($0) }
@@ -57,7 +55,8 @@ extension AgentEvaluation {
         try demand(check: check)
         if let known: CatalogCheck = try records.check(check.id) {
             try demand(check: known)
-            if keepsStatus { check = check.withResult(of: known) }
+            // As in Consul, `Status` is only the first status, so that registering again releases no lock.
+            check = check.withResult(of: known)
         }
         guard try check.serviceID.isEmpty || records.service(check.serviceID) != nil else {
             throw ConsulFault("ServiceID \"\(check.serviceID)\" does not exist")
@@ -104,8 +103,6 @@ extension AgentEvaluation {
         // The reason that was given first stays.
         return try self.check(exactly: check.id) == nil ? [.register(nil, [check])] : []
     }
-
-    private var keepsStatus: Bool { request.query.contains(AgentDefinition.keepStatusParameter) }
 
     // MARK: Permissions
 

@@ -1,7 +1,15 @@
 import Coordination
+import NIOHTTP1
 import TextForms
 
 extension CatalogService {
+    /// A service can listen on such an address, but no client can connect to it.
+    func refuseUnspecifiedAddress(with status: HTTPResponseStatus) throws(ConsulFault) {
+        if ["0.0.0.0", "::", "[::]"].contains(address) {
+            throw ConsulFault(status, "Invalid service address")
+        }
+    }
+
     /// An address is told by its kind as well.
     fileprivate mutating func completeAddresses() {
         guard !address.isEmpty else { return }
@@ -14,7 +22,21 @@ extension CatalogService {
     }
 }
 
+extension JSONValue {
+    /// Whether Go would decode it to the zero value of its type.
+    fileprivate var isZeroValue: Bool {
+        switch self {
+        case .null, .flag(false), .number("0"), .text(""), .text("0s"), .list([]): true
+        case .members(let members): members.allSatisfy(\.value.isZeroValue)
+        default: false
+        }
+    }
+}
+
 extension RequestFields {
+    /// Consul raises a shorter `DeregisterCriticalServiceAfter` to this, and definitions rely on that.
+    private static let minDeregisterMilliseconds: UInt64 = 60_000
+
     /// The body of `agent/service/register`, without its sidecar.
     func agentService() throws(ConsulFault) -> (service: CatalogService, checks: [CatalogCheck]) {
         var service = try self.service()
@@ -22,9 +44,10 @@ extension RequestFields {
         if value["Weights"] != nil, value["Weights"] != .null, service.weights.passing < 1 {
             throw ConsulFault(.badRequest, "Invalid Weights: Passing must be greater than 0")
         }
+        try service.refuseUnspecifiedAddress(with: .badRequest)
         service.completeAddresses()
-        var values: [JSONValue] = []
-        for name in ["Check", "Checks"] { values += all(name) }
+        // Clients in several languages send an empty `Check` for a service that has none.
+        let values: [JSONValue] = all("Check").filter { !$0.isZeroValue } + all("Checks")
         var checks: [CatalogCheck] = []
         for (number, value) in values.enumerated() {
             var check = try RequestFields(value).agentCheck()
@@ -58,12 +81,13 @@ extension RequestFields {
         }
         guard !isAlone || !check.name.isEmpty else { throw ConsulFault(.badRequest, "Missing check name") }
         let status = try text("Status") ?? ""
-        check.hasStatus = !status.isEmpty
         guard ["", CatalogCheck.passing, CatalogCheck.warning, CatalogCheck.critical].contains(status) else {
             throw ConsulFault(.badRequest, "Bad check status")
         }
         let (ttl, interval) = (try milliseconds("TTL"), try milliseconds("Interval"))
-        check.endsServiceAfter = try milliseconds("DeregisterCriticalServiceAfter")
+        let deregisterAfter: UInt64 = try milliseconds("DeregisterCriticalServiceAfter")
+        check.endsServiceAfter =
+            deregisterAfter == 0 ? 0 : max(deregisterAfter, Self.minDeregisterMilliseconds)
         check.interval = try span("Interval")
         check.timeout = try span("Timeout")
         var kinds = ["HTTP", "TCP", "UDP", "GRPC"].filter { (try? text($0)) ?? "" != "" }

@@ -23,9 +23,6 @@ package struct AgentDefinition: Sendable {
         package let message: String
     }
 
-    /// With this query parameter, checks that are already registered keep their status and output.
-    package static let keepStatusParameter: String = "keep-status"
-
     /// The path below `/v1/agent/` that registers the definition.
     package let path: String
     /// The definition as JSON.

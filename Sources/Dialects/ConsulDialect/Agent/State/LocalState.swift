@@ -132,7 +132,6 @@ struct LocalState: Sendable {
 
     private mutating func put(_ wanted: CatalogCheck, _ origin: Origin, at now: Int64) {
         var check: CatalogCheck = wanted
-        check.hasStatus = false
         let (key, owner): (ItemKey, ItemKey) = (ItemKey(check.id), ItemKey(check.serviceID))
         if !check.serviceID.isEmpty {
             // The service may have been removed since the request was evaluated.

@@ -1,0 +1,101 @@
+"""An agent treats the definitions of services and checks as Consul does."""
+
+import contextlib
+import json
+import socket
+import ssl
+import threading
+
+import pytest
+from harness.certificates import Authority
+from harness.configured_agent import Agent
+from harness.servers import until
+
+
+@pytest.fixture
+def agent(tmp_path):
+    server = Agent(tmp_path / "one", server=True, enable_script_checks=True)
+    with server.running():
+        yield server
+
+
+@contextlib.contextmanager
+def serving(respond):
+    """Calls `respond` with each connection, and keeps the connections open."""
+    with socket.create_server(("127.0.0.1", 0)) as listener, contextlib.ExitStack() as connections:
+        def serve():
+            with contextlib.suppress(OSError):
+                while True:
+                    connection = connections.enter_context(listener.accept()[0])
+                    with contextlib.suppress(OSError):
+                        respond(connection)
+
+        thread = threading.Thread(target=serve, daemon=True)
+        thread.start()
+        yield f"127.0.0.1:{listener.getsockname()[1]}"
+        listener.shutdown(socket.SHUT_RDWR)
+        thread.join(30)
+
+
+def result(agent, name, **definition):
+    """The status and the output of the check's first run."""
+    agent.api.put("agent/check/register", json.dumps({"Name": name, "Interval": "1h", **definition}))
+    until(30, lambda: agent.api.get("agent/checks")[name]["Output"], f"{name} has not run")
+    check = agent.api.get("agent/checks")[name]
+    return check["Status"], check["Output"]
+
+
+@pytest.mark.parametrize("status", [{}, {"Status": "critical"}])
+@pytest.mark.parametrize("kind", ["check", "service"])
+def test_registering_a_check_again_keeps_its_status_and_its_locks(agent, kind, status):
+    check = {"CheckID": "ttl", "Name": "ttl", "TTL": "10m", **status}
+    body = json.dumps(check if kind == "check" else {"Name": "web", "Check": check})
+    agent.api.put(f"agent/{kind}/register", body)
+    agent.api.put("agent/check/pass/ttl")
+    until(30, lambda: any(each["CheckID"] == "ttl" for each in agent.api.get("health/state/passing")), "it does not pass")
+    session = agent.api.put("session/create", json.dumps({"Checks": ["ttl"]}))["ID"]
+    assert agent.api.put(f"kv/lock?acquire={session}")
+    agent.api.put(f"agent/{kind}/register", body)
+    assert agent.statuses() == {"ttl": "passing"}
+    assert agent.api.get("kv/lock")[0]["Session"] == session
+
+
+def test_an_empty_check_is_no_check_and_an_unspecified_address_is_refused(agent):
+    for check in ({}, {"TTL": "", "Interval": "0s", "Args": None, "Header": {}, "TLSSkipVerify": False}):
+        agent.api.put("agent/service/register", json.dumps({"Name": "web", "Port": 1, "Check": check}))
+        assert (agent.ports(), agent.statuses()) == ({"web": 1}, {})
+    for address in ("0.0.0.0", "::"):
+        service = {"Name": "any", "Service": "any", "Address": address}
+        assert agent.api.ask("PUT", "agent/service/register", json.dumps(service))[0] == 400
+        node = {"Node": "n", "Address": "127.0.0.1", "Service": service}
+        assert agent.api.ask("PUT", "catalog/register", json.dumps(node))[0] == 500
+
+
+def test_the_status_of_an_http_check_decides_although_its_body_does_not_end(agent):
+    def respond(connection):
+        connection.recv(4096)
+        connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n0123456789")
+
+    with serving(respond) as address, serving(lambda _: None) as silent:
+        status, output = result(agent, "stream", HTTP=f"http://{address}/", TCP="127.0.0.1:1", Timeout="3s", OutputMaxSize=4)
+        assert status == "passing" and output.endswith("200 OK Output: 6789")
+        status, output = result(agent, "silent", HTTP=f"http://{silent}/", Timeout="1s")
+        assert status == "critical" and "no answer in time" in output
+
+
+def test_a_script_keeps_no_more_output_than_its_definition_allows(agent):
+    assert result(agent, "script", Args=["printf", "0123456789"], OutputMaxSize=4) == ("passing", "6789")
+
+
+def test_a_tcp_check_with_tls_needs_a_handshake(agent, tmp_path):
+    authority = Authority(str(tmp_path))
+    authority.sign("server")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(authority.file("server.pem"), authority.file("server.key"))
+    with serving(lambda connection: context.wrap_socket(connection, server_side=True).close()) as secure, \
+            serving(lambda _: None) as plain:
+        assert result(agent, "plain", TCP=plain)[0] == "passing"
+        assert result(agent, "secure", TCP=secure, TCPUseTLS=True, TLSSkipVerify=True)[0] == "passing"
+        status, output = result(agent, "unknown", TCP=secure, TCPUseTLS=True)
+        assert status == "critical" and "TLS error" in output
+        assert result(agent, "silent", TCP=plain, TCPUseTLS=True, Timeout="1s") == ("critical", f"dial tcp {plain}: i/o timeout")
