@@ -4,6 +4,7 @@ import contextlib
 import hashlib
 import io
 import json
+import resource
 import signal
 import socket
 import struct
@@ -59,15 +60,16 @@ def recursor(code):
 
 def test_dns_obeys_its_settings_and_follows_cnames(tmp_path):
     with recursor(2) as failing, recursor(0) as working:
+        named = working.replace("127.0.0.1", "localhost")
         server = Agent(
             tmp_path / "one", server=True, advertise_addr="127.0.0.7", domain="site.test.", alt_domain="other",
-            recursors=[failing, working],
+            recursors=[failing, named],
             dns_config={"node_ttl": "30s", "service_ttl": {"*": "1s", "we*": "2s", "web": "3s"}, "only_passing": True},
             services=[
                 {"id": "a", "name": "web", "port": 1}, {"id": "b", "name": "web", "port": 2}, {"name": "west"},
                 {"name": "ill", "check": {"ttl": "1h", "status": "warning"}}, {"name": "near", "address": "one.node.other"},
                 {"name": "far", "address": "db.example.test"}, {"name": "loop", "address": "loop.service.other"}])
-        client = Agent(tmp_path / "two", retry_join=[f"http://127.0.0.1:{server.port}"], recursors=[failing, working])
+        client = Agent(tmp_path / "two", retry_join=[f"http://127.0.0.1:{server.port}"], recursors=[failing, named])
         lookup, client_lookup = with_dns(server), with_dns(client)
         with server.running(), client.running():
             assert lookup("one.node.site.test") == [(30, "127.0.0.7")]
@@ -75,9 +77,10 @@ def test_dns_obeys_its_settings_and_follows_cnames(tmp_path):
             assert lookup("web.service.other", "SRV") == [(3, "one.node.dc1.other.")] * 2
             assert lookup("west.service.other") == [(2, "127.0.0.7")]
             assert lookup("ill.service.other") == []
+            assert lookup("other", "NS") == [(30, "one.node.dc1.other.")]
             assert lookup("near.service.other") == [(1, "one.node.other."), (30, "127.0.0.7")]
             assert lookup("far.service.other") == [(1, "db.example.test."), (7, "127.0.0.99")]
-            assert lookup("loop.service.other") == [(1, "loop.service.other.")]
+            assert lookup("loop.service.other") == [(1, "127.0.0.7")]
             assert lookup("www.example.test") == client_lookup("www.example.test") == [(7, "127.0.0.99")]
 
 
@@ -184,22 +187,26 @@ def test_client_agents_leave_a_frozen_server(tmp_path):
 
 
 def test_slow_scripts_do_not_delay_another_check(tmp_path):
-    waiting = ["timeout", "60", "sh", "-c", "touch started$$; until [ -e done ]; do sleep 0.2; done"]
+    count = min(40, max(32, resource.getrlimit(resource.RLIMIT_NOFILE)[1] // 32) - 1)
+    waiting = ["timeout", "60", "sh", "-c", "touch started$$; until [ -e done ]; do sleep 1; done"]
     server = Agent(tmp_path / "one", server=True, enable_script_checks=True, checks=[
-        {"name": f"slow{number}", "args": waiting, "interval": "1s", "timeout": "1m"} for number in range(8)])
+        {"name": f"slow{number}", "args": waiting, "interval": "1s", "timeout": "1m"} for number in range(count)])
     with server.running():
-        until(30, lambda: len(list(server.folder.glob("started*"))) == 8, "the scripts do not run side by side")
+        until(30, lambda: len(list(server.folder.glob("started*"))) == count, "the scripts do not run side by side")
         server.api.put("agent/check/register", json.dumps({"Name": "quick", "Args": ["touch", "done"], "Interval": "1s"}))
         until(30, lambda: set(server.statuses().values()) == {"passing"}, "the quick script has not run")
 
 
 def test_an_event_watch_gets_each_event_once(tmp_path):
     server = Agent(tmp_path / "one", server=True, watches=[{"type": "event", "args": ["sh", "-c", "cat >> seen"]}])
-    with server.running():
-        for name in ("first", "second"):
-            server.api.put(f"event/fire/{name}")
-            until(30, lambda name=name: name in (server.folder / "seen").read_text(), "the watch has not run")
-        assert (server.folder / "seen").read_text().count("first") == 1
+    seen = server.folder / "seen"
+    for starts, names in enumerate((["first", "second"], ["third"]), 1):
+        with server.running():
+            until(30, lambda starts=starts: seen.read_text().count("[]") == starts, "the watch has not started without events")
+            for name in names:
+                server.api.put(f"event/fire/{name}")
+                until(30, lambda name=name: name in seen.read_text(), "the watch has not run")
+    assert [seen.read_text().count(name) for name in ("first", "second", "third")] == [1, 1, 1]
 
 
 def test_a_client_agent_takes_its_node_back_after_it_was_replaced(tmp_path):

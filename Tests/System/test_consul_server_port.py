@@ -120,6 +120,32 @@ def test_servers_join_leave_and_return_by_consuls_commands(tmp_path):
               "the failed server stays")
 
 
+@pytest.mark.parametrize("key", [None, KEY], ids=["plain", "encrypt"])
+def test_servers_without_retry_join_find_each_other_through_a_client_agent(tmp_path, key):
+    with Site(tmp_path, encrypt=key) as site:
+        servers = [site.server(f"s{number}", bootstrap_expect=3) for number in range(3)]
+        addresses = [server.address for server in servers]
+        for server in servers[:2]:
+            server.start()
+        client = site.client(retry_join=[site.address(9), *addresses]).start()
+        client.log.wait("the server has not found its cluster yet")
+        servers[0].log.wait("bootstrap needs 3 servers; found 2")
+        servers[2].start()
+        client.registered()
+        until(60, lambda: servers[0].voters() == ["s0", "s1", "s2"], "the servers have not formed a cluster")
+
+
+def test_a_client_agent_without_the_key_cannot_introduce_servers(tmp_path):
+    with Site(tmp_path, encrypt=KEY) as site:
+        servers = [site.server(f"s{number}", bootstrap_expect=2).start() for number in range(2)]
+        addresses = [server.address for server in servers]
+        site.client("wrong", encrypt=OTHER_KEY, retry_join=addresses).start().log.wait("same encrypt key")
+        site.client("keyless", encrypt=None, retry_join=addresses).start().log.wait("set its encrypt key")
+        for server in servers:
+            server.log.wait("bootstrap needs 2 servers; found 1")
+            assert server.api.get("status/peers") == []
+
+
 def test_one_server_with_bootstrap_and_others_with_bootstrap_expect_form_a_cluster(tmp_path):
     with Site(tmp_path) as site:
         servers = [site.server(f"s{number}", **({"bootstrap_expect": 3} if number else {"bootstrap": True}),

@@ -1,5 +1,6 @@
 import CommandSupport
 import ConsulDialect
+import Coordination
 import Glibc
 import TextForms
 
@@ -33,6 +34,19 @@ extension AgentConfiguration {
             "config_file_service_registration": nonEmptyText("acl.tokens.config_file_service_registration"),
             "dns": nonEmptyText("acl.tokens.dns"),
         ].compactMapValues(\.self)
+    }
+
+    /// Warns of tokens that only Consul's legacy ACL API could create. It does not show their secrets.
+    var tokenNotices: [String] {
+        let management: String? = nonEmptyText(
+            "acl.tokens.initial_management", "acl.tokens.master", "acl_master_token")
+        return tokens.sorted { $0.key < $1.key }.filter { (name: String, secret: String) in
+            usesACLs && name != "agent_recovery" && ![management, "anonymous"].contains(secret)
+                && UniqueID(secret) == nil
+        }.map {
+            "acl.tokens.\($0.key) is not a UUID, so it works only if it is the servers' initial management token or "
+                + "comes from a snapshot; Consul's legacy ACL API, which creates such tokens, is not supported"
+        }
     }
 
     var usesACLs: Bool { isTrue("acl.enabled") || nonEmptyText("acl_datacenter") != nil }

@@ -44,10 +44,10 @@ extension AgentConfiguration {
         return meta
     }
 
-    func recursors() throws(UsageError) -> [SocketAddress] {
-        try texts("recursors").map { (text: String) throws(UsageError) -> SocketAddress in
-            guard let address: SocketAddress = NameRelay.address(text) else {
-                throw UsageError(message: "recursors: expected IP or IP:PORT, found \(text)")
+    func recursors() throws(UsageError) -> [RecursorAddress] {
+        try texts("recursors").map { (text: String) throws(UsageError) -> RecursorAddress in
+            guard let address: RecursorAddress = RecursorAddress(text) else {
+                throw UsageError(message: "recursors: expected HOST or HOST:PORT, found \(text)")
             }
             return address
         }

@@ -77,7 +77,10 @@ enum WatchVerb {
                 ConsulCaller.pause(seconds: secondsBetweenTries)
                 continue
             }
-            if line.text("type") == "event", let known {
+            if line.text("type") == "event", known == nil {
+                // An agent's own watch begins without events, as in Consul, or each start would repeat earlier ones.
+                try handle((.list([]), next.index))
+            } else if line.text("type") == "event", let known {
                 // The server lists all recent events, and the handler must not act on one twice.
                 let seen: Set<String> = Set(known.value.elements.map { $0.string("ID") })
                 let fresh: [JSONValue] = next.value.elements.filter { !seen.contains($0.string("ID")) }

@@ -2,7 +2,8 @@ import Glibc
 import NIOCore
 import NIOPosix
 
-/// The peer port of a server that has no identity yet. It answers join requests and closes every other connection.
+/// The peer port of a server that has no identity yet. It answers join requests, and closes every other
+/// connection that `PeerPortSharing` does not take.
 struct CandidateListener {
     private var channels: [any Channel] = []
 
@@ -13,6 +14,7 @@ struct CandidateListener {
     ) throws {
         let admission: PeerAdmission = PeerAdmission(options.peerConnectionLimit)
         let encryption: PeerEncryption? = options.peerEncryption
+        let sharing: PeerPortSharing? = options.peerPortSharing
         for url in try options.listenPeerURLs.map(PeerURL.init) {
             do {
                 guard !url.isSecure || encryption != nil else {
@@ -28,6 +30,7 @@ struct CandidateListener {
                             try admission.admit(channel) {
                                 try channel.pipeline.syncOperations.addHandler(JoinRequestHandler(answer))
                                 if url.isSecure { try encryption?.listening(channel) }
+                                try sharing?.add(to: channel)
                             }
                         }
                     }

@@ -245,7 +245,8 @@ package final class ClusterSearch: @unchecked Sendable {
         case .mixedSchemes(let secure, let plain):
             "cannot bootstrap: \(secure) uses TLS between members, so the peer URLs of \(plain) must use https"
         case .tooFew(let found):
-            "bootstrap needs \(own.expected) servers; found \(found.count): \(Self.text(found))"
+            "bootstrap needs \(own.expected) servers; found \(found.count): \(Self.text(found)). Start the "
+                + "others, and check that --join or Consul's retry_join names them"
         case .disagreement(let others):
             "bootstrap waits for \(Self.text(others)) to find the same servers; see their logs"
         }

@@ -72,7 +72,7 @@ package struct AgentPlan: Sendable {
     var https: TLSSettings?
     package var names: [ServerURL] = []
     var namesPort: UInt16 = 8600
-    var recursors: [SocketAddress] = []
+    var recursors: [RecursorAddress] = []
     /// Nil for those of the servers.
     var dns: DNSSettings?
     var datacenter: String?
@@ -137,7 +137,10 @@ package struct AgentPlan: Sendable {
         let security = try AgentSecurity(configuration, isServer: false)
         routing = try ServerRouting(security, serverPort: try configuration.serverPort())
         localSettings = configuration.localSettings(node: configuration.nonEmptyText("node_name") ?? hostName)
-        servers = try configuration.joinEntries.map(routing.routes(to:))
+        for routes: [ServerRoute] in try configuration.joinEntries.map(routing.routes(to:))
+        where !servers.contains(where: { $0[0].text == routes[0].text }) {
+            servers.append(routes)
+        }
         nodeID = configuration.nonEmptyText("node_id")?.lowercased()
         guard nodeID.map({ UUID(uuidString: $0) != nil }) ?? true else {
             throw UsageError(message: "node_id must be a UUID")
@@ -163,7 +166,7 @@ package struct AgentPlan: Sendable {
         log = AgentLog.Settings(
             file: configuration.logFile, level: configuration.logLevel ?? "info",
             isJSON: configuration.isTrue("log_json"))
-        notices = AgentKeys.notices(for: configuration, isServer: false)
+        notices = AgentKeys.notices(for: configuration, isServer: false) + configuration.tokenNotices
         restrictions = security.restrictions
         limits["max-connections-per-address"] = try security.connectionsPerAddress()
         maxBodyBytes = try security.bodyBytes()

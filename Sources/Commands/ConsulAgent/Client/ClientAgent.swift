@@ -163,8 +163,9 @@ final class ClientAgent: Sendable {
             listeners.http.append(listener)
         }
         guard !plan.names.isEmpty else { return listeners }
+        let recursors: [SocketAddress] = try plan.recursors.map { try $0.resolve() }
         let resolver: AgentResolver = AgentResolver(
-            directory: directory, tokens: local.tokens, recursors: plan.recursors, settings: plan.dns,
+            directory: directory, tokens: local.tokens, recursors: recursors, settings: plan.dns,
             release03Port: Int(plan.namesPort))
         listeners.dns = try await NameListener.listen(
             on: try plan.names.map { try $0.address }, directory.loop

@@ -79,7 +79,10 @@ extension AgentKeys {
     static let dns: [AgentKey] = [
         .init(["domain"], .text, .obeyed, "The DNS domain. The default is `consul`."),
         .init(["alt_domain"], .text, .obeyed, "A second DNS domain with the same records."),
-        .init(["recursors"], .textList, .obeyed, "The DNS servers for other domains, as `IP` or `IP:PORT`."),
+        .init(
+            ["recursors"], .textList, .obeyed,
+            "The DNS servers for other domains, as `HOST` or `HOST:PORT`. A host name is resolved once, at startup."
+        ),
         .init(["dns_config.recursor_timeout"], .duration, .obeyed, "The wait for each recursor."),
         .init(["dns_config.node_ttl"], .duration, .obeyed, "The TTL of node records."),
         .init(

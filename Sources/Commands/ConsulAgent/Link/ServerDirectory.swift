@@ -9,6 +9,7 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     /// A round is evaluated after this time even if a server has not responded.
     private static let roundTimeout: TimeAmount = .seconds(1)
     private static let maxSeeds: Int = 256
+    private static let maxIntroduced: Int = 16
 
     let loop: any EventLoop
     private let node: NodeIdentity
@@ -143,9 +144,18 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
         }
     }
 
+    /// Lets servers that have no `retry_join` find each other.
+    private var introduction: [(name: String, value: String)] {
+        guard learned.isEmpty else { return [] }
+        let routes: [ServerRoute] = seeds.compactMap { servers[$0]?.routes[0] }.filter(\.isServerPort)
+        let hosts: String = routes.prefix(Self.maxIntroduced).map(\.host).joined(separator: ",")
+        return hosts.isEmpty ? [] : [(RemoteAgent.serversHeader, hosts)]
+    }
+
     private func probe(_ server: RemoteServer) -> EventLoopFuture<Void> {
         server.isAwaitingResponse = true
-        return server.probe(as: node, headers: headers).flatMap { [self] (health: RemoteServer.Health) in
+        return server.probe(as: node, headers: headers + introduction).flatMap {
+            [self] (health: RemoteServer.Health) in
             server.isAwaitingResponse = false
             let known: [String] = learned
             record(health, of: server)

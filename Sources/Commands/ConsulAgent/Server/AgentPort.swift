@@ -56,7 +56,7 @@ package final class AgentPort: Sendable {
             }
     }
 
-    /// Until `open`, and after `close`, connections are closed.
+    /// Until the port is opened, and after `close`, connections are closed.
     package var sharing: PeerPortSharing {
         PeerPortSharing(firstByte: ServerPortHandshake.firstByte) {
             [self] (descriptor: Int32, received: ByteBuffer) in
@@ -73,6 +73,30 @@ package final class AgentPort: Sendable {
     package func open(
         _ server: ConsulServer, on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void
     ) async throws {
+        try await open(on: loops, notice: notice) { (channel: any Channel, rule: Rule) in
+            try server.configure(
+                agentConnection: channel, keyProof: rule.keyProof, requiresToken: rule.requiresToken)
+        }
+    }
+
+    /// Serves agents until `open`, with the same protection.
+    package func openDuringClusterSearch(
+        _ membership: ServerMembership, on loops: any EventLoopGroup,
+        notice: @escaping @Sendable (String) -> Void
+    ) async throws {
+        try await open(on: loops, notice: notice) { (channel: any Channel, rule: Rule) in
+            // There is no cluster that could verify a token.
+            let isTrusted: Bool = !rule.requiresToken || rule.keyProof != nil
+            try StartingAgentRequests.configure(channel, keyProof: rule.keyProof) {
+                if isTrusted { membership.introduce($0) }
+            }
+        }
+    }
+
+    private func open(
+        on loops: any EventLoopGroup, notice: @escaping @Sendable (String) -> Void,
+        configure: @escaping @Sendable (any Channel, Rule) throws -> Void
+    ) async throws {
         let encryptions: [Protection: TLSEncryption] = try rules.compactMapValues {
             try $0.tls.map { try TLSEncryption($0, notice: notice) }
         }
@@ -80,13 +104,11 @@ package final class AgentPort: Sendable {
             [self] (channel: any Channel) in
             try channel.pipeline.syncOperations.addHandler(
                 Handshake(accepting: Array(rules.keys), demand: demand) { [self] (protection: Protection) in
-                    try server.configure(
-                        agentConnection: channel, keyProof: rules[protection]?.keyProof,
-                        requiresToken: rules[protection]?.requiresToken == true)
+                    try configure(channel, rules[protection] ?? Rule())
                     try encryptions[protection]?.encrypt(channel)
                 })
         }
-        listener.withLock { $0 = opened }
+        await listener.withLock { exchange(&$0, with: opened) }?.stop(grace: .zero)
     }
 
     /// Lets the requests in progress finish for up to `grace`.

@@ -43,7 +43,7 @@ extension AgentSettings {
         let directory: String = flags["data-dir"] ?? ""
         membership = ServerMembership(
             directory: directory, scheme: scheme, port: port,
-            leaveSignals: configuration.leaveSignals(isServer: true))
+            leaveSignals: configuration.leaveSignals(isServer: true), acceptsIntroductions: servers.isEmpty)
         (flags["name"], flags["listen-peer-urls"]) = (node, url(bound))
         let own: String? = servers.first {
             [advertised, node].contains($0) || $0.prefix { $0 != "." } == node
@@ -70,7 +70,9 @@ extension AgentSettings {
             flags["bootstrap-expect"] = formerPeers == nil ? expected.map(String.init) : nil
         }
         flags["initial-advertise-peer-urls"] = url(address)
-        (ownNode.address, ownNode.peerURL) = (advertised, url(address))
+        // Even if the server port stays on loopback, the node's services are reached at the machine's address.
+        ownNode.address = advertised ?? (configuration.isTrue("dev") ? nil : surroundings.privateAddress())
+        ownNode.peerURL = url(address)
     }
 
     /// Where the server port listens, and the address at which others reach it, if that is known.
@@ -84,7 +86,7 @@ extension AgentSettings {
         if isAlone, configured == nil, configuration.isTrue("dev") || isSecured && !agentPort.isProtected {
             if !configuration.isTrue("dev") {
                 notices.append(
-                    "the server port listens only on 127.0.0.1, because it would give access to all data; to let other machines join, set encrypt or bind_addr"
+                    "the server port listens only on 127.0.0.1, because it would give access to all data; to let other machines use it, set encrypt or bind_addr"
                 )
             }
             return ("127.0.0.1", advertised)

@@ -41,7 +41,7 @@ package struct AgentSettings {
         try takeAccess()
         try takeMembers(surroundings)
         try takeLimits()
-        notices += AgentKeys.notices(for: configuration, isServer: true)
+        notices += AgentKeys.notices(for: configuration, isServer: true) + configuration.tokenNotices
     }
 
     // MARK: Where it is

@@ -19,32 +19,28 @@ package final class ServerMembership: Sendable {
     package let leaveSignals: [Int32]
     private let server: Mutex<Server?> = Mutex(nil)
     private let added: Mutex<[String]> = Mutex([])
+    /// A server with a list of its own relies on that list.
+    private let acceptsIntroductions: Bool
+    private let isCheckingIntroduction: Atomic<Bool> = Atomic(false)
 
-    init(directory: String, scheme: String, port: Int, leaveSignals: [Int32]) {
+    init(directory: String, scheme: String, port: Int, leaveSignals: [Int32], acceptsIntroductions: Bool) {
         (self.directory, self.scheme, self.port, self.leaveSignals) = (directory, scheme, port, leaveSignals)
+        self.acceptsIntroductions = acceptsIntroductions
     }
 
     package func use(_ running: Server) { server.withLock { $0 = running } }
 
     // MARK: Joining
 
-    /// The peer URLs that `consul join` has named while the server looks for its cluster.
+    /// The peer URLs that `consul join` or client agents have named while the server looks for its cluster.
     package var addedURLs: [String] { added.withLock { $0 } }
 
     /// A server without a cluster adds the address to those that it asks. A member invites the server at the address.
     package func join(_ address: String) -> AgentAction {
         let host: String = AgentConfiguration.host(ofJoinEntry: address)
-        let url: String = ServerURL(scheme: scheme, host: host, port: UInt16(clamping: port)).text
+        let url: String = url(of: host)
         return inBackground { [self] in
-            guard let running: Server = server.withLock({ $0 }) else {
-                // A bootstrap waits for every listed address, so a mistyped one must not get on the list.
-                guard try Self.acceptsConnections(host, port: port) else {
-                    throw UsageError(message: "no server listens on \(url)")
-                }
-                return added.withLock {
-                    if !$0.contains(url), $0.count < Self.maxAddedURLs { $0.append(url) }
-                }
-            }
+            guard let running: Server = server.withLock({ $0 }) else { return try add(host) }
             do { _ = try running.invite(url) } catch {
                 throw UsageError(
                     message:
@@ -52,6 +48,32 @@ package final class ServerMembership: Sendable {
                 )
             }
         }
+    }
+
+    /// Has the effect of `consul join` for the servers that a client agent names. It checks one list at a time, and
+    /// drops the others, which their agents repeat.
+    func introduce(_ hosts: [String]) {
+        let (named, known): (ArraySlice<String>, [String]) = (hosts.prefix(Self.maxAddedURLs), addedURLs)
+        let new: [String] = named.filter { !known.contains(url(of: $0)) }
+        guard acceptsIntroductions, !new.isEmpty, !isCheckingIntroduction.exchange(true, ordering: .acquiring)
+        else { return }
+        NIOThreadPool.singleton.submit { [self] _ in
+            for host: String in new where server.withLock({ $0 == nil }) { try? add(host) }
+            isCheckingIntroduction.store(false, ordering: .releasing)
+        }
+    }
+
+    /// Blocks. A bootstrap waits for every listed address, so a mistyped one must not get on the list.
+    private func add(_ host: String) throws {
+        let url: String = url(of: host)
+        guard try Self.acceptsConnections(host, port: port) else {
+            throw UsageError(message: "no server listens on \(url)")
+        }
+        added.withLock { if !$0.contains(url), $0.count < Self.maxAddedURLs { $0.append(url) } }
+    }
+
+    private func url(of host: String) -> String {
+        ServerURL(scheme: scheme, host: host, port: UInt16(clamping: port)).text
     }
 
     private static func acceptsConnections(_ host: String, port: Int) throws -> Bool {

@@ -61,10 +61,14 @@ extension ServerProcess {
         let isSecured = clients.contains { !$0.authentication.isEmpty }
         let exposed = peers.filter(\.isExposed)
         guard isSecured, let peer = exposed.first else { return }
+        let remedy: String =
+            settings.membership == nil
+            ? "Use https peer URLs with --peer-trusted-ca-file and --peer-client-cert-auth."
+            : "Set encrypt, or cert_file, key_file and ca_file."
         log(
             .warning,
             "clients must authenticate, but the peer listener on \(peer.address, as: "address") does not ask for "
-                + "a certificate. Any process that reaches it can pose as a member and copy all data. Use "
-                + "https peer URLs with --peer-trusted-ca-file and --peer-client-cert-auth.")
+                + "a certificate. Any process that reaches it can pose as a member and copy all data. \(remedy)"
+        )
     }
 }

@@ -19,19 +19,6 @@ public struct NameRelay: Sendable {
         skipsErrors = true
     }
 
-    /// Parses `IP`, `IPv4:PORT` or `[IPv6]:PORT`.
-    package static func address(_ text: String) -> SocketAddress? {
-        var (host, port): (Substring, Int) = (text[...], 53)
-        if let colon = text.lastIndex(of: ":"), text.hasPrefix("[") || text.firstIndex(of: ":") == colon,
-            text[..<colon].last == "]" || !text.hasPrefix("[")
-        {
-            host = text[..<colon]
-            port = Int(text[text.index(after: colon)...]) ?? 0
-        }
-        let bare: String = String(host.drop { $0 == "[" }.prefix { $0 != "]" })
-        return (1...65_535).contains(port) ? try? SocketAddress(ipAddress: bare, port: port) : nil
-    }
-
     /// What the first that answers says; nil where none does.
     ///
     /// - Parameter isWhole: whether the answer may have more than a packet has room for.

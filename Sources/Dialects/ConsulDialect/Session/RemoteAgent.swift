@@ -10,6 +10,8 @@ public enum RemoteAgent {
     public static let scriptsHeader = "X-Synod-Agent-Scripts"
     /// Shows that the agent knows the `encrypt` key, on a connection that uses certificates.
     package static let keyHeader: String = "X-Synod-Agent-Key"
+    /// The hosts in the agent's `retry_join`, separated by commas, while it knows no cluster.
+    package static let serversHeader: String = "X-Synod-Agent-Servers"
     /// The server adds it to the requests of an agent that has to show a token in place of a certificate.
     static let unverifiedHeader: String = "X-Synod-Agent-Unverified"
     /// The check that says whether it is there; as that of a member, on which sessions depend.

@@ -48,6 +48,31 @@ import Testing
         #expect(flags["consul-acl"] == "deny" && flags["listen-consul-https"] == nil)
     }
 
+    @Test("a single server whose server port stays on loopback has the machine's address in the catalog")
+    func addressOfSecuredServer() throws {
+        let surroundings = AgentSettings.Surroundings(
+            hostName: "host", temporaryDirectory: { () throws(UsageError) in "/tmp/x" },
+            privateAddress: { "10.0.0.9" })
+        func settings(_ mode: String) throws -> AgentSettings {
+            let configuration = try AgentConfiguration(
+                [mode, "-data-dir=/d", "-hcl=acl { enabled = true }"], read: { _ throws(UsageError) in "" },
+                names: { _ in [] })
+            return try AgentSettings(configuration, surroundings)
+        }
+        let server = try settings("-server")
+        #expect(server.flags["listen-peer-urls"] == "http://127.0.0.1:8300")
+        #expect(server.ownNode.address == "10.0.0.9")
+        #expect(try settings("-dev").ownNode.address == nil)
+    }
+
+    @Test("a token that no supported request can create gets a warning without its secret")
+    func legacyTokens() throws {
+        let tokens = #"initial_management = "root" default = "root" agent = "s3cret" agent_recovery = "any""#
+        let notices = try settings("-dev", "-hcl=acl { enabled = true tokens { \(tokens) } }").notices
+        #expect(notices.count == 1 && notices[0].hasPrefix("acl.tokens.agent is not a UUID"))
+        #expect(!notices.joined().contains("s3cret"))
+    }
+
     @Test("several servers are called as each of them names them")
     func members() throws {
         let flags = try settings(

@@ -50,8 +50,8 @@ let consulFlags: [ServerFlag] = [
     ServerFlag(
         name: "consul-recursors", section: .consul, kind: .text, standard: "",
         help: """
-            Upstream DNS servers for names outside the consul domain, as IP or IP:PORT separated by commas. \
-            They are tried in order.
+            Upstream DNS servers for names outside the consul domain, as HOST or HOST:PORT separated by commas. \
+            They are tried in order. A host name is resolved once, at startup.
             """),
     ServerFlag(
         name: "consul-script-checks", section: .consul, kind: .choice(["off", "local", "on"]),

@@ -82,12 +82,11 @@ struct ConsulFrontend: Frontend {
         server.requestLimits = try RequestLimits(values)
     }
 
-    /// An address of IPv4 or IPv6, which has brackets where a port follows.
     private static func nameServer(_ text: String) throws(UsageError) -> SocketAddress {
-        guard let address: SocketAddress = NameRelay.address(text) else {
-            throw UsageError(message: "--consul-recursors: expected ADDRESS or ADDRESS:PORT, found \(text)")
+        guard let address: RecursorAddress = RecursorAddress(text) else {
+            throw UsageError(message: "--consul-recursors: expected HOST or HOST:PORT, found \(text)")
         }
-        return address
+        do { return try address.resolve() } catch { throw UsageError(message: error.description) }
     }
 
     private mutating func takeEncryption(_ values: FlagValues) throws(UsageError) {

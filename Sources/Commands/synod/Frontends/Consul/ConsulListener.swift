@@ -146,9 +146,11 @@ struct ConsulListener: FrontDoor {
         return local
     }
 
-    /// A server that runs from Consul's configuration may be waiting for `consul join`.
+    /// A server that runs from Consul's configuration may be waiting for `consul join` or a client agent.
     func openDuringClusterSearch() async throws {
-        if settings.membership != nil { try await acceptClients() }
+        guard let membership: ServerMembership = settings.membership else { return }
+        try await acceptClients()
+        try await settings.agentPort?.openDuringClusterSearch(membership, on: loops, notice: notice)
     }
 
     private func acceptClients() async throws {

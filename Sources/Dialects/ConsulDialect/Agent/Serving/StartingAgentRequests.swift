@@ -1,0 +1,43 @@
+import HTTP
+import NIOCore
+import NIOHTTP1
+
+/// Serves client agents on the server port while a server with an empty data directory looks for its cluster.
+///
+/// In Consul, servers find each other through any agent that joins them all. So a client agent that knows no cluster
+/// names its servers in each heartbeat, and this passes them on.
+package final class StartingAgentRequests: HTTPRequests {
+    package typealias Introduction = @Sendable (_ servers: [String]) -> Void
+
+    private let connection: HTTPConnection
+    private let introduce: Introduction
+
+    private init(_ connection: HTTPConnection, introduce: @escaping Introduction) {
+        (self.connection, self.introduce) = (connection, introduce)
+    }
+
+    /// Call it on the channel's event loop. The connection serves one request, so its agent finds the server later.
+    ///
+    /// - Parameter keyProof: what each request must have in `RemoteAgent.keyHeader`; nil for nothing.
+    package static func configure(
+        _ channel: any Channel, keyProof: String?, introduce: @escaping Introduction
+    )
+        throws
+    {
+        let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
+        try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
+        try pipeline.addHandler(AgentConnectionGate(keyProof: keyProof, requiresToken: false))
+        try pipeline.addHandler(
+            HTTPConnection(.init(servesOne: true)) { StartingAgentRequests($0, introduce: introduce) })
+    }
+
+    package func onHead(_ head: HTTPRequestHead) {}
+
+    package func onEnd(of head: HTTPRequestHead) {
+        guard case .path(let path) = RequestTarget(head.method, head.uri),
+            path == "/v1/" + AgentProtocolRoute.heartbeat.path
+        else { return connection.respondText(.internalServerError, ConsulFault.noLeader.text) }
+        introduce(head.headers[canonicalForm: RemoteAgent.serversHeader].map(String.init))
+        connection.respondText(.serviceUnavailable, "the server has not found its cluster yet")
+    }
+}
