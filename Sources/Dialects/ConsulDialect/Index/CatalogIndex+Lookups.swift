@@ -4,11 +4,15 @@ import Coordination
 extension CatalogIndex {
     /// Visits the readable checks with a status, or with any status for "any", on the nodes that have the metadata.
     /// The rows are valid during the call of `body`.
+    ///
+    /// - Returns: when a service of those checks has last changed, also one that is not readable; 0 if there is none.
+    @discardableResult
     func visitChecks(
         withStatus status: String, onNodesWith meta: [CatalogPair] = [], in seen: SeenCatalog,
         _ body: (NodeRow, CheckRow, ServiceRow?) throws -> Void
-    ) throws {
+    ) throws -> Int64 {
         let contents: NodeContents = NodeContents(in: seen, using: self)
+        var latest: Int64 = 0
         let isAny: Bool = status == "any"
         for posting in try candidates(for: isAny ? .anyCheck : .status(status), in: seen) {
             _ = posting.key.withUnsafeBytes(contents.move)
@@ -20,10 +24,10 @@ extension CatalogIndex {
             func visit(_ check: CheckRow) throws {
                 guard isAny || check.status.text == status else { return }
                 guard !check.serviceID.isEmpty else { return try body(node, check, nil) }
-                guard
-                    let service: ServiceRow = try contents.service(check.serviceID, expectsMore: ids == nil),
-                    seen.rights.allowsReading(.service, service.name)
+                guard let service: ServiceRow = try contents.service(check.serviceID, expectsMore: ids == nil)
                 else { return }
+                latest = max(latest, service.modified)
+                guard seen.rights.allowsReading(.service, service.name) else { return }
                 try seen.charge(checks: 1, tags: service.tags?.count ?? 0)
                 try body(node, check, service)
             }
@@ -33,6 +37,7 @@ extension CatalogIndex {
             }
             for id: String in ids { try contents.check(id).map(visit) }
         }
+        return latest
     }
 
     /// The keys of a service's instances in the table of services, or nil if the index is ahead of the view. ACLs

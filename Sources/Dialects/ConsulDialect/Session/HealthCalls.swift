@@ -41,7 +41,9 @@ extension ConsulCall {
             let (catalogIndex, isPretty): (CatalogIndex, Bool) = (endpoint.server.index, isPretty)
             try find { reader, _ in
                 let list: ListResponse = ListResponse(within: reader.budget)
-                try catalogIndex.visitChecks(withStatus: status, onNodesWith: meta, in: reader) {
+                let servicesIndex: Int64 = try catalogIndex.visitChecks(
+                    withStatus: status, onNodesWith: meta, in: reader
+                ) {
                     node, check, service in
                     guard
                         try filter.takes(
@@ -51,7 +53,7 @@ extension ConsulCall {
                 }
                 // A check is shown with its service's name and tags, and metadata selects it by its node.
                 let index: Int64 = try max(
-                    reader.all.checksIndex(), reader.all.servicesIndex(),
+                    reader.all.checksIndex(), servicesIndex,
                     meta.isEmpty ? 0 : reader.all.nodesIndex())
                 return Finding(
                     answer: try list.answer(isPretty: isPretty), index: index,
