@@ -6,6 +6,7 @@ import signal
 import socket
 import ssl
 import subprocess
+import time
 import urllib.request
 
 import pytest
@@ -184,6 +185,24 @@ def test_a_lock_and_its_job_outlast_the_freezing_of_each_server(tmp_path):
                 until(30, lambda: "consul_agent_servers 3" in client.api.get("agent/metrics?format=prometheus"), "no return")
             job.type("still running")
             job.wait("still running")
+
+
+def test_a_renewal_does_not_count_from_the_end_of_a_servers_pause(tmp_path):
+    with Site(tmp_path) as site:
+        servers = site.three_servers()
+        leader = next(each for each in servers if servers[0].api.get("status/leader").startswith(each.address + ":"))
+        follower = next(each for each in servers if each is not leader)
+        definition = {"TTL": "10s", "Checks": []}
+        renewed = leader.api.put("session/create", definition)["ID"]
+        follower.api.put(f"session/renew/{renewed}")
+        follower.log.process.send_signal(signal.SIGSTOP)
+        # The pause lasts six seconds, and the second session starts in the middle of it.
+        time.sleep(3)
+        later = leader.api.put("session/create", definition)["ID"]
+        time.sleep(3)
+        follower.log.process.send_signal(signal.SIGCONT)
+        until(90, lambda: not leader.api.get(f"session/info/{later}"), "the later session does not expire")
+        assert leader.api.get(f"session/info/{renewed}") == []
 
 
 def test_a_directory_of_ca_certificates_is_trusted_and_nothing_else(tmp_path):

@@ -26,6 +26,8 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var isFlushDue = false
     private var renewals: DeferredRenewals = DeferredRenewals()
     private var renewalTimer: Scheduled<Void>?
+    /// After this time, the deferred renewals are too old to be proposed.
+    private var renewalsExpire: NIODeadline = .distantPast
     /// Shared by the reads of one view.
     private var statusOfView: ServiceStatus?
 
@@ -80,8 +82,15 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
 
     // MARK: Renewing sessions
 
+    /// A renewal counts from its commit. If this process was paused, proposing it would prolong a dead client's locks.
+    private static let maxRenewalAge: TimeAmount = .seconds(1)
+
     /// Proposes the renewal within `DeferredRenewals.delay`.
     func deferRenewal(of session: UniqueID) {
+        if renewalsExpire < .now() {
+            proposeRenewals()
+            renewalsExpire = .now() + Self.maxRenewalAge
+        }
         renewals.add(session)
         guard !renewals.isFull else { return proposeRenewals() }
         guard renewalTimer == nil, !shell.isClosed else { return }
@@ -93,7 +102,9 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
 
     private func proposeRenewals() {
         renewalTimer.take()?.cancel()
-        for command: CatalogCommand in renewals.takeCommands() { shell.submit(.command(command.command)) }
+        let commands: [CatalogCommand] = renewals.takeCommands()
+        guard .now() <= exchange(&renewalsExpire, with: .distantPast) else { return }
+        for command: CatalogCommand in commands { shell.submit(.command(command.command)) }
     }
 
     // MARK: Waiting for a change
