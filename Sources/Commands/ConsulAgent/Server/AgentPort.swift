@@ -11,6 +11,10 @@ import TLS
 package final class AgentPort: Sendable {
     private typealias Protection = ServerPortHandshake.Protection
 
+    /// Exceeds `BootstrapAgreement.listeningTime`, so that a wiped server's cluster can claim it before an agent
+    /// introduces it to other empty servers.
+    private static let introductionDelay: TimeAmount = .seconds(3)
+
     private struct Rule: Sendable {
         var tls: TLSSettings?
         var keyProof: String?
@@ -84,11 +88,12 @@ package final class AgentPort: Sendable {
         _ membership: ServerMembership, on loops: any EventLoopGroup,
         notice: @escaping @Sendable (String) -> Void
     ) async throws {
+        let introductionsStart: NIODeadline = .now() + Self.introductionDelay
         try await open(on: loops, notice: notice) { (channel: any Channel, rule: Rule) in
             // There is no cluster that could verify a token.
             let isTrusted: Bool = !rule.requiresToken || rule.keyProof != nil
             try StartingAgentRequests.configure(channel, keyProof: rule.keyProof) {
-                if isTrusted { membership.introduce($0) }
+                if isTrusted, introductionsStart <= .now() { membership.introduce($0) }
             }
         }
     }
