@@ -99,3 +99,41 @@ def test_a_tcp_check_with_tls_needs_a_handshake(agent, tmp_path):
         status, output = result(agent, "unknown", TCP=secure, TCPUseTLS=True)
         assert status == "critical" and "TLS error" in output
         assert result(agent, "silent", TCP=plain, TCPUseTLS=True, Timeout="1s") == ("critical", f"dial tcp {plain}: i/o timeout")
+
+
+def test_checks_trust_the_ca_certificates_in_ssl_cert_file(tmp_path, monkeypatch):
+    authority = Authority(str(tmp_path))
+    authority.sign("server", names="subjectAltName=IP:127.0.0.1")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(authority.file("server.pem"), authority.file("server.key"))
+    monkeypatch.setenv("SSL_CERT_FILE", authority.path)
+    agent = Agent(tmp_path / "one", server=True)
+    with agent.running(), serving(lambda connection: context.wrap_socket(connection, server_side=True).close()) as secure:
+        assert result(agent, "secure", TCP=secure, TCPUseTLS=True)[0] == "passing"
+
+
+def test_a_timeout_may_be_a_number_of_nanoseconds(agent):
+    with serving(lambda connection: None) as address:
+        status, output = result(agent, "silent", HTTP=f"http://{address}/", Timeout=50_000_000)
+    assert status == "critical" and "no answer in time" in output
+
+
+@pytest.mark.parametrize(("fields", "message"), [
+    ({"Weights": {"Passing": 65536, "Warning": 1}}, "between 0 and 65535"),
+    ({"Weights": {"Passing": 1, "Warning": -1}}, "Warning must be"),
+    ({"Namespace": "team"}, "Enterprise"),
+    ({"Partition": "team"}, "Enterprise"),
+    ({"Check": {"Script": "true", "Interval": "1s"}}, "use Args"),
+    ({"Check": {"Args": ["true"], "Interval": "1s", "FailuresBeforeWarning": 3}}, "higher than FailuresBeforeCritical"),
+    ({"Check": {"Args": ["true"], "Interval": "1s", "OutputMaxSize": -1}}, "must be positive"),
+])
+def test_a_registration_that_cannot_be_honored_is_refused(agent, fields, message):
+    status, text, _ = agent.api.ask("PUT", "agent/service/register", {"Name": "web", **fields})
+    assert status == 400 and message in text
+    assert "web" not in agent.api.get("agent/services")
+
+
+def test_null_is_an_empty_tag_or_value_and_the_default_namespace_is_accepted(agent):
+    agent.api.put("agent/service/register", {"Name": "web", "Tags": [None], "Meta": {"a": None}, "Namespace": "default"})
+    service = agent.api.get("agent/service/web")
+    assert (service["Tags"], service["Meta"]) == ([""], {"a": ""})

@@ -12,9 +12,10 @@ public final class TLSCaller: Sendable {
     ///   - key: nil where it stands beside the certificate.
     ///   - verifies: whether anybody has to vouch for the server, and for its name.
     ///   - protocols: spoken on top of it, by their names in ALPN.
+    ///   - extraAuthorities: a file of further CA certificates. It is ignored if it cannot be read.
     public init(
         authorities: String?, certificate: String?, key: String?, verifies: Bool = true,
-        protocols: [String] = []
+        protocols: [String] = [], extraAuthorities: String? = nil
     ) throws(TLSFailure) {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.applicationProtocols = protocols
@@ -22,6 +23,11 @@ public final class TLSCaller: Sendable {
         if let authorities {
             configuration.trustRoots = .certificates(
                 try StoreContent(TLSSettings.Store(path: authorities)).certificates)
+        }
+        if let extraAuthorities,
+            let content: StoreContent = try? StoreContent(TLSSettings.Store(path: extraAuthorities))
+        {
+            configuration.additionalTrustRoots = [.certificates(content.certificates)]
         }
         if let certificate {
             let content = try StoreContent(TLSSettings.Store(path: certificate))

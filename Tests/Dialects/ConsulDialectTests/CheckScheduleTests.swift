@@ -46,9 +46,9 @@ import Testing
         var check = check("passing")
         check.probe = #"{"SuccessBeforePassing": 2, "FailuresBeforeCritical": 3}"#
         schedule.update([check], at: at(0))
-        let results = ["critical", "critical", "passing", "critical", "critical", "critical"]
+        let results = ["passing", "critical", "critical", "passing", "critical", "critical", "critical"]
         let told = results.map { schedule.onResult(.init(status: $0, output: ""), of: "c", at: at(1)) != nil }
-        #expect(told == [false, false, false, false, false, true])
+        #expect(told == [false, false, false, false, false, false, true])
         check.status = "critical"
         schedule.update([check], at: at(2))
         let well = ["passing", "passing"].map {
@@ -61,6 +61,8 @@ import Testing
     func warningThreshold(first: String) {
         var (schedule, check) = (CheckSchedule(), check(first))
         check.probe = #"{"FailuresBeforeWarning": 2, "failures_before_critical": 4}"#
+        schedule.update([check], at: at(0))
+        _ = schedule.onResult(.init(status: "passing", output: ""), of: "c", at: at(0))
         let statuses = (UInt64(1)...5).map { number in
             schedule.update([check], at: at(number))
             let update = schedule.onResult(.init(status: "critical", output: ""), of: "c", at: at(number))
@@ -69,6 +71,14 @@ import Testing
         }
         let expected = ["passing", "warning", "warning", "critical", "critical"]
         #expect(statuses == (first == "passing" ? expected : Array(repeating: first, count: 5)))
+    }
+
+    @Test("the first result counts whatever the thresholds", arguments: ["passing", "critical"])
+    func firstResult(status: String) {
+        var (schedule, check) = (CheckSchedule(), check("warning"))
+        check.probe = #"{"SuccessBeforePassing": 9, "FailuresBeforeWarning": 5, "FailuresBeforeCritical": 9}"#
+        schedule.update([check], at: at(0))
+        #expect(schedule.onResult(.init(status: status, output: ""), of: "c", at: at(1))?.status == status)
     }
 
     @Test("a service goes that was not well for as long as its client has said")

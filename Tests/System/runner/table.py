@@ -140,6 +140,7 @@ WAITING = Group(
         Entry("load-generator", "System/load_generator.py", "benchmarks", resource="load generator"),
         Entry("kubernetes-workload", "System/test_kubernetes_workload.py", "benchmarks", resource="load generator"),
         Entry("consul-server-port", "System/test_consul_server_port.py", "consul security"),
+        Entry("consul-agent-acls", "System/test_consul_agent_acls.py", "consul security"),
         Entry("zookeeper-tools", "Conformance/zookeeper_tools.py", "zookeeper long"),
         Entry("silent-network", "System/silent_network.py", "cluster"),
         Entry("zookeeper-differential", "Conformance/zookeeper_differential.py", "zookeeper"),

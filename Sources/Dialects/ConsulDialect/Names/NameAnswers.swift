@@ -85,7 +85,7 @@ struct NameAnswers {
 
     private func servers(_ type: RecordType) throws -> DomainAnswer {
         var answer = DomainAnswer()
-        let nodes = try reader.all.offers(of: MemberNodes.service).map(\.node)
+        let nodes = try reader.offers(of: MemberNodes.service).map(\.node)
         let servers = nodes.map { DomainRecord(domain, .nameServer(name(of: $0)), seconds: settings.nodeTTL) }
         answer.additional = nodes.compactMap { node in
             Self.address(node.address).map {

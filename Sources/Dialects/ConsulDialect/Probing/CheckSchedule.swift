@@ -16,7 +16,8 @@ struct CheckSchedule {
         var told: Instant?
         var criticalSince: Instant?
         var needed: Thresholds = (0, 0, 0)
-        var inARow: (isWell: Bool, count: Int64) = (true, 0)
+        /// Nil before the first result.
+        var inARow: (isWell: Bool, count: Int64)?
     }
 
     /// Another output alone is told so seldom.
@@ -90,10 +91,12 @@ struct CheckSchedule {
     mutating func onResult(_ result: Probe.Result, of check: String, at now: Instant) -> Probe.Result? {
         guard let index = positions[Array(check.utf8)] else { return nil }
         entries[index].isRunning = false
-        let (isWell, before) = (result.status != CatalogCheck.critical, entries[index].inARow)
-        let (count, needed): (Int64, Thresholds) = (
-            before.isWell == isWell ? before.count + 1 : 1, entries[index].needed
+        let (isWell, needed): (Bool, Thresholds) = (
+            result.status != CatalogCheck.critical, entries[index].needed
         )
+        // As in Consul, the first result meets every threshold.
+        let count: Int64 =
+            entries[index].inARow.map { $0.isWell == isWell ? min($0.count, .max - 1) + 1 : 1 } ?? .max
         entries[index].inARow = (isWell, count)
         guard count >= (isWell ? needed.well : needed.warning) else { return nil }
         let known = entries[index].check

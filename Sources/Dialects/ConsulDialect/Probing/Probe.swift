@@ -32,7 +32,7 @@ struct Probe: Sendable {
     /// As a client has registered it. Throws a sentence that says why nothing can be found out so.
     init(_ definition: JSONValue) throws(ConsulFault) {
         let fields = RequestFields(definition)
-        let span = try fields.text("Timeout").flatMap { GoDuration.nanoseconds($0) } ?? 0
+        let span = GoDuration.nanoseconds(try fields.span("Timeout")) ?? 0
         let arguments = try fields.arguments()
         let usual = arguments.isEmpty ? Self.usualTimeout : Self.usualScriptTimeout
         timeout = span > 0 ? min(.nanoseconds(span), Self.maxTimeout) : usual

@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import Synchronization
 import TLS
@@ -26,7 +27,8 @@ struct ProbeEncryption: Sendable {
             try Self.callers.withLock { $0[kind] }
             ?? TLSCaller(
                 authorities: nil, certificate: nil, key: nil, verifies: kind.verifies,
-                protocols: kind.protocols)
+                protocols: kind.protocols,
+                extraAuthorities: getenv("SSL_CERT_FILE").map { String(cString: $0) })
         Self.callers.withLock { $0[kind] = caller }
         try caller.encrypt(channel, host: certifiedName ?? host)
     }

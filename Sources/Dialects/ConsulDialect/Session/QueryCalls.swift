@@ -2,6 +2,8 @@ import Coordination
 
 // `/v1/query`: questions that are kept under a name.
 extension ConsulCall {
+    private static let redactedToken: String = "<hidden>"
+
     func answerQueries(_ id: String?) throws(ConsulFault) {
         switch (method, id) {
         case (.POST, _):
@@ -45,6 +47,11 @@ extension ConsulCall {
             try charge(units: Pattern.compilationUnits(of: pattern))
         }
         let prepared = try PreparedQuery(fields)
+        guard prepared.token != Self.redactedToken else {
+            throw ConsulFault(
+                "Invalid prepared query: Bad Token '\(Self.redactedToken)', "
+                    + "it looks like a query definition with a redacted token was submitted")
+        }
         let (name, session) = (try fields.text("Name") ?? "", try fields.text("Session") ?? "")
         var query = CatalogQuery(id: id)
         (query.name, query.isTemplate) = (name, prepared.isTemplate)
@@ -82,7 +89,7 @@ extension ConsulCall {
     private static func json(
         _ query: CatalogQuery, _ prepared: PreparedQuery, for rights: AccessRights
     ) -> JSONValue {
-        let token = prepared.token.isEmpty || rights.allows(.write, .acl) ? prepared.token : "<hidden>"
+        let token = prepared.token.isEmpty || rights.allows(.write, .acl) ? prepared.token : redactedToken
         guard
             case .members(let head) = JSONValue.object([
                 "ID": .text("\(query.id)"), "Name": .text(query.name),

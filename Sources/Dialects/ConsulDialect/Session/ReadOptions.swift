@@ -32,6 +32,9 @@ struct ReadOptions {
             throw ConsulFault(
                 .badRequest, "Cannot specify ?stale with ?consistent, conflicting semantics.")
         }
+        if query.contains("cached"), query.contains("consistent") {
+            throw ConsulFault(.badRequest, "Cannot specify ?cached with ?consistent, conflicting semantics.")
+        }
     }
 
     /// Whatever the client has said.

@@ -7,7 +7,8 @@ extension RequestFields {
         guard case .members(let members)? = value[name] else { return nil }
         var pairs: [CatalogPair] = []
         for member in members {
-            guard case .text(let text) = member.value else {
+            // Go decodes null as an empty string.
+            guard case .text(let text) = member.value == .null ? .text("") : member.value else {
                 throw ConsulFault(
                     .badRequest, "Request decode failed: \(name).\(member.name) is not a string")
             }

@@ -28,7 +28,9 @@ package struct RequestFields {
         case .list(let elements):
             var texts: [String] = []
             for element in elements {
-                guard case .text(let text) = element else { throw Self.fault(element, name, "string") }
+                guard case .text(let text) = element == .null ? .text("") : element else {
+                    throw Self.fault(element, name, "string")
+                }
                 texts.append(text)
             }
             return texts

@@ -55,10 +55,12 @@ extension AgentEvaluation {
             "AggregatedStatus": .text(CatalogCheck.critical), "Checks": .null, "Service": .null,
         ])
         let services: [CatalogService] = try service(exactly: id).map { [$0] } ?? []
+        for service in services { try rights.demand(.read, .service, service.name) }
         return try health(of: services, missing: "ServiceId \(id) not found") { $0.first ?? none }
     }
 
     func health(name: String) throws -> ConsulAnswer {
+        try rights.demand(.read, .service, name)
         let services: [CatalogService] = try records.services().filter {
             $0.name.utf8.elementsEqual(name.utf8)
         }
@@ -74,8 +76,7 @@ extension AgentEvaluation {
             ItemKey(checks[$0].check.serviceID)
         }
         var (statuses, found): ([String], [JSONValue]) = ([], [])
-        for service in services
-        where rights.allows(.read, .service, service.name) && !MemberNodes.isBuiltIn(service) {
+        for service in services where !MemberNodes.isBuiltIn(service) {
             let own: [ShownCheck] = ["", service.id].flatMap { positions[ItemKey($0)] ?? [] }.sorted().map {
                 checks[$0]
             }

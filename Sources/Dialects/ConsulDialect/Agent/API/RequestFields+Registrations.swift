@@ -44,6 +44,13 @@ extension RequestFields {
         if value["Weights"] != nil, value["Weights"] != .null, service.weights.passing < 1 {
             throw ConsulFault(.badRequest, "Invalid Weights: Passing must be greater than 0")
         }
+        guard service.weights.warning >= 0 else {
+            throw ConsulFault(.badRequest, "Invalid Weights: Warning must be greater or equal than 0")
+        }
+        guard max(service.weights.passing, service.weights.warning) <= Int64(UInt16.max) else {
+            throw ConsulFault(.badRequest, "Invalid Weights: DNS Weight must be between 0 and 65535")
+        }
+        try refuseEnterpriseFields()
         try service.refuseUnspecifiedAddress(with: .badRequest)
         service.completeAddresses()
         // Clients in several languages send an empty `Check` for a service that has none.
@@ -63,6 +70,7 @@ extension RequestFields {
 
     /// The body of `agent/check/register`.
     func separateCheck() throws(ConsulFault) -> CatalogCheck {
+        try refuseEnterpriseFields()
         var check = try agentCheck(isAlone: true)
         if check.id.isEmpty { check.id = check.name }
         check.serviceID = try text("ServiceID") ?? ""
@@ -70,6 +78,15 @@ extension RequestFields {
         if check.interval.isEmpty { check.interval = "0s" }
         if check.timeout.isEmpty { check.timeout = "0s" }
         return check
+    }
+
+    /// Accepting another namespace would merge what the client means to keep apart.
+    private func refuseEnterpriseFields() throws(ConsulFault) {
+        for name in ["Namespace", "Partition"] {
+            guard let given: String = try text(name), !given.isEmpty, given != "default" else { continue }
+            throw ConsulFault(
+                .badRequest, "Invalid \(name) \"\(given)\": \(name)s are a Consul Enterprise feature")
+        }
     }
 
     /// - Parameter isAlone: not a part of a service, which may give it its name.
@@ -105,6 +122,9 @@ extension RequestFields {
             return check
         }
         guard let kind = kinds.first else {
+            guard ttl > 0 || value["Script"]?.isZeroValue != false else {
+                throw ConsulFault(.badRequest, "Invalid check: Script is not supported; use Args")
+            }
             guard ttl > 0 else {
                 throw ConsulFault(.badRequest, "Invalid check: TTL must be > 0 for TTL checks")
             }
@@ -117,6 +137,14 @@ extension RequestFields {
         }
         guard ttl == 0 else {
             throw ConsulFault(.badRequest, "Invalid check: Interval and TTL cannot both be specified")
+        }
+        guard try number("FailuresBeforeWarning") ?? 0 <= max(0, number("FailuresBeforeCritical") ?? 0) else {
+            throw ConsulFault(
+                .badRequest,
+                "Invalid check: FailuresBeforeWarning can't be higher than FailuresBeforeCritical")
+        }
+        guard try number("OutputMaxSize") ?? 0 >= 0 else {
+            throw ConsulFault(.badRequest, "Invalid check: MaxOutputMaxSize must be positive")
         }
         check.type = kind.lowercased()
         // What cannot be run is refused now.

@@ -55,7 +55,8 @@ package final class ClientAgentAPI: Sendable {
         else { return nil }
         switch route {
         case .agent(.forget), .agent(.monitor): return nil
-        case .agent(.members) where hasServer(): return nil
+        // No server knows this agent's recovery token.
+        case .agent(.members) where hasServer() && !agent.tokens.isRecovery(Self.secret(of: head)): return nil
         default: return Request(route: route, head: head)
         }
     }

@@ -58,6 +58,13 @@ extension ConsulCall {
                 try demandOwnership(of: wanted, in: seen.all)
             } catch let fault as ConsulFault {
                 (report.node, report.reason) = (.refused, fault.text)
+                // A deleted or expired agent token must not end the node's sessions. The server port has already
+                // established that the sender is one of the cluster's agents.
+                if settings.protectsServerPort, let known: CatalogNode = try seen.all.node(nodeName),
+                    known.address == wanted.address, known.id == wanted.id
+                {
+                    endpoint.server.agents.onHeartbeat(of: nodeName)
+                }
                 return
             }
             guard let known: CatalogNode = try seen.all.node(nodeName) else { return }
