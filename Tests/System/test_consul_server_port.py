@@ -131,7 +131,10 @@ def test_servers_without_retry_join_find_each_other_through_a_client_agent(tmp_p
         client = site.client(retry_join=[site.address(9), *addresses]).start()
         client.log.wait("the server has not found its cluster yet")
         servers[0].log.wait("bootstrap needs 3 servers; found 2")
-        servers[2].start()
+        started = time.monotonic()
+        servers[2].start().log.wait("bootstrapping a new cluster", seconds=60)
+        # It could be a wiped member of a running cluster, which is promised 2 s to contact it.
+        assert time.monotonic() - started >= 2
         client.registered()
         until(60, lambda: servers[0].voters() == ["s0", "s1", "s2"], "the servers have not formed a cluster")
 
