@@ -5,6 +5,7 @@ import json
 import socket
 import ssl
 import threading
+import time
 
 import pytest
 from harness.certificates import Authority
@@ -113,8 +114,12 @@ def test_checks_trust_the_ca_certificates_in_ssl_cert_file(tmp_path, monkeypatch
 
 
 def test_a_timeout_may_be_a_number_of_nanoseconds(agent):
-    with serving(lambda connection: None) as address:
-        status, output = result(agent, "silent", HTTP=f"http://{address}/", Timeout=50_000_000)
+    def respond_within_the_default_timeout(connection):
+        time.sleep(3)
+        connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+
+    with serving(respond_within_the_default_timeout) as address:
+        status, output = result(agent, "slow", HTTP=f"http://{address}/", Timeout=50_000_000)
     assert status == "critical" and "no answer in time" in output
 
 

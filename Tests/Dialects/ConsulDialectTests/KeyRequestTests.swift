@@ -48,6 +48,13 @@ import Testing
         if let text { #expect(answer.body == text) }
     }
 
+    @Test("a read may be cached, but not cached and consistent")
+    func cached() throws {
+        let world = try ConsulWorld()
+        #expect(try world.ask("GET", "/v1/kv/a?cached").status == 404)
+        #expect(try world.ask("GET", "/v1/kv/a?cached&consistent").status == 400)
+    }
+
     @Test("a value that is too large is refused before it has come, and nothing is written")
     func tooLarge() throws {
         let world = try ConsulWorld()
