@@ -134,7 +134,7 @@ final class WriteTransaction: TableView, DataFileTransaction {
     private func count(_ stored: MDB_val) {
         let pageBytes = environment.pageBytes
         // An empty value stands at the end of its row, which may be the end of the page.
-        let page = (Int(bitPattern: stored.mv_data) - 1) / pageBytes
+        let page = (Int(bitPattern: stored.mv_data) - 1) >> pageBytes.trailingZeroBitCount
         if page != lastPage { changedBytes += (1 + stored.mv_size / pageBytes) * pageBytes }
         lastPage = page
     }

@@ -54,12 +54,17 @@ struct PageIndex {
 
     /// Moves on to the commit that `next` describes. The first call reads every page in use. After an error
     /// the index must not be used again.
-    mutating func advance(to next: MetaPage) throws -> TreeSnapshot {
+    ///
+    /// - Parameter mapped: needed from the second call on.
+    mutating func advance(to next: MetaPage, in mapped: MappedPages? = nil) throws -> TreeSnapshot {
         guard let last = Int(exactly: next.lastPage), last < 1 << 40 else { throw damage(at: 0) }
         lastPage = last
         try checksums.grow(to: lastPage)
         for root in next.roots { try add(Int(truncatingIfNeeded: root), depth: 0) }
-        for root in meta?.roots ?? [] { try remove(Int(root)) }
+        for root in meta?.roots ?? [] {
+            guard let mapped else { preconditionFailure("replaced pages are read from the memory map") }
+            try remove(Int(root), in: mapped)
+        }
         for page in retainedList { retained.remove(page) }
         retainedList.removeAll(keepingCapacity: true)
         meta = next
@@ -99,7 +104,7 @@ struct PageIndex {
 
     private mutating func findRoots(below number: Int) throws {
         try withUnsafeTemporaryAllocation(byteCount: pageBytes, alignment: 8) { buffer in
-            let page: TreePage = try readVerified(number, into: buffer)
+            let page: TreePage = try verified(number, at: try read(number, into: buffer))
             for index: Int in 0..<page.count {
                 let node: TreeNode = page[index]
                 if page.isBranch {
@@ -201,26 +206,25 @@ struct PageIndex {
 
     // MARK: Replaced pages
 
-    /// The checksums of these pages stay in the table for readers of earlier commits.
-    private mutating func remove(_ number: Int) throws {
+    /// The checksums of these pages stay in the table for readers of earlier commits. LMDB has just read the pages
+    /// from the memory map, so reading them there again costs neither a copy nor resident memory.
+    private mutating func remove(_ number: Int, in mapped: MappedPages) throws {
         guard !retained.contains(number) else { return }
-        try withUnsafeTemporaryAllocation(byteCount: pageBytes, alignment: 8) { buffer in
-            let page: TreePage = try readVerified(number, into: buffer)
-            if let count = page.overflowPages(number: number) {
-                // LMDB has copied nothing from the other pages of the value.
-                for page in number..<number + count { forget(page) }
-                return
-            }
-            forget(number)
-            for index in 0..<page.count {
-                let node: TreeNode = page[index]
-                if page.isBranch {
-                    try remove(node.child)
-                } else if node.hasOverflow {
-                    try remove(node.overflowPage)
-                } else if node.isTable, node.tableRoot != -1 {
-                    try remove(node.tableRoot)
-                }
+        let page: TreePage = try verified(number, at: mapped.start + number * pageBytes)
+        if let count = page.overflowPages(number: number) {
+            // LMDB has copied nothing from the other pages of the value.
+            for page in number..<number + count { forget(page) }
+            return
+        }
+        forget(number)
+        for index in 0..<page.count {
+            let node: TreeNode = page[index]
+            if page.isBranch {
+                try remove(node.child, in: mapped)
+            } else if node.hasOverflow {
+                try remove(node.overflowPage, in: mapped)
+            } else if node.isTable, node.tableRoot != -1 {
+                try remove(node.tableRoot, in: mapped)
             }
         }
     }
@@ -232,8 +236,7 @@ struct PageIndex {
 
     // MARK: Reading
 
-    private func readVerified(_ number: Int, into buffer: UnsafeMutableRawBufferPointer) throws -> TreePage {
-        let start: UnsafeRawPointer = try read(number, into: buffer)
+    private func verified(_ number: Int, at start: UnsafeRawPointer) throws -> TreePage {
         guard checksums.matches(start, page: number) else { throw StoreError(checksumOf: number, in: path) }
         return TreePage(start: start)
     }

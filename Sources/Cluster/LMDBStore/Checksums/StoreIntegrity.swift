@@ -81,7 +81,7 @@ package final class StoreIntegrity: @unchecked Sendable {
     func publish(_ meta: MetaPage) throws {
         do {
             try index.withLock { index in
-                let snapshot: TreeSnapshot = try index.advance(to: meta)
+                let snapshot: TreeSnapshot = try index.advance(to: meta, in: mapped)
                 state.withLock { $0.snapshot = snapshot }
             }
         } catch {
