@@ -4,10 +4,12 @@ import contextlib
 import json
 import socket
 import ssl
+import subprocess
 import threading
 import time
 
 import pytest
+from harness import places
 from harness.certificates import Authority
 from harness.configured_agent import Agent
 from harness.servers import until
@@ -111,6 +113,13 @@ def test_checks_trust_the_ca_certificates_in_ssl_cert_file(tmp_path, monkeypatch
     agent = Agent(tmp_path / "one", server=True)
     with agent.running(), serving(lambda connection: context.wrap_socket(connection, server_side=True).close()) as secure:
         assert result(agent, "secure", TCP=secure, TCPUseTLS=True)[0] == "passing"
+
+
+def test_an_unreadable_ssl_cert_file_is_reported(tmp_path, monkeypatch):
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "missing.pem"))
+    (tmp_path / "agent.hcl").write_text('data_dir = "data"')
+    done = subprocess.run([places.synod(), "consul", "validate", "agent.hcl"], cwd=tmp_path, capture_output=True, text=True, timeout=60)
+    assert done.returncode == 0 and "SSL_CERT_FILE has no effect on health checks" in done.stdout
 
 
 def test_a_timeout_may_be_a_number_of_nanoseconds(agent):

@@ -2,6 +2,7 @@ import CommandSupport
 import ConsulDialect
 import Coordination
 import Glibc
+import TLS
 import TextForms
 
 // The settings of the agent itself, which servers and client agents read in the same way.
@@ -46,6 +47,19 @@ extension AgentConfiguration {
         }.map {
             "acl.tokens.\($0.key) is not a UUID, so it works only if it is the servers' initial management token or "
                 + "comes from a snapshot; Consul's legacy ACL API, which creates such tokens, is not supported"
+        }
+    }
+
+    /// Checks go on with the system's CA certificates alone, as they do in Consul.
+    static var certificateFileNotices: [String] {
+        guard let path: String = getenv("SSL_CERT_FILE").map({ String(cString: $0) }), !path.isEmpty else {
+            return []
+        }
+        do {
+            _ = try TLSCaller(authorities: path, certificate: nil, key: nil)
+            return []
+        } catch {
+            return ["SSL_CERT_FILE has no effect on health checks: \(error)"]
         }
     }
 

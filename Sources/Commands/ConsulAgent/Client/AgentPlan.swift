@@ -166,7 +166,9 @@ package struct AgentPlan: Sendable {
         log = AgentLog.Settings(
             file: configuration.logFile, level: configuration.logLevel ?? "info",
             isJSON: configuration.isTrue("log_json"))
-        notices = AgentKeys.notices(for: configuration, isServer: false) + configuration.tokenNotices
+        notices =
+            AgentKeys.notices(for: configuration, isServer: false) + configuration.tokenNotices
+            + AgentConfiguration.certificateFileNotices
         restrictions = security.restrictions
         limits["max-connections-per-address"] = try security.connectionsPerAddress()
         maxBodyBytes = try security.bodyBytes()

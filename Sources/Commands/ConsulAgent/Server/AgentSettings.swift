@@ -41,7 +41,9 @@ package struct AgentSettings {
         try takeAccess()
         try takeMembers(surroundings)
         try takeLimits()
-        notices += AgentKeys.notices(for: configuration, isServer: true) + configuration.tokenNotices
+        notices +=
+            AgentKeys.notices(for: configuration, isServer: true) + configuration.tokenNotices
+            + AgentConfiguration.certificateFileNotices
     }
 
     // MARK: Where it is
