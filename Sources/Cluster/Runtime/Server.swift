@@ -430,18 +430,23 @@ public final class Server: CoordinationService, @unchecked Sendable {
 
     public var metrics: [ServiceMetric] {
         let member = board.current.member
-        let health: [ServiceMetric] = QuorumHealth(status).metrics + options.processMetrics()
-        return instruments.readings + integrityMetrics.readings + instruments.comparisons.readings + health
-            + [
-                ServiceMetric(name: "proposals_pending", value: .gauge(Double(member.pendingProposals))),
-                ServiceMetric(name: "leases", value: .gauge(Double(member.leases))),
-                ServiceMetric(name: "pending_events", value: .gauge(Double(feed.pendingEvents))),
-            ]
-            + network.links.map { link in
-                ServiceMetric(
-                    name: "peer_round_trip_seconds", labels: [("To", hex(link.peer.rawValue))],
-                    value: link.roundTrips.value)
-            }
+        var metrics: [ServiceMetric] = instruments.readings
+        metrics.reserveCapacity(128)
+        metrics += integrityMetrics.readings
+        metrics += instruments.comparisons.readings
+        metrics += QuorumHealth(status).metrics
+        metrics += options.processMetrics()
+        metrics += [
+            ServiceMetric(name: "proposals_pending", value: .gauge(Double(member.pendingProposals))),
+            ServiceMetric(name: "leases", value: .gauge(Double(member.leases))),
+            ServiceMetric(name: "pending_events", value: .gauge(Double(feed.pendingEvents))),
+        ]
+        metrics += network.links.map { link in
+            ServiceMetric(
+                name: "peer_round_trip_seconds", labels: [("To", hex(link.peer.rawValue))],
+                value: link.roundTrips.value)
+        }
+        return metrics
     }
 }
 

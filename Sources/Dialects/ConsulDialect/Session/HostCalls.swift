@@ -45,12 +45,20 @@ enum AgentMetrics {
         let value: Value
     }
 
-    private static let names = [
-        "entries_applied_total": "consul.raft.apply", "wal_sync_seconds": "consul.raft.boltdb.storeLogs",
-        "store_commit_seconds": "consul.raft.fsm.apply", "leader_changes_total": "consul.raft.state.leader",
-        "proposals_pending": "consul.raft.pending", "proposals_failed_total": "consul.client.rpc.failed",
-        "watchers": "consul.rpc.queries_blocking", "active_peers": "consul.members.peers",
-    ]
+    /// Nil for a metric that Consul has no name for, as most are.
+    private static func consulName(of metric: String) -> String? {
+        switch metric {
+        case "entries_applied_total": "consul.raft.apply"
+        case "wal_sync_seconds": "consul.raft.boltdb.storeLogs"
+        case "store_commit_seconds": "consul.raft.fsm.apply"
+        case "leader_changes_total": "consul.raft.state.leader"
+        case "proposals_pending": "consul.raft.pending"
+        case "proposals_failed_total": "consul.client.rpc.failed"
+        case "watchers": "consul.rpc.queries_blocking"
+        case "active_peers": "consul.members.peers"
+        default: nil
+        }
+    }
 
     static func readings(of pool: RequestPool.Counters) -> [Reading] {
         [
@@ -86,10 +94,11 @@ enum AgentMetrics {
             Reading(name: "consul.state.service_instances", value: .gauge(Double(totals.serviceInstances))),
             Reading(name: "consul.session_ttl.active", value: .gauge(Double(totals.sessions))),
         ]
-        for metric in service.metrics {
-            guard let name = names[metric.name] else { continue }
+        let metrics: [ServiceMetric] = service.metrics
+        for index: Int in metrics.indices {
+            guard let name = consulName(of: metrics[index].name) else { continue }
             let value: Reading.Value =
-                switch metric.value {
+                switch metrics[index].value {
                 case .counter(let value): .counter(value)
                 case .gauge(let value): .gauge(value)
                 case .histogram(_, _, let count, let sum): .times(count: Double(count), sum: sum * 1000)
