@@ -1,24 +1,31 @@
 """The server's CPU time for one request of Consul's API, with some data and with ten times as much.
 
 At --scale 1 the smaller size has 500 nodes with 5,000 instances of 50 services, 1,000 sessions and 1,000 TTL checks on
-one node each, and 10,000 keys. Each of the three kinds of data gets a new server of one member. The servers take
-turns after every row, so that a change in the machine's speed affects both.
+one node each, and 10,000 keys. Each of the three kinds of data gets a new server of one member. Each figure is the
+median of up to five turns. The servers alternate, so that a change in the machine's speed affects both.
 """
 
 import argparse
 import base64
 import contextlib
+import itertools
 import json
 import resource
 import statistics
 import time
 import urllib.parse
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from typing import Any
 
 from consul_probe import PTR, SRV, A, Cost, Probe, started
 
-Rows = Iterator[tuple[str, Cost]]
+# One turn of a measurement, which gives the cost of one row or more. It can be repeated until the next one is taken.
+Measurement = Callable[[], dict[str, Cost]]
+Rows = Iterator[Measurement]
+TURNS, LEAST_TURNS = 5, 3
+# A measurement gets no fourth or fifth turn after this time, and no second one after the longer time.
+SECONDS_FOR_ALL_TURNS, SECONDS_FOR_LEAST_TURNS = 5, 50
 NODES, SERVICES_PER_NODE, SERVICE_GROUPS = 500, 10, 5
 SERVICE = "s0-0"
 PATTERN = urllib.parse.quote('Output matches "(?i)timeout|refused"')
@@ -51,44 +58,52 @@ def node_operations(number: int) -> Iterator[Any]:
         yield {"Check": {"Verb": "set", "Check": check(number, place)}}
 
 
+def row(name: str, measure: Callable[..., Cost], *arguments: Any) -> Measurement:
+    return lambda: {name: measure(*arguments)}
+
+
 def snapshot(probe: Probe, name: str) -> Rows:
-    yield f"snapshot of the {name}", probe.get("snapshot")
+    yield row(f"snapshot of the {name}", probe.get, "snapshot")
     archive = probe.ask("GET", "snapshot")
-    yield f"restore of the {name}", probe.large_write("PUT", "snapshot", archive, len(archive))
+    yield row(f"restore of the {name}", probe.large_write, "PUT", "snapshot", archive, len(archive))
 
 
 def blocking_queries(probe: Probe) -> Rows:
-    statuses = iter(["critical", "passing"] * 2)
+    statuses = itertools.cycle(["critical", "passing"])
 
     def change() -> None:
         probe.ask("PUT", "txn", [{"Check": {"Verb": "set", "Check": check(0, 0, next(statuses))}}])
 
+    def watch(watchers: int, headers: str = "") -> tuple[Cost, Cost]:
+        return probe.watch(f"health/service/{SERVICE}", watchers // (50 if probe.is_smoke else 1), change, headers)
+
+    def both_costs(watchers: int) -> dict[str, Cost]:
+        names = (f"{watchers:,} blocking queries begin", f"one change, {watchers:,} watchers")
+        return dict(zip(names, watch(watchers), strict=True))
+
     for watchers in (100, 1000):
-        begin, answer = probe.watch(f"health/service/{SERVICE}", watchers // (50 if probe.is_smoke else 1), change)
-        yield f"{watchers:,} blocking queries begin", begin
-        yield f"one change, {watchers:,} watchers", answer
-    yield "memory after that", probe.memory()
-    yield "one change, 100 watchers, gzip", probe.watch(
-        f"health/service/{SERVICE}", 2 if probe.is_smoke else 100, change, "Accept-Encoding: gzip\r\n")[1]
-    change()
+        yield partial(both_costs, watchers)
+    yield row("memory after that", probe.memory)
+    yield row("one change, 100 watchers, gzip", lambda: watch(100, "Accept-Encoding: gzip\r\n")[1])
+    probe.ask("PUT", "txn", [{"Check": {"Verb": "set", "Check": check(0, 0)}}])
 
 
 def catalog(probe: Probe, nodes: int) -> Rows:
     operations = [operation for number in range(nodes) for operation in node_operations(number)]
     probe.fill("txn", transactions(operations, 3 * (1 + 2 * SERVICES_PER_NODE)))
-    yield "memory with the catalog", probe.memory()
-    yield "a registration", probe.repeated(lambda turn: probe.ask("PUT", "catalog/register", {
+    yield row("memory with the catalog", probe.memory)
+    yield row("a registration", probe.repeated, lambda turn: probe.ask("PUT", "catalog/register", {
         "Node": "n1", "Address": address(1), "Service": {"ID": "new", "Service": "new", "Port": 1 + turn}}))
     for path in ("health/service", "catalog/service"):
-        yield path, probe.get(f"{path}/{SERVICE}")
+        yield row(path, probe.get, f"{path}/{SERVICE}")
     for path in ("catalog/services", "catalog/nodes", "health/state/any", "health/state/critical", "internal/ui/services",
                  "agent/metrics", "agent/members"):
-        yield path, probe.get(path)
-    yield "health/state/any with a pattern", probe.get(f"health/state/any?filter={PATTERN}")
-    yield "DNS, A of a service", probe.repeated(lambda _: probe.resolve(f"{SERVICE}.service.consul", A))
-    yield "DNS, SRV over TCP", probe.repeated(lambda _: probe.resolve(f"{SERVICE}.service.consul", SRV))
-    yield "DNS, a node", probe.repeated(lambda _: probe.resolve("n1.node.consul", A))
-    yield "DNS, reverse, not found", probe.repeated(lambda _: probe.resolve("9.9.9.127.in-addr.arpa", PTR, finds=False))
+        yield row(path, probe.get, path)
+    yield row("health/state/any with a pattern", probe.get, f"health/state/any?filter={PATTERN}")
+    yield row("DNS, A of a service", probe.repeated, lambda _: probe.resolve(f"{SERVICE}.service.consul", A))
+    yield row("DNS, SRV over TCP", probe.repeated, lambda _: probe.resolve(f"{SERVICE}.service.consul", SRV))
+    yield row("DNS, a node", probe.repeated, lambda _: probe.resolve("n1.node.consul", A))
+    yield row("DNS, reverse, not found", probe.repeated, lambda _: probe.resolve("9.9.9.127.in-addr.arpa", PTR, finds=False))
     yield from blocking_queries(probe)
     yield from snapshot(probe, "catalog")
 
@@ -114,45 +129,62 @@ def one_node(probe: Probe, nodes: int) -> Rows:
     set_check("alive", "passing")
     session = {"Node": "holder", "Checks": ["alive"], "NodeChecks": ["alive"], "TTL": "1h"}
     probe.fill("session/create", [session] * (2 * nodes))
-    yield "session/list", probe.get("session/list")
-    yield "create a session", probe.repeated(lambda _: probe.ask("PUT", "session/create", session))
-    yield "renew a session", renewal(probe)
-    yield "a check fails beside the sessions", probe.repeated(lambda turn: set_check(f"other{turn}", "critical", turn))
+    yield row("session/list", probe.get, "session/list")
+    yield row("renew a session", renewal, probe)
+    yield row("create a session", probe.repeated, lambda _: probe.ask("PUT", "session/create", session))
+    yield row("a check fails beside the sessions", probe.repeated, lambda turn: set_check(f"other{turn}", "critical", turn))
     checks = [{"CheckID": f"t{number}", "TTL": "1h", "Status": "passing"} for number in range(2 * nodes)]
     for number, some in enumerate(transactions(checks, 250)):
         probe.ask("PUT", "agent/service/register", {"Name": f"checked{number}", "Checks": some})
-    yield "agent/checks", probe.get("agent/checks")
-    yield "pass a TTL check", probe.repeated(lambda _: probe.ask("PUT", "agent/check/pass/t0"))
-    yield "register a TTL check", probe.repeated(
-        lambda turn: probe.ask("PUT", "agent/check/register", {"Name": f"new{turn}", "TTL": "1h"}))
+    yield row("agent/checks", probe.get, "agent/checks")
+    yield row("pass a TTL check", probe.repeated, lambda _: probe.ask("PUT", "agent/check/pass/t0"))
+    yield row("register a TTL check", probe.repeated,
+              lambda turn: probe.ask("PUT", "agent/check/register", {"Name": f"new{turn}", "TTL": "1h"}))
 
 
 def keys(probe: Probe, nodes: int) -> Rows:
-    value = base64.b64encode(b"v" * 100).decode()
-    probe.fill("txn", transactions(
-        [{"KV": {"Verb": "set", "Key": f"tree/{number % 10}/{number}", "Value": value}} for number in range(20 * nodes)]))
-    yield "memory with the keys", probe.memory()
-    yield "kv?recurse", probe.get("kv/tree/?recurse")
-    yield "kv?keys", probe.get("kv/tree/?keys")
-    yield "kv?keys&separator, ten names", probe.get("kv/tree/?keys&separator=/")
+    value, count = base64.b64encode(b"v" * 100).decode(), 20 * nodes
+    writes = transactions(
+        [{"KV": {"Verb": "set", "Key": f"tree/{number % 10}/{number}", "Value": value}} for number in range(count)])
+
+    def deletion() -> Cost:
+        probe.fill("txn", writes)
+        return probe.with_flush(partial(probe.ask, "DELETE", "kv/tree/?recurse"), count)
+
+    probe.fill("txn", writes)
+    yield row("memory with the keys", probe.memory)
+    yield row("kv?recurse", probe.get, "kv/tree/?recurse")
+    yield row("kv?keys", probe.get, "kv/tree/?keys")
+    yield row("kv?keys&separator, ten names", probe.get, "kv/tree/?keys&separator=/")
     yield from snapshot(probe, "keys")
-    yield "delete the tree", probe.large_write("DELETE", "kv/tree/?recurse", None, 20 * nodes)
+    yield row("delete the tree", deletion)
+
+
+def medians(measurements: Sequence[Measurement], is_smoke: bool) -> list[dict[str, Cost]]:
+    """Takes one measurement of each server in turn, and returns each server's median costs."""
+    start, turns = time.monotonic(), [[measurement() for measurement in measurements]]
+    is_repeated = not is_smoke and time.monotonic() - start < SECONDS_FOR_LEAST_TURNS
+    while is_repeated and (len(turns) < LEAST_TURNS or len(turns) < TURNS and time.monotonic() - start < SECONDS_FOR_ALL_TURNS):
+        turns.append([measurement() for measurement in measurements])
+    return [
+        {name: Cost(statistics.median(turn[name].milliseconds for turn in own), cost.size) for name, cost in own[0].items()}
+        for own in zip(*turns, strict=True)]
 
 
 def print_table(costs: dict[str, dict[str, list[Cost]]]) -> None:
     """Memory is in MiB and counts for no summary. A row grows too fast if its CPU grows twice as much as its size."""
     ratios: list[tuple[float, str]] = []
     steep = []
-    for name, row in costs.items():
-        line = f"{name:<36}" + "".join(f"{cost.milliseconds:>12.2f}" for pair in row.values() for cost in pair)
-        if "synod" in row and not name.startswith("memory"):
-            small, large = row["synod"]
+    for name, figures in costs.items():
+        line = f"{name:<36}" + "".join(f"{cost.milliseconds:>12.2f}" for pair in figures.values() for cost in pair)
+        if "synod" in figures and not name.startswith("memory"):
+            small, large = figures["synod"]
             growth, size_growth = large.milliseconds / small.milliseconds, large.size / small.size
             line += f"   Synod's CPU ×{growth:.1f}, size ×{size_growth:.1f}"
             if growth > 2 * size_growth:
                 steep.append(name)
-            if "consul" in row:
-                pair = [ours.milliseconds / theirs.milliseconds for ours, theirs in zip(*row.values(), strict=True)]
+            if "consul" in figures:
+                pair = [ours.milliseconds / theirs.milliseconds for ours, theirs in zip(*figures.values(), strict=True)]
                 ratios += [(ratio, name) for ratio in pair]
                 line += f", ratios {pair[0]:.3f} {pair[1]:.3f}"
         print(line)
@@ -177,8 +209,9 @@ def measure(kinds: list[str], options: argparse.Namespace) -> dict[str, dict[str
         for count in (nodes, 10 * nodes):
             with contextlib.ExitStack() as stack:
                 probes = [stack.enter_context(started(kind, options.smoke)) for kind in kinds]
-                for row in zip(*(part(probe, count) for probe in probes), strict=True):
-                    for kind, (name, cost) in zip(kinds, row, strict=True):
-                        costs.setdefault(name, {}).setdefault(kind, []).append(cost)
+                for measurements in zip(*(part(probe, count) for probe in probes), strict=True):
+                    for kind, found in zip(kinds, medians(measurements, options.smoke), strict=True):
+                        for name, cost in found.items():
+                            costs.setdefault(name, {}).setdefault(kind, []).append(cost)
     print_table(costs)
-    return {name: {kind: [cost.milliseconds for cost in pair] for kind, pair in row.items()} for name, row in costs.items()}
+    return {name: {kind: [cost.milliseconds for cost in pair] for kind, pair in pairs.items()} for name, pairs in costs.items()}

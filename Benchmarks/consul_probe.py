@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import itertools
 import json
 import selectors
 import socket
@@ -18,6 +19,8 @@ from harness.servers import free_port
 
 TIMEOUT = 600
 A, PTR, SRV = 1, 12, 33
+# Synod flushes its store within five seconds of a write.
+FLUSH_SECONDS = 5.5
 
 
 class Cost(NamedTuple):
@@ -32,6 +35,7 @@ class Probe:
     def __init__(self, process: Any, port: int, dns_port: int, is_smoke: bool) -> None:
         self.process, self.port, self.dns_port, self.is_smoke = process, port, dns_port, is_smoke
         self.link, self.index = self.connect(), 0
+        self.numbers = itertools.count()
 
     def connect(self) -> http.client.HTTPConnection:
         return http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
@@ -100,13 +104,16 @@ class Probe:
         return False
 
     def repeated(self, request: Callable[[int], bytes]) -> Cost:
-        """The mean of 3 to 200 requests, which stop after 0.5 s of CPU. One more comes first and is not measured."""
-        size = len(request(0))
+        """The mean of 3 to 200 requests, which stop after 0.5 s of CPU. One more comes first and is not measured.
+
+        Each request gets a number that no other has had.
+        """
+        size = len(request(next(self.numbers)))
         self.settle()
         start, count = self.cpu(), 0
         while count < 3 or (not self.is_smoke and count < 200 and self.cpu() - start < 500):
             count += 1
-            request(count)
+            request(next(self.numbers))
         return Cost(self.cpu_since(start) / count, max(1, size))
 
     def once(self, action: Callable[[], int]) -> Cost:
@@ -129,6 +136,21 @@ class Probe:
             return size
 
         return self.once(write)
+
+    def with_flush(self, action: Callable[[], object], size: int) -> Cost:
+        """As `once`, but includes a store flush that follows later, and none that was due before. The CPU time of an
+        equally long idle period is subtracted."""
+        def pause() -> int:
+            time.sleep(0 if self.is_smoke else FLUSH_SECONDS)
+            return size
+
+        def act() -> int:
+            action()
+            return pause()
+
+        pause()
+        total = self.once(act).milliseconds
+        return Cost(max(total - self.once(pause).milliseconds, 0.001), size)
 
     def get(self, path: str) -> Cost:
         return self.repeated(lambda _: self.ask("GET", path))

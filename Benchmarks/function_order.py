@@ -116,7 +116,8 @@ def run_consul() -> None:
 def run_catalog() -> None:
     with consul_probe.started("synod", is_smoke=True) as probe:
         for part in (consul_growth.catalog, consul_growth.one_node):
-            list(part(probe, 20))
+            for measurement in part(probe, 20):
+                measurement()
 
         def send() -> None:
             probe.ask("GET", f"health/service/{consul_growth.SERVICE}")
