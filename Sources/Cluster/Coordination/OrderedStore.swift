@@ -71,25 +71,25 @@ public protocol OrderedTransaction: OrderedReader {
     func append(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable) throws
     /// Whether there was such a key. The key may not point into the store.
     @discardableResult func remove(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws -> Bool
-    /// Removes every row whose key begins with `prefix`. `willRemove` sees the rows in order, and must not use the
+    /// Removes the rows whose keys begin with `prefix`, from the key `start` on, which must begin with it too.
+    /// `shouldRemove` sees the rows in order, and returns false to keep that row and the rest. It must not use the
     /// transaction. If it throws, the transaction must be rolled back.
     func removeRows(
-        beginningWith prefix: [UInt8], in table: StoreTable,
-        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+        beginningWith prefix: [UInt8], from start: [UInt8], in table: StoreTable,
+        while shouldRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool
     ) throws
 }
 
 extension OrderedTransaction {
     public func removeRows(
-        beginningWith prefix: [UInt8], in table: StoreTable,
-        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+        beginningWith prefix: [UInt8], from start: [UInt8], in table: StoreTable,
+        while shouldRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool
     ) throws {
         var keys: [[UInt8]] = []
         do {
             let cursor: any OrderedCursor = try self.cursor(in: table)
-            var hasRow: Bool = try cursor.seek(atOrAfter: prefix)
-            while hasRow, cursor.key.starts(with: prefix) {
-                try willRemove(cursor.key, cursor.value)
+            var hasRow: Bool = try cursor.seek(atOrAfter: start)
+            while hasRow, cursor.key.starts(with: prefix), try shouldRemove(cursor.key, cursor.value) {
                 keys.append([UInt8](cursor.key))
                 hasRow = try cursor.next()
             }

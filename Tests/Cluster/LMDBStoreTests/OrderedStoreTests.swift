@@ -189,10 +189,17 @@ import Testing
                                 model.put([UInt8(round), UInt8(step)], for: key)
                                 continue
                             }
-                            let expected = model.entries.filter { $0.key.starts(with: key) }
+                            let below = model.entries.filter { $0.key.starts(with: key) }
+                            let skipped = round % 3 == 1 && below.count > 1 ? 1 : 0
+                            let limit = round % 2 == 0 ? 2 : Int.max
+                            let expected = Array(below.dropFirst(skipped).prefix(limit))
                             var seen: [(key: [UInt8], value: [UInt8])] = []
-                            try transaction.removeRows(beginningWith: key, in: .index) {
+                            try transaction.removeRows(
+                                beginningWith: key, from: skipped == 0 ? key : below[1].key, in: .index
+                            ) {
+                                guard seen.count < limit else { return false }
                                 seen.append(([UInt8]($0), [UInt8]($1)))
+                                return true
                             }
                             #expect(same(seen, expected))
                             removed += seen.count

@@ -95,6 +95,7 @@ import Testing
         #expect(demand(TreeCommand.openSession(milliseconds: 4000, password: [1]).command) == .exempt)
         #expect(demand(TreeCommand.mirror([1]).command) == .growth)
         #expect(demand(CatalogCommand.key(.deleteTree([1]), fence: nil).command) == .exempt)
+        #expect(demand(BulkTreeDeletion(prefix: [1]).command) == .exempt)
         let check = CatalogCommand.updateCheck(node: "n", check: "c", status: "passing", output: "text")
         #expect(demand(check.command) == .upkeep)
     }
@@ -134,6 +135,7 @@ import Testing
         for key: [UInt8] in [[98, 1], [98, 2]] {
             try apply(CatalogCommand.key(.put(key, value: key, flags: 0, .none), fence: nil).command)
         }
+        try apply(BulkTreeDeletion(prefix: [98, 1]).command)
         try apply(CatalogCommand.key(.deleteTree([98]), fence: nil).command)
         try apply(CatalogCommand.key(.delete([97], index: nil), fence: nil).command)
         for command in ledger.compactions(at: ledger.revision) { try apply(command) }

@@ -13,14 +13,20 @@ final class ConsulWorld {
     let server: ConsulServer
     private var clients: [Client] = []
 
-    init(_ adjust: (inout ConsulSettings) -> Void = { _ in }) throws {
+    convenience init(_ adjust: (inout ConsulSettings) -> Void = { _ in }) throws {
+        try self.init(service: { $0 }, adjust)
+    }
+
+    init(service wrap: (MemoryService) -> any CoordinationService, _ adjust: (inout ConsulSettings) -> Void)
+        throws
+    {
         service = try MemoryService()
         var settings = ConsulSettings()
         settings.maxBodyBytes = 1000
         adjust(&settings)
         // A pool that does not run has whoever asks do the work at once.
         server = ConsulServer(
-            service: service, settings: settings, background: NIOThreadPool(numberOfThreads: 1))
+            service: wrap(service), settings: settings, background: NIOThreadPool(numberOfThreads: 1))
         server.tellTime(on: loop)
     }
 

@@ -147,9 +147,9 @@ import Testing
     func blocking() throws {
         let world = try makeWorld()
         try registerInstances(100, in: world)
-        let index = try world.ask("GET", "/v1/health/service/web").index
+        let index = try world.ask("GET", "/v1/health/state/any").index
         let (client, before) = (try world.client(), world.server.pool.counters.started)
-        try client.ask("GET", "/v1/health/service/web?index=\(index)")
+        try client.ask("GET", "/v1/health/state/any?index=\(index)")
         #expect(try client.answer() == nil && world.server.pool.counters.started == before + 1)
         _ = try world.ask("PUT", "/v1/agent/check/fail/service:web-7")
         #expect(try client.answer()?.body.contains("critical") == true)

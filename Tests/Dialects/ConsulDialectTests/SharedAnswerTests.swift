@@ -36,6 +36,33 @@ import Testing
         #expect(answers.counters.entries == 0)
     }
 
+    @Test(
+        "queries about a service wait without an evaluation",
+        arguments: ["health/service", "catalog/service", "health/checks"])
+    func waiting(route: String) throws {
+        let world = try ConsulWorld()
+        func register(port: Int) throws {
+            let body = #"{"Node":"n","Address":"10.0.0.1","Service":{"Service":"web","Port":\#(port)}}"#
+            #expect(try world.ask("PUT", "/v1/catalog/register", body).status == 200)
+        }
+        try register(port: 1)
+        let path = "/v1/\(route)/web?dc="
+        let before = try world.ask("GET", path)
+        let clients = try watchers(2, of: path, in: world)
+        let impatient = try world.client()
+        try impatient.ask("GET", "\(path)&index=\(before.index)&wait=1s")
+        #expect(world.server.sharedAnswers.counters.evaluations == 0)
+        world.pass(1_500)
+        let unchanged = try #require(try impatient.answer())
+        #expect(unchanged.body == before.body && unchanged.index == before.index)
+        try register(port: 2)
+        let after = try world.ask("GET", path)
+        for client in clients {
+            let answer = try #require(try client.answer())
+            #expect(answer.body == after.body && answer.index > before.index)
+        }
+    }
+
     @Test("a stored response is not used after a change")
     func staleness() throws {
         let world = try ConsulWorld()

@@ -218,6 +218,7 @@ WAITING = Group(
         Entry("consul-check-settings", "System/test_consul_check_settings.py", "consul"),
         Entry("consul-keys", "System/test_consul_keys.py", "consul"),
         Entry("consul-sharing", "System/test_consul_sharing.py", "consul"),
+        Entry("consul-large-trees", "System/test_consul_large_trees.py", "consul"),
         Entry("discovery", "System/discovery.py", "cluster"),
         Entry("zookeeper-sync", "System/zookeeper_sync.py", "zookeeper"),
         Entry("consul-cli", "System/test_consul_cli.py", "consul"),

@@ -11,6 +11,7 @@ import Automata
 /// the older half.
 public struct CatalogSpace: Space {
     public static var id: SpaceID { .catalog }
+    public static var latestCommandVersion: UInt8 { BulkTreeDeletion.currentVersion }
     public static func compactRevision(in reader: any OrderedReader) throws -> Int64 {
         let floor = try CatalogState(from: reader).window.floor
         return floor > 0 ? floor : -1
@@ -31,6 +32,20 @@ public struct CatalogSpace: Space {
         // A renewal is a few bytes in the log, but its outcome holds the whole session.
         if case .session(let session) = outcome { turn.response.record(bytes: session.tableValue.count) }
         return outcome
+    }
+
+    public mutating func execute(
+        _ payload: UnsafeRawBufferPointer, version: UInt8, in turn: inout Turn
+    ) throws -> any SpaceOutcome {
+        guard version == BulkTreeDeletion.currentVersion else {
+            return try decodeAndApply(payload, version: version, in: &turn)
+        }
+        let deletion: BulkTreeDeletion = try BulkTreeDeletion(decoding: payload, version: version)
+        if let refusal: LedgerRefusal = turn.state.refusal(of: deletion) {
+            return CatalogOutcome(refused: refusal, revision: turn.revision)
+        }
+        try apply(deletion, in: &turn)
+        return CatalogOutcome.done(index: state.keysIndex)
     }
 
     private mutating func perform(_ command: CatalogCommand, in turn: inout Turn) throws -> CatalogOutcome {

@@ -12,20 +12,28 @@ package struct DeferredRenewals: Sendable {
     /// Stays far below the number of proposals that a member accepts at a time.
     private static let capacity: Int = 256
 
-    private var sessions: [UniqueID] = []
+    /// A renewal counts from its commit. After a pause of the host, proposing it would prolong a dead client's locks.
+    private static let maxAge: TimeSpan = .seconds(1)
+
+    private var sessions: [(id: UniqueID, confirmed: Instant)] = []
 
     package init() {}
 
     /// Whether the host should propose the renewals without waiting for the rest of the delay.
     package var isFull: Bool { sessions.count >= Self.capacity }
 
-    package mutating func add(_ session: UniqueID) {
-        if !sessions.contains(session) { sessions.append(session) }
+    package mutating func add(_ session: UniqueID, at now: Instant) {
+        if let place: Int = sessions.firstIndex(where: { $0.id == session }) {
+            sessions[place].confirmed = now
+        } else {
+            sessions.append((session, now))
+        }
     }
 
-    package mutating func takeCommands() -> [CatalogCommand] {
+    /// Drops the renewals that are too old to be proposed.
+    package mutating func takeCommands(at now: Instant) -> [CatalogCommand] {
         defer { sessions.removeAll(keepingCapacity: true) }
-        return sessions.map { .renewSession($0) }
+        return sessions.filter { now <= $0.confirmed + Self.maxAge }.map { .renewSession($0.id) }
     }
 }
 

@@ -43,7 +43,7 @@ package struct ChangeJournal: Sendable {
     package func begin(_ turn: inout Turn, after revision: Int64, at unixMilliseconds: Int64) {
         guard retention != .off else { return }
         turn.journalDraft = JournalDraft(
-            after: revision, at: unixMilliseconds, valueAllowance: retention.bytes / 4 * 3)
+            after: revision, at: unixMilliseconds, valueAllowance: retention.bytes / 4 * 3, end: bounds?.end)
     }
 
     /// Writes what the turn has collected, and removes some rows that are too old or too many.
@@ -51,15 +51,26 @@ package struct ChangeJournal: Sendable {
         throws
     {
         var current: Bounds = try bounds ?? Self.readBounds(turn.transaction)
+        current.end = turn.journalDraft?.end ?? current.end
         let rows: [[UInt8]] =
             turn.journalDraft?.finish(through: revision, isFirst: current.start == current.end) ?? []
         let added: UInt64 = rows.reduce(0) { $0 + Self.size(ofRow: $1.count) }
-        try trim(&current, adding: added, rows: rows.count, at: unixMilliseconds, in: turn.transaction)
-        for row in rows {
-            try Self.table.put(row, for: Self.key(current.end), in: turn.transaction)
-            current.end += Self.size(ofRow: row.count)
-        }
+        let rowCount: Int = rows.count + (turn.journalDraft?.writtenRows ?? 0)
+        try trim(&current, adding: added, rows: rowCount, at: unixMilliseconds, in: turn.transaction)
+        current.end = try Self.append(rows, at: current.end, in: turn.transaction)
         bounds = current
+    }
+
+    /// Returns the new end of the journal. If `end` is nil, it is read from the store.
+    static func append(_ rows: [[UInt8]], at end: UInt64?, in transaction: any OrderedTransaction) throws
+        -> UInt64
+    {
+        var offset: UInt64 = try end ?? readBounds(transaction).end
+        for row: [UInt8] in rows {
+            try table.put(row, for: key(offset), in: transaction)
+            offset += size(ofRow: row.count)
+        }
+        return offset
     }
 
     /// It starts a little beyond the time limit and ends a little below the size limit, so few transactions have to trim.

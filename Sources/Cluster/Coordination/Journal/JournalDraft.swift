@@ -3,6 +3,7 @@ import Automata
 /// Collects the journal rows of one transaction. `ChangeJournal` writes them when its commands have been applied.
 package struct JournalDraft: Sendable {
     private static let rowBytes: Int = 64 << 10
+    private static let rowsPerWrite: Int = 4
 
     private let unixMilliseconds: Int64
     private var finished: [[UInt8]] = []
@@ -14,8 +15,12 @@ package struct JournalDraft: Sendable {
     private var isOriginWritten: Bool = false
     /// How many more bytes of previous values the transaction may keep.
     private var valueAllowance: Int
+    /// The offset of the journal's next row; nil if only the store knows it.
+    private(set) var end: UInt64?
+    private(set) var writtenRows: Int = 0
 
-    init(after revision: Int64, at unixMilliseconds: Int64, valueAllowance: Int) {
+    init(after revision: Int64, at unixMilliseconds: Int64, valueAllowance: Int, end: UInt64?) {
+        self.end = end
         (after, lastRevision) = (revision, revision)
         (self.unixMilliseconds, self.valueAllowance) = (unixMilliseconds, valueAllowance)
     }
@@ -62,6 +67,15 @@ package struct JournalDraft: Sendable {
         row.append(contentsOf: kept)
     }
 
+    /// Whether a command that changes many keys should call `writeFullRows`, so that their values are not held twice.
+    var hasFullRows: Bool { finished.count >= Self.rowsPerWrite }
+
+    mutating func writeFullRows(in transaction: any OrderedTransaction) throws {
+        end = try ChangeJournal.append(finished, at: end, in: transaction)
+        writtenRows += finished.count
+        finished.removeAll(keepingCapacity: true)
+    }
+
     /// There is at least one row if the revision has advanced, so that the journal has no gap. An empty journal gets one
     /// in any case, which tells since when the revision has been current.
     mutating func finish(through revision: Int64, isFirst: Bool) -> [[UInt8]] {
@@ -73,7 +87,7 @@ package struct JournalDraft: Sendable {
     }
 
     private mutating func beginRow() {
-        row.reserveCapacity(finished.isEmpty ? 256 : Self.rowBytes + 1024)
+        row.reserveCapacity(finished.isEmpty && writtenRows == 0 ? 256 : Self.rowBytes + 1024)
         withUnsafeBytes(of: (after.bigEndian, Int64(0), unixMilliseconds.bigEndian)) {
             row.append(contentsOf: $0)
         }

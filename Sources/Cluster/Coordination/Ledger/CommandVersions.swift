@@ -12,7 +12,7 @@ public struct CommandVersions: Hashable, Sendable {
     /// Of this program.
     public init(of families: [any Space.Type] = Ledger.families) {
         let ledger = Entry(space: .ledger, latest: MigrationCommand.version)
-        entries = ([ledger] + families.map { Entry(space: $0.id, latest: $0.latestCommands) })
+        entries = ([ledger] + families.map { Entry(space: $0.id, latest: $0.latestCommandVersion) })
             .sorted { $0.space.rawValue < $1.space.rawValue }
     }
 
@@ -44,8 +44,4 @@ public struct CommandVersions: Hashable, Sendable {
         try decoder.end()
         self.entries = entries
     }
-}
-
-extension Space {
-    fileprivate static var latestCommands: UInt8 { Command.currentVersion }
 }

@@ -60,16 +60,20 @@ public struct FamilyTable: Sendable {
         try withKey(key) { try transaction.remove($0, in: .family) }
     }
 
-    /// Removes the entries whose keys begin with `start`. `willRemove` sees them in order, and must not use the
-    /// transaction.
+    /// Removes the entries whose keys begin with `common`; see `OrderedTransaction.removeRows`.
     func removeAll(
-        beginningWith start: [UInt8] = [], in transaction: any OrderedTransaction,
-        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void = {
-            _, _ in
-        }
+        beginningWith common: [UInt8] = [], from start: [UInt8]? = nil,
+        in transaction: any OrderedTransaction,
+        while shouldRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool =
+            {
+                _, _ in true
+            }
     ) throws {
-        try transaction.removeRows(beginningWith: prefix + start, in: .family) { key, value in
-            try willRemove(UnsafeRawBufferPointer(rebasing: key[prefix.count...]), value)
+        let skipped: Int = prefix.count
+        try transaction.removeRows(
+            beginningWith: prefix + common, from: prefix + (start ?? common), in: .family
+        ) { key, value in
+            try shouldRemove(UnsafeRawBufferPointer(rebasing: key[skipped...]), value)
         }
     }
 

@@ -317,6 +317,13 @@ extension Space {
     public mutating func execute(
         _ payload: UnsafeRawBufferPointer, version: UInt8, in turn: inout Turn
     ) throws -> any SpaceOutcome {
+        try decodeAndApply(payload, version: version, in: &turn)
+    }
+
+    @inline(__always)
+    mutating func decodeAndApply(
+        _ payload: UnsafeRawBufferPointer, version: UInt8, in turn: inout Turn
+    ) throws -> any SpaceOutcome {
         let command = try decode(payload, version: version)
         if let refusal = turn.state.refusal(of: command) {
             return Outcome(refused: refusal, revision: turn.revision)

@@ -24,6 +24,8 @@ public protocol Space: Sendable {
     /// How its tables are laid out: 1 unless it says otherwise. A checkpoint names it, so that a program that knows
     /// only earlier ones does not take the rows for something else.
     static var tablesVersion: UInt8 { get }
+    /// The highest command version that `execute` takes: that of `Command` unless it says otherwise.
+    static var latestCommandVersion: UInt8 { get }
 
     /// What instruments show of it.
     static var tallies: [Tally] { get }
@@ -47,6 +49,7 @@ public protocol Space: Sendable {
     /// The state machine whose storage usage and quota include this one's: its own unless it says otherwise.
     static var account: SpaceID { get }
     /// Whether a row of its family tables counts as storage usage. Rows that clients cannot delete do not.
+    /// The result must be the same for all rows of one table.
     static func countsAsUsage(rowKey: UnsafeRawBufferPointer) -> Bool
     /// Whether the stored state, as opposed to a flag, requires the clients of its API to authenticate.
     static func isAuthenticationEnabled(in reader: any OrderedReader) throws -> Bool
@@ -93,6 +96,7 @@ public protocol Space: Sendable {
 
 extension Space {
     public static var tablesVersion: UInt8 { 1 }
+    public static var latestCommandVersion: UInt8 { Command.currentVersion }
     public static var judges: Bool { false }
 
     public static var apiName: String { "space-\(id.rawValue)" }

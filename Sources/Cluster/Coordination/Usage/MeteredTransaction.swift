@@ -43,13 +43,21 @@ package final class MeteredTransaction: OrderedTransaction {
     }
 
     package func removeRows(
-        beginningWith prefix: [UInt8], in table: StoreTable,
-        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+        beginningWith prefix: [UInt8], from start: [UInt8], in table: StoreTable,
+        while shouldRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool
     ) throws {
-        try base.removeRows(beginningWith: prefix, in: table) { key, value in
-            try willRemove(key, value)
-            change.addRows(-1, key: key, value: value, in: table)
+        let isOneAccount: Bool = change.countsAlike(rowsBeginningWith: prefix, in: table)
+        var (rows, bytes): (Int, Int) = (0, 0)
+        try base.removeRows(beginningWith: prefix, from: start, in: table) { key, value in
+            guard try shouldRemove(key, value) else { return false }
+            if isOneAccount {
+                (rows, bytes) = (rows + 1, bytes + key.count + value.count)
+            } else {
+                change.addRows(-1, key: key, value: value, in: table)
+            }
+            return true
         }
+        if rows > 0 { change.subtract(rows: rows, of: bytes, beginningWith: prefix) }
     }
 
     private func subtractRow(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws {

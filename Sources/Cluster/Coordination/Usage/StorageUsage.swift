@@ -77,13 +77,31 @@ package struct StorageUsage: Sendable {
             // The other APIs keep a bounded window of history for their watches.
             (account, isRetained) = (Self.account(of: SpaceID(rawValue: space)), true)
         } else if table == .family {
-            isRetained = Self.family(of: SpaceID(rawValue: key[0]))?.countsAsUsage(rowKey: key) == false
+            isRetained = Self.isRetained(familyRow: key)
         }
         let size = count * (key.count + value.count + Self.rowOverheadBytes)
         add(isRetained ? (0, size) : (size, 0), at: Int(account.rawValue))
         for index in prefixes.indices where prefixes[index].covers(key: key, value: value, in: table) {
             prefixBytes[index] += size
         }
+    }
+
+    /// Whether the rows with this prefix are all in one `FamilyTable`, and no prefix quota tells them apart.
+    func countsAlike(rowsBeginningWith prefix: [UInt8], in table: StoreTable) -> Bool {
+        table == .family && prefix.count >= 2 && prefixes.isEmpty
+    }
+
+    /// For removed rows that `countsAlike`. `bytes` is the size of their keys and values.
+    mutating func subtract(rows: Int, of bytes: Int, beginningWith prefix: [UInt8]) {
+        prefix.withUnsafeBytes { (key: UnsafeRawBufferPointer) in
+            guard let account: SpaceID = Self.account(ofKey: key, in: .family) else { return }
+            let size: Int = -(bytes + rows * Self.rowOverheadBytes)
+            add(Self.isRetained(familyRow: key) ? (0, size) : (size, 0), at: Int(account.rawValue))
+        }
+    }
+
+    private static func isRetained(familyRow key: UnsafeRawBufferPointer) -> Bool {
+        family(of: SpaceID(rawValue: key[0]))?.countsAsUsage(rowKey: key) == false
     }
 
     /// Nil for a row that belongs to no account.

@@ -54,7 +54,7 @@ public struct WatcherIndex: Sendable {
     }
 
     /// Appends the watchers whose range holds `key`, each once, in the order of their ranges and then of
-    /// their handles.
+    /// their handles. A change that stands for a range (see `RangeChangeSpace`) concerns every range that overlaps it.
     public func match(_ key: [UInt8], of space: SpaceID = .unmarked, into watchers: inout [Handle]) {
         key.withUnsafeBytes { match($0, of: space, into: &watchers) }
     }
@@ -62,7 +62,18 @@ public struct WatcherIndex: Sendable {
     public func match(
         _ key: UnsafeRawBufferPointer, of space: SpaceID = .unmarked, into watchers: inout [Handle]
     ) {
-        match(key, space, below: root, into: &watchers)
+        guard let changed: KeyRange = space.range(ofChange: key) else {
+            return match(key, space, below: root, into: &watchers)
+        }
+        match(overlapping: Interval(changed, of: space), below: root, into: &watchers)
+    }
+
+    private func match(overlapping other: Interval, below node: Int, into watchers: inout [Handle]) {
+        guard node != Self.none, other.starts(before: nodes[node].furthestEnd) else { return }
+        match(overlapping: other, below: nodes[node].left, into: &watchers)
+        guard nodes[node].range.starts(before: other.end) else { return }
+        if other.starts(before: nodes[node].range.end) { watchers.append(contentsOf: nodes[node].watchers) }
+        match(overlapping: other, below: nodes[node].right, into: &watchers)
     }
 
     private func match(
@@ -180,6 +191,17 @@ public struct WatcherIndex: Sendable {
     }
 }
 
+extension KeyRange {
+    /// Whether `WatcherIndex` would match a watcher of this range with the change that has this key.
+    package func isConcerned(byChangeOf key: UnsafeRawBufferPointer, of space: SpaceID) -> Bool {
+        guard let changed: KeyRange = space.range(ofChange: key) else {
+            return contains(key)
+        }
+        let (own, other): (Interval, Interval) = (Interval(self, of: space), Interval(changed, of: space))
+        return own.starts(before: other.end) && other.starts(before: own.end)
+    }
+}
+
 /// The end of an interval, not part of it; what is of another family comes before or after all of this one.
 private struct IntervalEnd: Sendable {
     var space: UInt8
@@ -223,6 +245,10 @@ private struct Interval: Sendable {
     func starts(atOrBefore key: UnsafeRawBufferPointer, of space: SpaceID) -> Bool {
         guard end.space == space.rawValue else { return end.space < space.rawValue }
         return start.withUnsafeBytes { compareBytes($0, key) } <= 0
+    }
+
+    func starts(before limit: IntervalEnd) -> Bool {
+        start.withUnsafeBytes { limit.isAfter($0, of: SpaceID(rawValue: end.space)) }
     }
 
     func compare(to other: Interval) -> Int {

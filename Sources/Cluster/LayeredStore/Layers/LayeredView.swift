@@ -67,7 +67,9 @@ class LayeredView: OrderedReader, @unchecked Sendable {
         return nil
     }
 
-    final func cursor(in table: StoreTable) throws -> any OrderedCursor {
+    final func cursor(in table: StoreTable) throws -> any OrderedCursor { try unusedCursor(in: table) }
+
+    fileprivate final func unusedCursor(in table: StoreTable) throws -> MergedCursor {
         let index = Int(table.rawValue)
         for position in cursors[index].indices where isKnownUniquelyReferenced(&cursors[index][position]) {
             cursors[index][position].release()
@@ -161,17 +163,25 @@ final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Send
 
     /// Needs no lookup for each row. A removal is linked in behind the cursor, which therefore never meets it.
     func removeRows(
-        beginningWith prefix: [UInt8], in table: StoreTable,
-        willRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+        beginningWith prefix: [UInt8], from start: [UInt8], in table: StoreTable,
+        while shouldRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool
     ) throws {
-        let (cursor, layer): (any OrderedCursor, MemoryLayer) = (try cursor(in: table), layers[0])
-        defer { releaseCursors(of: table) }
+        let (cursor, layer): (MergedCursor, MemoryLayer) = (try unusedCursor(in: table), layers[0])
+        let list: RowList = layer.list(of: table)
+        var removed: MemoryLayer.Amount = MemoryLayer.Amount()
+        defer {
+            releaseCursors(of: table)
+            layer.count(removed, in: table)
+            if removed.versions > 0 { recent.forget() }
+        }
         cursor.confine(toPrefix: prefix)
         try prefix.withUnsafeBytes { (prefix: UnsafeRawBufferPointer) in
-            var hasRow: Bool = try cursor.seek(atOrAfter: prefix)
-            while hasRow, case let key:UnsafeRawBufferPointer = cursor.key, key.starts(withBytes: prefix) {
-                try willRemove(key, cursor.value)
-                remember(layer.insert(nil, for: key, in: table, by: transactionNumber), table)
+            var hasRow: Bool = try cursor.seek(atOrAfter: start)
+            while hasRow, case let key:UnsafeRawBufferPointer = cursor.key, key.starts(withBytes: prefix),
+                try shouldRemove(key, cursor.value)
+            {
+                list.insertRemovalInRun(of: key, by: transactionNumber, &layer.undo)
+                removed.add(versions: 1, bytes: key.count)
                 hasRow = try cursor.next()
             }
         }

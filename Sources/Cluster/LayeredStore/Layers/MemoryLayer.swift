@@ -9,7 +9,7 @@ final class MemoryLayer: @unchecked Sendable {
         var versions = 0
         var contentBytes = 0
 
-        fileprivate mutating func add(versions: Int, bytes: Int) {
+        mutating func add(versions: Int, bytes: Int) {
             self.versions += versions
             contentBytes += bytes
         }
@@ -21,7 +21,7 @@ final class MemoryLayer: @unchecked Sendable {
     private(set) var amount = Amount()
     private var history = Amount()
     private(set) var transactions = 0
-    private var undo = UndoLog()
+    var undo = UndoLog()
     /// `amount` and `history` before the present transaction.
     private var kept = (amount: Amount(), history: Amount())
     private let publishedSize = Atomic<Int>(0)
@@ -60,10 +60,15 @@ final class MemoryLayer: @unchecked Sendable {
     ) -> RowNode? {
         let node = list(of: table).insert(value, for: key, by: transaction, isLikelyLast: isLikelyLast, &undo)
         guard let node else { return nil }
-        let bytes = key.count + (value?.count ?? 0)
-        amount.add(versions: 1, bytes: bytes)
-        if table == .history { history.add(versions: 1, bytes: bytes) }
+        count(Amount(versions: 1, contentBytes: key.count + (value?.count ?? 0)), in: table)
         return node
+    }
+
+    /// Notes versions that were added to a list.
+    @inline(__always)
+    func count(_ added: Amount, in table: StoreTable) {
+        amount.add(versions: added.versions, bytes: added.contentBytes)
+        if table == .history { history.add(versions: added.versions, bytes: added.contentBytes) }
     }
 
     func commit() {

@@ -85,10 +85,7 @@ final class RowList: @unchecked Sendable {
         _ value: UnsafeRawBufferPointer?, for key: UnsafeRawBufferPointer, by transaction: UInt64,
         isLikelyLast: Bool, _ undo: inout UndoLog
     ) -> RowNode? {
-        if transaction != latestTransaction {
-            latestTransaction = transaction
-            earlierTail.publish(UInt64(UInt(bitPattern: tail.address)))
-        }
+        noteWriter(transaction)
         if isLikelyLast, compareBytes(tail.key, key) < 0 {
             finger = tail
         } else if let present = version(of: key, for: transaction), present.transaction == transaction,
@@ -96,13 +93,39 @@ final class RowList: @unchecked Sendable {
         {
             return nil
         }
+        let node: RowNode = link(value, for: key, by: transaction, &undo)
+        if drawsPlaceInTree(oneIn: 2) { tree.add(node, &undo) }
+        return node
+    }
+
+    /// As `insert`, for one of many removals in ascending order. They are small and adjacent in memory, so a search
+    /// walks them quickly and the tree needs few of them.
+    func insertRemovalInRun(of key: UnsafeRawBufferPointer, by transaction: UInt64, _ undo: inout UndoLog) {
+        noteWriter(transaction)
+        moveFinger(to: RowPlace(key: key, transaction: transaction))
+        finger = link(nil, for: key, by: transaction, &undo)
+        if drawsPlaceInTree(oneIn: 16) { tree.add(finger, &undo) }
+    }
+
+    @inline(__always)
+    private func noteWriter(_ transaction: UInt64) {
+        guard transaction != latestTransaction else { return }
+        latestTransaction = transaction
+        earlierTail.publish(UInt64(UInt(bitPattern: tail.address)))
+    }
+
+    /// Puts a new version behind the finger.
+    @inline(__always)
+    private func link(
+        _ value: UnsafeRawBufferPointer?, for key: UnsafeRawBufferPointer, by transaction: UInt64,
+        _ undo: inout UndoLog
+    ) -> RowNode {
         let next = finger.next
         let node = RowNode(
             at: arena.allocate(RowNode.byteCount(key: key.count, value: value?.count ?? 0)), key: key,
             value: value, transaction: transaction, next: next)
         finger.setNext(node, &undo)
         if next == nil { tail = node }
-        if drawsPlaceInTree() { tree.add(node, &undo) }
         return node
     }
 
@@ -136,12 +159,12 @@ final class RowList: @unchecked Sendable {
         finger = neighbours(of: place).before
     }
 
-    /// Every other version on average, which halves the tree for one more step of a search. By lot, since any
+    /// Usually every other version on average, which halves the tree for one more step of a search. By lot, since any
     /// fixed rhythm leaves out all versions of some keys that are written in turn.
-    private func drawsPlaceInTree() -> Bool {
+    private func drawsPlaceInTree(oneIn powerOfTwo: UInt64) -> Bool {
         random ^= random << 13
         random ^= random >> 7
         random ^= random << 17
-        return random & 1 == 0
+        return random & (powerOfTwo - 1) == 0
     }
 }

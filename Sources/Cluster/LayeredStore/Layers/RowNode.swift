@@ -73,7 +73,11 @@ struct RowNode: Equatable {
     @inline(__always) private var link: SharedWord { SharedWord(at: address) }
     @inline(__always) var next: RowNode? { link.pointer.map(RowNode.init(address:)) }
 
-    func setNext(_ node: RowNode, _ undo: inout UndoLog) { undo.set(link, to: node.address) }
+    /// A rollback unlinks every version of its transaction, so their own links need not be set back.
+    func setNext(_ node: RowNode, _ undo: inout UndoLog) {
+        guard transaction == node.transaction else { return undo.set(link, to: node.address) }
+        link.publish(UInt64(UInt(bitPattern: node.address)))
+    }
 }
 
 /// A place among the versions of a table: behind all smaller keys, and behind the versions of `key` that were

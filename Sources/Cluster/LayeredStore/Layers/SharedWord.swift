@@ -20,6 +20,6 @@ struct SharedWord {
         initialize(to: UInt64(UInt(bitPattern: pointer)))
     }
 
-    /// For `UndoLog`, through which every change goes that a rollback must take back.
+    /// A change that a rollback must take back goes through `UndoLog` instead.
     func publish(_ bits: UInt64) { word.pointee.store(bits, ordering: .releasing) }
 }

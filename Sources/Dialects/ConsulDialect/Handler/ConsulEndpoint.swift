@@ -26,8 +26,6 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var isFlushDue = false
     private var renewals: DeferredRenewals = DeferredRenewals()
     private var renewalTimer: Scheduled<Void>?
-    /// After this time, the deferred renewals are too old to be proposed.
-    private var renewalsExpire: NIODeadline = .distantPast
     /// Shared by the reads of one view.
     private var statusOfView: ServiceStatus?
 
@@ -82,16 +80,12 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
 
     // MARK: Renewing sessions
 
-    /// A renewal counts from its commit. If this process was paused, proposing it would prolong a dead client's locks.
-    private static let maxRenewalAge: TimeAmount = .seconds(1)
+    /// Unlike the event loop's own time, it has advanced after a pause of the process.
+    private static var now: Instant { Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds) }
 
     /// Proposes the renewal within `DeferredRenewals.delay`.
     func deferRenewal(of session: UniqueID) {
-        if renewalsExpire < .now() {
-            proposeRenewals()
-            renewalsExpire = .now() + Self.maxRenewalAge
-        }
-        renewals.add(session)
+        renewals.add(session, at: Self.now)
         guard !renewals.isFull else { return proposeRenewals() }
         guard renewalTimer == nil, !shell.isClosed else { return }
         renewalTimer = eventLoop.scheduleTask(in: .nanoseconds(Int64(DeferredRenewals.delay.nanoseconds))) {
@@ -102,9 +96,9 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
 
     private func proposeRenewals() {
         renewalTimer.take()?.cancel()
-        let commands: [CatalogCommand] = renewals.takeCommands()
-        guard .now() <= exchange(&renewalsExpire, with: .distantPast) else { return }
-        for command: CatalogCommand in commands { shell.submit(.command(command.command)) }
+        for command: CatalogCommand in renewals.takeCommands(at: Self.now) {
+            shell.submit(.command(command.command))
+        }
     }
 
     // MARK: Waiting for a change

@@ -189,7 +189,7 @@ extension ConsulCall {
             let filter = try filter(of: FilterSchema.serviceNode)
             let (tags, isElsewhere) = (query.values("tag").filter { !$0.isEmpty }, asksOtherCluster)
             let nearness = nearness
-            try find { reader, _ in
+            try find(about: name) { reader in
                 let list: ListResponse = ListResponse(within: reader.budget)
                 try InstanceReader(of: name, in: reader, using: catalogIndex).visit(nearness) {
                     node, service in
@@ -199,7 +199,7 @@ extension ConsulCall {
                     else { return }
                     try list.next().offer(node, service, in: datacenter)
                 }
-                return try Self.finding(try list.answer(isPretty: isPretty), about: name, in: reader)
+                return try list.answer(isPretty: isPretty)
             }
         case .connect(let name), .connectHealth(let name):
             guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }

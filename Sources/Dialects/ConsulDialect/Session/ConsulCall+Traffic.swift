@@ -38,6 +38,10 @@ extension ConsulCall {
         return traffic.request(for: command.command, from: client)
     }
 
+    func request(for deletion: BulkTreeDeletion) -> ServiceRequest {
+        traffic.request(for: deletion.command, from: client)
+    }
+
     func auditIfDenied(_ fault: ConsulFault) {
         guard fault.status == .forbidden, auditEvent == nil, fault.text != ConsulFault.noToken.text,
             let route: ConsulRoute = ConsulRoute(path: path)

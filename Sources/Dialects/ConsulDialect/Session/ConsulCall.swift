@@ -24,6 +24,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
         /// False if the body was dropped because the request was expected to go on waiting.
         var hasBody: Bool = true
 
+        func isNewer(than known: UInt64) -> Bool { changed > 0 && UInt64(changed) > known }
+
         /// Of the read itself, in headers.
         enum Told: Sendable { case all, consistency, contact, index, nothing }
     }
@@ -69,8 +71,12 @@ final class ConsulCall: ServiceCaller, TurnReader {
     private var connection: HTTPConnection?
     private var options: ReadOptions?
     private var read: Read?
+    /// Finds the indexes of `read` without its body, for a query that can do that cheaply.
+    private var readIndexes: ((SeenCatalog) throws -> Finding)?
     private var sharedRead: SharedRead?
     private var onOutcome: ((CatalogOutcome) throws -> ConsulAnswer?)?
+    /// Submitted instead if a member does not understand the pending command.
+    private var fallback: CatalogCommand?
     /// The answer to a request that is no command.
     private var onDone: (() -> ConsulAnswer)?
     private var inspection: ((SeenCatalog) throws -> ConsulAnswer?)?
@@ -306,6 +312,16 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
+    /// As `find`, for a query about one service. A blocking query that has to wait makes no response meanwhile.
+    func find(about service: String, _ answer: @escaping @Sendable (SeenCatalog) throws -> ConsulAnswer)
+        throws(ConsulFault)
+    {
+        perform { [self] in readIndexes = { try Self.finding(ConsulAnswer(), about: service, in: $0) } }
+        try find { (reader: SeenCatalog, _: WorkAllowance?) in
+            try Self.finding(try answer(reader), about: service, in: reader)
+        }
+    }
+
     /// Marks a request whose failure cannot have changed the client's data: a linearizable read, or the creation of
     /// the initial state.
     private static let readTag: Int = 1
@@ -328,6 +344,13 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
         guard var read, !isOver else { return }
         do {
+            if let readIndexes, !hasWaited, let index: UInt64 = options?.index, index > 0 {
+                let finding: Finding = try readIndexes(
+                    try seen(view, within: RequestBudget(onEventLoop: allowance)))
+                guard finding.isNewer(than: index) else {
+                    return try onFinding(finding, at: try LedgerReader(view).revision())
+                }
+            }
             switch try sharedRead?.next(
                 for: self, read, in: try seen(view, within: RequestBudget(onEventLoop: allowance)),
                 index: options?.index ?? 0, hasWaited: hasWaited)
@@ -361,7 +384,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     private func onFinding(_ finding: Finding, at revision: @autoclosure () throws -> Int64) throws {
         guard !isOver, let options else { return }
-        let isNew = options.index == 0 || finding.changed > 0 && UInt64(finding.changed) > options.index
+        let isNew = options.index == 0 || finding.isNewer(than: options.index)
         guard !isNew, !hasWaited else {
             guard finding.hasBody else { return endpoint.awaitView(self) }
             let index = isNew ? finding.index : firstIndex ?? finding.index
@@ -432,6 +455,16 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
+    /// Falls back to a deletion key by key while a member runs an older release.
+    func submit(_ deletion: BulkTreeDeletion, _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?) {
+        let request: ServiceRequest = request(for: deletion)
+        perform { [self] in
+            if !isOver { onOutcome = body }
+            (fallback, submittedAt) = (deletion.keyByKey, .now())
+            endpoint.submit(request, for: self)
+        }
+    }
+
     /// Asks the member for something that is no command of the catalog.
     func ask(_ request: ServiceRequest, _ answer: @escaping () -> ConsulAnswer) {
         perform { [self] in
@@ -443,6 +476,9 @@ final class ConsulCall: ServiceCaller, TurnReader {
     var isOver: Bool { connection == nil }
 
     func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
+        if let command: CatalogCommand = fallback.take(), case .failure(.notUnderstoodByAll) = answer {
+            return endpoint.submit(request(for: command), for: self)
+        }
         if let start: NIODeadline = submittedAt.take() {
             endpoint.server.writeLatencies.record(.now() - start, isKey: path.hasPrefix("/v1/kv/"))
         }

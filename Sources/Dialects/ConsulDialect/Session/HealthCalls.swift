@@ -20,7 +20,7 @@ extension ConsulCall {
             guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }
             let (filter, meta) = (try filter(of: FilterSchema.check), wantedMeta)
             let (catalogIndex, isPretty): (CatalogIndex, Bool) = (endpoint.server.index, isPretty)
-            try find { reader, _ in
+            try find(about: name) { reader in
                 let list: ListResponse = ListResponse(within: reader.budget)
                 let instances: InstanceReader = InstanceReader(of: name, in: reader, using: catalogIndex)
                 try instances.visit { node, service in
@@ -33,7 +33,7 @@ extension ConsulCall {
                         try list.next().check(check, on: node, of: service)
                     }
                 }
-                return try Self.finding(try list.answer(isPretty: isPretty), about: name, in: reader)
+                return try list.answer(isPretty: isPretty)
             }
         case .checks(let status):
             guard !status.isEmpty else { throw ConsulFault(.badRequest, "Missing check state") }
@@ -83,7 +83,7 @@ extension ConsulCall {
         let (tags, isElsewhere) = (query.values("tag").filter { !$0.isEmpty }, asksOtherCluster)
         let nearness = nearness
         let (catalogIndex, isPretty): (CatalogIndex, Bool) = (endpoint.server.index, isPretty)
-        try find { reader, _ in
+        try find(about: name) { reader in
             let list: ListResponse = ListResponse(within: reader.budget)
             let instances: InstanceReader = InstanceReader(of: name, in: reader, using: catalogIndex)
             try instances.visit(nearness) { node, service in
@@ -95,7 +95,7 @@ extension ConsulCall {
                 else { return }
                 try list.next().instance(node, service, checks, in: datacenter)
             }
-            return try Self.finding(try list.answer(isPretty: isPretty), about: name, in: reader)
+            return try list.answer(isPretty: isPretty)
         }
     }
 }

@@ -203,7 +203,7 @@ extension ConsulCall {
             guard rights.allowsWriting(below: key) else {
                 throw rights.refusal(.write, .key, String(decoding: key, as: UTF8.self))
             }
-            return change(.deleteTree(key), fence: nil)
+            return try deleteTree(key)
         }
         guard !key.isEmpty else { throw ConsulFault(.badRequest, "Missing key name") }
         let index = try number("cas")
@@ -211,6 +211,17 @@ extension ConsulCall {
         try demandWriting(key)
         guard let fence else { return change(.delete(key, index: index), fence: nil) }
         try deleteFenced(key, cas: index, fence: fence, attempt: 1)
+    }
+
+    private func deleteTree(_ prefix: [UInt8]) throws(ConsulFault) {
+        guard endpoint.service.status.allowsBulkTreeDeletion, try now({ try $0.all.isLargeTree(prefix) })
+        else {
+            return change(.deleteTree(prefix), fence: nil)
+        }
+        submit(BulkTreeDeletion(prefix: prefix)) { [self] (outcome: CatalogOutcome) in
+            guard case .done(let index) = outcome else { throw ConsulFault(unexpected: outcome) }
+            return flagResponse(true, at: index)
+        }
     }
 
     private static let mostFencedAttempts: Int = 16

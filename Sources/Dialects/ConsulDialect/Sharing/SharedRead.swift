@@ -86,7 +86,7 @@ final class SharedRead {
         let needed: Int64 = neededRevision ?? revision
         neededRevision = needed
         let responds: @Sendable (ConsulCall.Finding) -> Bool = {
-            hasWaited || $0.changed > 0 && UInt64($0.changed) > index
+            hasWaited || $0.isNewer(than: index)
         }
         // This keeps the responses of one turn of the event loop few.
         try seen.budget.charge(units: 16)
@@ -170,7 +170,8 @@ final class SharedRead {
                 .changes(
                     from: entry.revision + 1, through: revision, byteLimit: .max,
                     matching: { space, key in
-                        isChanged = isChanged || space == .catalog && watched.contains(key)
+                        isChanged =
+                            isChanged || space == .catalog && watched.isConcerned(byChangeOf: key, of: space)
                         // The first change decides, so this ends the search.
                         if isChanged { allowance.renew(units: -1) }
                         return false

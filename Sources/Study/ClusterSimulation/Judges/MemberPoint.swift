@@ -83,6 +83,7 @@ public enum MemberPoint: String, Hashable, Sendable, CaseIterable {
     case delayPassed = "lock of the catalog had after its delay"
     case waitEnded = "read of the catalog waited for its key"
     case snapshotRestored = "Consul snapshot restored"
+    case treeDeletedInBulk = "Consul key deleted without a tombstone of its own"
     case renewalDeferred = "renewal of a Consul session confirmed before it was written"
     case deferredRenewalLost = "confirmed renewals of Consul sessions lost with their member"
     case sessionEndedByCheck = "Consul session ended by a check"

@@ -72,14 +72,24 @@ import Testing
         #expect(try canDefer(after: alarm(.noSpace, raised: true)))
     }
 
+    @Test("a renewal from before a pause of the host is not proposed")
+    func paused() {
+        var renewals = DeferredRenewals()
+        let (other, resumed) = (UniqueID(high: 7, low: 2), Instant.zero + .seconds(30))
+        renewals.add(id, at: .zero)
+        renewals.add(other, at: .zero)
+        renewals.add(other, at: resumed)
+        #expect(renewals.takeCommands(at: resumed + DeferredRenewals.delay) == [.renewSession(other)])
+    }
+
     @Test("a batch names each session once, and is bounded")
     func batch() {
         var renewals = DeferredRenewals()
-        for _ in 0..<1_000 { renewals.add(id) }
+        for _ in 0..<1_000 { renewals.add(id, at: .zero) }
         #expect(!renewals.isFull)
-        #expect(renewals.takeCommands() == [.renewSession(id)])
-        #expect(renewals.takeCommands().isEmpty)
-        for number in UInt64(0)..<256 { renewals.add(UniqueID(high: 1, low: number)) }
+        #expect(renewals.takeCommands(at: .zero) == [.renewSession(id)])
+        #expect(renewals.takeCommands(at: .zero).isEmpty)
+        for number in UInt64(0)..<256 { renewals.add(UniqueID(high: 1, low: number), at: .zero) }
         #expect(renewals.isFull)
     }
 }

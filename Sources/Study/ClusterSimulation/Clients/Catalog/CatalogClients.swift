@@ -86,7 +86,11 @@ struct CatalogClients {
         _ judge: MemberJudge, _ now: Instant
     ) -> Asked {
         let token: ClientToken = expectAnswer(to: kind, at: process, for: client, judge, now)
-        return (process, .client(.command(EntryPayload.encode(command.command)), token))
+        var encoded: Command = command.command
+        if plan.deletesTreesInBulk, case .key(.deleteTree(let prefix), _) = command {
+            encoded = BulkTreeDeletion(prefix: prefix).command
+        }
+        return (process, .client(.command(EntryPayload.encode(encoded)), token))
     }
 
     private mutating func expectAnswer(
@@ -153,7 +157,7 @@ struct CatalogClients {
         var asked: [Asked] = []
         for door: CatalogDoor in doors where renewals[door.process].map({ $0.due <= now }) == true {
             var sessions: DeferredRenewals? = renewals.removeValue(forKey: door.process)?.sessions
-            for command: CatalogCommand in sessions?.takeCommands() ?? [] {
+            for command: CatalogCommand in sessions?.takeCommands(at: door.time) ?? [] {
                 asked.append(ask(command, .upkeep, at: door.process, judge, now))
             }
         }
@@ -214,6 +218,8 @@ struct CatalogClients {
         case ..<700:
             guard let lock = clients[place].lock else { return [] }
             return [request(.key(.put(lock.key, value: [], flags: 0, .released(by: id)), fence: nil))]
+        case ..<720 where plan.deletesTreesInBulk:
+            return [request(.key(.deleteTree(random.coin() ? Self.prefix : key), fence: nil))]
         case ..<730: return [request(.key(.delete(key, index: nil), fence: nil))]
         case ..<750: return [request(.endSession(id))]
         case ..<850:
@@ -268,7 +274,8 @@ struct CatalogClients {
             return
         }
         try judge.catalog.onDeferredRenewal(of: id, heard)
-        renewals[door.process, default: (DeferredRenewals(), now + DeferredRenewals.delay)].sessions.add(id)
+        renewals[door.process, default: (DeferredRenewals(), now + DeferredRenewals.delay)].sessions.add(
+            id, at: door.time)
         points[.renewalDeferred, default: 0] += 1
     }
 

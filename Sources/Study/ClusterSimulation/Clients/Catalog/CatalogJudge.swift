@@ -175,16 +175,18 @@ extension MemberJudge {
         throws(Violation)
     {
         guard case .payload(_, let payload) = entry,
-            let command = try? EntryPayload.withCommand(
+            let (command, version) = try? EntryPayload.withCommand(
                 in: payload,
                 { bytes, version, space in
-                    space == .catalog ? try CatalogCommand(decoding: bytes, version: version) : nil
+                    space == .catalog ? (try CatalogCommand(decoding: bytes, version: version), version) : nil
                 })
         else { return }
         do {
             let before: ConsulState = consul.model.state
             try consul.onApplied(
-                .init(command: command, outcome: outcome as? CatalogOutcome, stores: stores, changes: changes)
+                .init(
+                    command: command, isBulkDeletion: version == BulkTreeDeletion.currentVersion,
+                    outcome: outcome as? CatalogOutcome, stores: stores, changes: changes)
             )
             // The checker has just compared the model's state with the store.
             let views = [before, consul.model.state].map { CatalogJudge.CatalogView($0) }

@@ -18,6 +18,8 @@ struct CatalogPlan {
     var workloadPPM: UInt64 = 0
     /// Whether members confirm renewals as `DeferredRenewals` describes. Otherwise they write each, as release 0.3 does.
     var defersRenewals: Bool = false
+    /// Whether every deletion of a tree outside a transaction is a `BulkTreeDeletion`, however small the tree is.
+    var deletesTreesInBulk: Bool = false
 
     /// One that a client registers once, and on which its session depends: it is over when the session's own time is, to the
     /// millisecond.
@@ -38,5 +40,6 @@ struct CatalogPlan {
         silences = random.element([10, 40, 100])
         workloadPPM = random.element([0, 300_000, 600_000])
         defersRenewals = seed % 8 == 3
+        deletesTreesInBulk = seed % 8 == 7
     }
 }

@@ -28,7 +28,7 @@ struct CatalogWait {
 
     private func isMeant(_ change: Change) -> Bool {
         change.space == .catalog && change.revision >= specification.startRevision
-            && specification.range.contains(change.key)
+            && change.isAbout(specification.range.key)
     }
 
     /// Whether its key has changed.
@@ -49,5 +49,13 @@ struct CatalogWait {
                 "who waits for one key from \(specification.startRevision) on is woken by \(batch.events)")
         }
         return true
+    }
+}
+
+extension Change {
+    /// Whether a change of the catalog names this one thing, or a deleted tree that holds it. The first byte of a
+    /// tree's name is part of the storage format.
+    func isAbout(_ name: [UInt8]) -> Bool {
+        key == name || key.first == 0x80 && name.starts(with: [CatalogKind.key.rawValue] + key.dropFirst())
     }
 }

@@ -7,6 +7,7 @@ import Paxos
 struct ConsulChecker {
     struct Step {
         let command: CatalogCommand
+        let isBulkDeletion: Bool
         let outcome: CatalogOutcome?
         /// The store after each slot. The last one includes the command.
         let stores: [MemoryStore]
@@ -45,7 +46,9 @@ struct ConsulChecker {
             throw Violation(.state, "there is no Consul outcome")
         }
         if case .refused(let refusal, _) = outcome, [.noSpace, .corrupt].contains(refusal) { return }
-        let expected: ConsulResponse = try model.apply(step.command, at: revision) { snapshot in
+        let expected: ConsulResponse = try model.apply(
+            step.command, isBulkDeletion: step.isBulkDeletion, at: revision
+        ) { snapshot in
             try step.stores[ConsulWorkload.slot(ofSnapshot: snapshot)].read {
                 try ConsulState(CatalogReader($0))
             }
@@ -109,6 +112,9 @@ struct ConsulChecker {
         if after.nodes != before.nodes { indexes["nodes"] = try reader.nodesIndex() }
         if after.services != before.services { indexes["services"] = try reader.servicesIndex() }
         if after.checks != before.checks { indexes["checks"] = try reader.checksIndex() }
+        for key: [UInt8] in before.keys.keys where after.keys[key] == nil {
+            indexes["deleted key \(key)"] = try reader.deletion(of: key)
+        }
         events += model.lockIndexes.keys.filter { after.keys[$0] != before.keys[$0] }.map(
             CatalogKind.key.name)
         events += Set(after.sessions.keys).symmetricDifference(before.sessions.keys).map(
@@ -127,7 +133,7 @@ struct ConsulChecker {
         }
         let stale: [String] = indexes.filter { $0.value != revision }.keys.sorted()
         try require(stale.isEmpty, "the index of \(stale) is not the revision \(revision)")
-        let missing: Int = events.count { event in !changes.contains { $0.key == event.key } }
+        let missing: Int = events.count { event in !changes.contains { $0.isAbout(event.key) } }
         try require(missing == 0, "\(missing) changes wake no blocking query")
     }
 }

@@ -28,7 +28,8 @@ struct ConsulModel {
 
     /// - Parameter snapshot: Returns the state that the snapshot with this ID was taken from.
     mutating func apply(
-        _ command: CatalogCommand, at revision: Int64, snapshot: (UniqueID) throws -> ConsulState
+        _ command: CatalogCommand, isBulkDeletion: Bool = false, at revision: Int64,
+        snapshot: (UniqueID) throws -> ConsulState
     ) rethrows -> ConsulResponse {
         self.revision = revision
         let before: ConsulModel = self
@@ -36,6 +37,8 @@ struct ConsulModel {
         for (key, lockIndex) in lockIndexes {
             if state.keys[key] != nil {
                 state.tombstones[key] = nil
+            } else if isBulkDeletion, lockIndex == 0 {
+                if before.state.keys[key] != nil { points[.treeDeletedInBulk, default: 0] += 1 }
             } else if before.state.keys[key] != nil || lockIndex > before.lockIndexes[key, default: 0] {
                 state.tombstones[key] = ConsulState.Tombstone(deleted: revision, lockIndex: lockIndex)
             }
