@@ -18,7 +18,13 @@ public protocol CoordinationService: AnyObject, Sendable {
     var status: ServiceStatus { get }
     /// What its instruments read, which is not as cheap; under the names of the metrics that the dialects render. Any thread.
     var metrics: [ServiceMetric] { get }
+    /// At least the metrics of consensus, the WAL, store commits and watchers. It may cost less than `metrics`. Any thread.
+    var coreMetrics: [ServiceMetric] { get }
     var limits: ServiceLimits { get }
+}
+
+extension CoordinationService {
+    public var coreMetrics: [ServiceMetric] { metrics }
 }
 
 /// One event loop's door to the service. Not thread-safe: used by that event loop only.

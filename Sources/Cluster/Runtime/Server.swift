@@ -428,16 +428,21 @@ public final class Server: CoordinationService, @unchecked Sendable {
         return status
     }
 
+    public var coreMetrics: [ServiceMetric] {
+        let pending: Double = Double(board.current.member.pendingProposals)
+        return instruments.coreReadings + [ServiceMetric(name: "proposals_pending", value: .gauge(pending))]
+    }
+
     public var metrics: [ServiceMetric] {
         let member = board.current.member
-        var metrics: [ServiceMetric] = instruments.readings
+        var metrics: [ServiceMetric] = instruments.otherReadings
         metrics.reserveCapacity(128)
+        metrics += coreMetrics
         metrics += integrityMetrics.readings
         metrics += instruments.comparisons.readings
         metrics += QuorumHealth(status).metrics
         metrics += options.processMetrics()
         metrics += [
-            ServiceMetric(name: "proposals_pending", value: .gauge(Double(member.pendingProposals))),
             ServiceMetric(name: "leases", value: .gauge(Double(member.leases))),
             ServiceMetric(name: "pending_events", value: .gauge(Double(feed.pendingEvents))),
         ]

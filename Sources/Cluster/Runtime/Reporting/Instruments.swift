@@ -73,24 +73,34 @@ final class Instruments: Sendable {
         }
     }
 
-    var readings: [ServiceMetric] {
-        func counter(_ name: String, _ counter: Counter) -> ServiceMetric {
-            ServiceMetric(name: name, value: .counter(Double(counter.value)))
-        }
-        func gauge(_ name: String, _ counter: Counter) -> ServiceMetric {
-            ServiceMetric(name: name, value: .gauge(Double(counter.value)))
-        }
-        let measured = tallies.readings + storage.readings + logRepair.readings
-        return measured + operations.sorted { $0.key < $1.key }.map(counter) + [
+    private func counter(_ name: String, _ counter: Counter) -> ServiceMetric {
+        ServiceMetric(name: name, value: .counter(Double(counter.value)))
+    }
+
+    private func gauge(_ name: String, _ counter: Counter) -> ServiceMetric {
+        ServiceMetric(name: name, value: .gauge(Double(counter.value)))
+    }
+
+    /// See `CoordinationService.coreMetrics`.
+    var coreReadings: [ServiceMetric] {
+        [
             ServiceMetric(name: "wal_sync_seconds", value: walSync.value),
-            counter("wal_written_bytes_total", walBytes),
-            ServiceMetric(name: "defragment_seconds", value: defragment.value),
-            counter("compacted_keys_total", compactedKeys),
             ServiceMetric(name: "store_commit_seconds", value: storeCommit.value),
-            ServiceMetric(name: "store_sync_seconds", value: storeSync.value),
             counter("leader_changes_total", leaderChanges),
             counter("proposals_failed_total", proposalsFailed),
             counter("entries_applied_total", entriesApplied),
+            gauge("watchers", watchers),
+            gauge("active_peers", activePeers),
+        ]
+    }
+
+    var otherReadings: [ServiceMetric] {
+        let measured = tallies.readings + storage.readings + logRepair.readings
+        return measured + operations.sorted { $0.key < $1.key }.map(counter) + [
+            counter("wal_written_bytes_total", walBytes),
+            ServiceMetric(name: "defragment_seconds", value: defragment.value),
+            counter("compacted_keys_total", compactedKeys),
+            ServiceMetric(name: "store_sync_seconds", value: storeSync.value),
             counter("slow_applies_total", slowApplies),
             counter("slow_reads_total", slowReads),
             counter("reads_failed_total", readsFailed),
@@ -101,12 +111,10 @@ final class Instruments: Sendable {
             counter("leases_renewed_total", leasesRenewed),
             counter("leases_expired_total", leasesExpired),
             counter("watch_events_total", watchEvents),
-            gauge("watchers", watchers),
             gauge("slow_watchers", slowWatchers),
             gauge("watch_ports", watchPorts),
             counter("peer_sent_bytes_total", peerBytesSent),
             counter("peer_received_bytes_total", peerBytesReceived),
-            gauge("active_peers", activePeers),
             counter("checkpoints_sent_total", checkpointsSent),
             counter("checkpoints_installed_total", checkpointsInstalled),
         ]

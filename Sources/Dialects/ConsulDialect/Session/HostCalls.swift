@@ -94,7 +94,7 @@ enum AgentMetrics {
             Reading(name: "consul.state.service_instances", value: .gauge(Double(totals.serviceInstances))),
             Reading(name: "consul.session_ttl.active", value: .gauge(Double(totals.sessions))),
         ]
-        let metrics: [ServiceMetric] = service.metrics
+        let metrics: [ServiceMetric] = service.coreMetrics
         for index: Int in metrics.indices {
             guard let name = consulName(of: metrics[index].name) else { continue }
             let value: Reading.Value =
