@@ -74,7 +74,7 @@ import Testing
         #expect(try RemoteAgent.nodes(in: seen, using: index, besides: []).map(\.node) == agents)
         #expect(try index.memberNodes(in: view).map(\.node) == nodes.filter(MemberNodes.isMember))
         guard isLatest else { return }
-        let sessions = try seen.sessions().count
+        let sessions = try seen.all.sessions().count
         #expect(
             try index.totals(in: seen)
                 == IndexContents.Totals(

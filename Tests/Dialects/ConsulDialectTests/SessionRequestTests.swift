@@ -3,6 +3,31 @@ import Testing
 @testable import ConsulDialect
 
 @Suite("Sessions over HTTP") struct SessionRequestTests {
+    @Test("a TTL of zero and service checks are returned as they were given")
+    func zeroTTLAndServiceChecks() throws {
+        let world = try ConsulWorld()
+        let service = #"{"Name":"web","Check":{"TTL":"1h","Status":"passing"}}"#
+        #expect(try world.ask("PUT", "/v1/agent/service/register", service).status == 200)
+        let id = try world.session(
+            #"{"TTL":"0s","Behavior":"delete","NodeChecks":[],"ServiceChecks":[{"ID":"service:web"}]}"#)
+        let listed = try world.ask("GET", "/v1/session/list").body
+        #expect(
+            listed.contains(
+                #""Behavior":"delete","TTL":"0s","NodeChecks":[],"ServiceChecks":[{"ID":"service:web","Namespace":""}],"#
+            ))
+        world.pass(1000)
+        #expect(try world.ask("GET", "/v1/session/node/DEFAULT").body == listed)
+        #expect(try world.ask("PUT", "/v1/session/renew/\(id)").body == listed)
+    }
+
+    @Test("a check that is both the default and named in the legacy field is listed once")
+    func legacyChecks() throws {
+        let world = try ConsulWorld()
+        let id = try world.session(#"{"Checks":["serfHealth"]}"#)
+        #expect(
+            try world.ask("GET", "/v1/session/info/\(id)").body.contains(#""NodeChecks":["serfHealth"],"#))
+    }
+
     @Test("a session is told as it was asked for, in any letters")
     func told() throws {
         let world = try ConsulWorld()

@@ -37,15 +37,21 @@ extension CatalogReader {
         try table.table.visit(atOrAfter: start ?? prefix, keysBeginningWith: prefix, in: reader, body)
     }
 
-    /// The sessions of one node, by ID.
-    package func sessions(of node: String) throws -> [(id: UniqueID, session: CatalogSession)] {
+    /// Calls `body` with the sessions of a node, or of all nodes, by ID. The row is valid during that call.
+    package func visitSessions(of node: String?, _ body: (UniqueID, SessionRow) throws -> Void) throws {
+        guard let node else {
+            return try CatalogTable.sessions.visit(in: reader) { key, value in
+                try body(try UniqueID(tableKey: key), try SessionRow(value))
+                return true
+            }
+        }
         let prefix: [UInt8] = CatalogNames.key(node)
-        var found: [(id: UniqueID, session: CatalogSession)] = []
         try CatalogTable.sessionsOfNodes.visit(from: prefix, in: reader) { key, _ in
             let id: UniqueID = try UniqueID(tableKey: UnsafeRawBufferPointer(rebasing: key[prefix.count...]))
-            if let session: CatalogSession = try session(id) { found.append((id, session)) }
+            try CatalogTable.sessions.withValue(of: id.tableKey, in: reader) {
+                try body(id, try SessionRow($0))
+            }
             return true
         }
-        return found
     }
 }

@@ -13,6 +13,11 @@ package struct StoredList {
     /// Returns nil for an absent list. Each element has `strings` strings, and then a number if `hasNumber`.
     fileprivate init?(_ decoder: inout CommandDecoder, strings: Int, hasNumber: Bool = false) throws {
         guard try decoder.flags(below: 2) == 1 else { return nil }
+        try self.init(required: &decoder, strings: strings, hasNumber: hasNumber)
+    }
+
+    /// Reads a list that cannot be absent, and therefore has no flag before it.
+    fileprivate init(required decoder: inout CommandDecoder, strings: Int, hasNumber: Bool = false) throws {
         count = try decoder.count()
         var start: CommandDecoder = decoder
         for _ in 0..<count {
@@ -180,5 +185,44 @@ package struct KeyRow {
             try decoder.flags(below: 2) == 1
             ? UniqueID(high: try decoder.bigEndian(), low: try decoder.bigEndian()) : nil
         value = decoder.rest()
+    }
+}
+
+/// A stored `CatalogSession`.
+package struct SessionRow {
+    package let name: UnsafeRawBufferPointer
+    package let node: UnsafeRawBufferPointer
+    package let behavior: CatalogSession.Behavior
+    package let lockDelayNanoseconds: UInt64
+    package let ttl: UnsafeRawBufferPointer
+    package let nodeChecks: StoredList
+    /// IDs and namespaces in turn.
+    package let serviceChecks: StoredList?
+    package let created: Int64
+
+    /// Throws `StoreError` if the bytes are no such row.
+    package init(_ stored: UnsafeRawBufferPointer) throws {
+        self = try StoreError.reading("a session of the catalog") { try SessionRow(decoding: stored) }
+    }
+
+    /// Calls `body` with the row that the session would be stored as.
+    package static func with(_ session: CatalogSession, _ body: (SessionRow) throws -> Void) throws {
+        try session.tableValue.withUnsafeBytes { try body(try SessionRow($0)) }
+    }
+
+    private init(decoding stored: UnsafeRawBufferPointer) throws {
+        var decoder: CommandDecoder = CommandDecoder(stored)
+        name = try decoder.borrowedString()
+        node = try decoder.borrowedString()
+        behavior = try decoder.flags(below: 2) == 0 ? .release : .delete
+        lockDelayNanoseconds = try decoder.number()
+        ttl = try decoder.borrowedString()
+        // The TTL in milliseconds.
+        _ = try decoder.number()
+        nodeChecks = try StoredList(required: &decoder, strings: 1)
+        let hasServiceChecks: Bool = try decoder.flags(below: 2) == 1
+        let checks: StoredList = try StoredList(required: &decoder, strings: 2)
+        serviceChecks = hasServiceChecks ? checks : nil
+        created = try decoder.signedNumber()
     }
 }

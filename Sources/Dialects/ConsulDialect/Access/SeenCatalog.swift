@@ -130,11 +130,8 @@ struct SeenCatalog {
     }
 
     /// - Parameter node: nil for the sessions of all nodes.
-    func sessions(of node: String? = nil) throws -> [(id: UniqueID, session: CatalogSession)] {
-        var sessions: [(id: UniqueID, session: CatalogSession)] =
-            try node.map(all.sessions(of:)) ?? all.sessions()
-        sessions.removeAll { !rights.allows(.read, .session, $0.session.node) }
-        return sessions
+    func visitSessions(of node: String?, _ body: (UniqueID, SessionRow) throws -> Void) throws {
+        try all.visitSessions(of: node) { if rights.allowsReading(.session, $1.node) { try body($0, $1) } }
     }
 
     func events() throws -> [CatalogEvent] {

@@ -203,7 +203,7 @@ extension JSONWriter {
         endObject(created: row.created, modified: row.modified)
     }
 
-    func session(_ id: UniqueID, _ session: CatalogSession) {
+    func session(_ id: UniqueID, _ session: SessionRow) {
         raw(#"{"ID":"#)
         uuid(high: id.high, low: id.low)
         raw(#","Name":"#)
@@ -211,19 +211,29 @@ extension JSONWriter {
         raw(#","Node":"#)
         text(session.node)
         raw(#","LockDelay":"#)
-        number(session.lockDelay.nanoseconds)
+        number(session.lockDelayNanoseconds)
         raw(session.behavior == .release ? #","Behavior":"release","TTL":"# : #","Behavior":"delete","TTL":"#)
         text(session.ttl)
         raw(#","NodeChecks":["#)
-        for check: String in session.nodeChecks {
+        var nodeChecks: StoredList = session.nodeChecks
+        for _ in 0..<nodeChecks.count {
             separate()
-            text(check)
+            text(nodeChecks.nextString())
         }
-        raw(#"],"ServiceChecks":"#)
-        value(
-            session.serviceChecks.map { checks in
-                .list(checks.map { .object(["ID": .text($0.id), "Namespace": .text($0.namespace)]) })
-            } ?? .null)
+        if var checks: StoredList = session.serviceChecks {
+            raw(#"],"ServiceChecks":["#)
+            for _ in 0..<checks.count {
+                separate()
+                raw(#"{"ID":"#)
+                text(checks.nextString())
+                raw(#","Namespace":"#)
+                text(checks.nextString())
+                raw("}")
+            }
+            raw("]")
+        } else {
+            raw(#"],"ServiceChecks":null"#)
+        }
         endObject(created: session.created, modified: session.created)
     }
 }

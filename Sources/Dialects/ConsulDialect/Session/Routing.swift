@@ -22,7 +22,7 @@ extension ConsulCall {
         case .endSession(let id): try endSession(id)
         case .renewSession(let id): try renewSession(id)
         case .session(let id): try showSession(id)
-        case .sessions: try showSessions { _ in true }
+        case .sessions: try showSessions(of: nil)
         case .sessionsOfNode(let node): try showSessions(of: node)
         case .fireEvent(let name): try fire(name)
         case .events: try showEvents()

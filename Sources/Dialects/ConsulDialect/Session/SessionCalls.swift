@@ -66,12 +66,12 @@ extension ConsulCall {
         guard let span = GoDuration.nanoseconds(text) else {
             throw ConsulFault("Session TTL '\(text)' invalid: time: invalid duration \"\(text)\"")
         }
+        session.ttl = text
         guard span != 0 else { return }
         // Patroni looks for these words.
         guard (10_000_000_000...86_400_000_000_000).contains(span) else {
             throw ConsulFault("Invalid Session TTL '\(span)', must be between [10s=24h0m0s]")
         }
-        session.ttl = text
         session.span = UInt64(span / 1_000_000)
     }
 
@@ -79,7 +79,8 @@ extension ConsulCall {
     private func takeChecks(_ fields: RequestFields, _ session: inout CatalogSession) throws(ConsulFault) {
         let own = MemberNodes.check
         let (node, older) = (try fields.texts("NodeChecks"), try fields.texts("Checks"))
-        session.nodeChecks = (node ?? (older?.isEmpty == true ? [] : [own])) + (older ?? [])
+        session.nodeChecks = ((node ?? (older?.isEmpty == true ? [] : [own])) + (older ?? []))
+            .distinctByBytes()
         if case .list(let checks)? = fields.value["ServiceChecks"] {
             session.serviceChecks = checks.map { check in
                 func part(_ name: String) -> String {
@@ -151,17 +152,15 @@ extension ConsulCall {
     }
 
     /// - Parameter node: nil for the sessions of all nodes.
-    func showSessions(
-        of node: String? = nil, _ isWanted: @escaping @Sendable (CatalogSession) -> Bool = { _ in true }
-    ) throws(ConsulFault) {
+    func showSessions(of node: String?) throws(ConsulFault) {
         let isPretty: Bool = isPretty
         try find { reader, _ in
             let index = try reader.all.sessionsIndex()
-            var sessions = try reader.sessions(of: node)
-            sessions.removeAll { !isWanted($0.session) }
+            let list: ListResponse = ListResponse(within: reader.budget)
+            try reader.visitSessions(of: node) { try list.next().session($0, $1) }
             return Finding(
-                answer: try Self.list(sessions, isPretty: isPretty, within: reader.budget), index: index,
-                changed: index, watched: CatalogKind.session.range(of: []))
+                answer: try list.answer(isPretty: isPretty), index: index, changed: index,
+                watched: CatalogKind.session.range(of: []))
         }
     }
 
@@ -169,7 +168,7 @@ extension ConsulCall {
         _ sessions: [(id: UniqueID, session: CatalogSession)], isPretty: Bool, within budget: RequestBudget
     ) throws -> ConsulAnswer {
         let list: ListResponse = ListResponse(within: budget)
-        for (id, session) in sessions { try list.next().session(id, session) }
+        for (id, session) in sessions { try SessionRow.with(session) { try list.next().session(id, $0) } }
         return try list.answer(isPretty: isPretty)
     }
 }

@@ -23,7 +23,9 @@ import Testing
             try catalog.apply(.createSession(UniqueID(high: 9, low: number), session))
         }
         try register(check: "late", "critical", in: catalog)
-        #expect(try catalog.read { try $0.sessions(of: "n") }.count == 40)
+        var remaining = 0
+        try catalog.read { try $0.visitSessions(of: "n") { _, _ in remaining += 1 } }
+        #expect(remaining == 40)
         try register(check: "alive", "critical", in: catalog)
         #expect(try catalog.read { try $0.sessions() }.isEmpty)
     }
