@@ -1,7 +1,9 @@
 #include "CRE2.h"
 
+#include <re2/filtered_re2.h>
 #include <re2/re2.h>
 
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -23,8 +25,9 @@ static std::string with_python_group_names(re2::StringPiece pattern) {
     return result.append(pattern.data(), pattern.size());
 }
 
-synod_re2 *synod_re2_compile(const char *pattern, size_t length, int64_t max_memory) {
+synod_re2 *synod_re2_compile(const char *pattern, size_t length, int64_t max_memory, bool captures) {
     RE2::Options options;
+    options.set_never_capture(!captures);
     options.set_log_errors(false);
     options.set_max_mem(max_memory);
     return new synod_re2(with_python_group_names(re2::StringPiece(pattern, length)), options);
@@ -76,4 +79,33 @@ bool synod_re2_search(const synod_re2 *compiled, const char *text, size_t length
         *bounds++ = start + static_cast<ptrdiff_t>(group.size());
     }
     return true;
+}
+
+void synod_re2_literals(
+    const synod_re2 *compiled, void *context, void (*report)(void *, const char *, size_t, bool)) {
+    const int shortest_literal = 3;
+    const size_t most_literals = 128;
+    re2::FilteredRE2 filter(shortest_literal);
+    int id;
+    if (filter.Add(compiled->regexp.pattern(), compiled->regexp.options(), &id) != RE2::NoError) return;
+    std::vector<std::string> literals;
+    filter.Compile(&literals);
+    if (literals.size() > most_literals) return;
+
+    // RE2 does not expose its formula over the literals. It only evaluates it for the literals that a text has.
+    const auto may_match = [&filter](const std::vector<int> &present) {
+        std::vector<int> patterns;
+        filter.AllPotentials(present, &patterns);
+        return !patterns.empty();
+    };
+    std::vector<int> all(literals.size()), required, optional;
+    std::iota(all.begin(), all.end(), 0);
+    for (int literal : all) {
+        std::vector<int> others = all;
+        others.erase(others.begin() + literal);
+        (may_match(others) ? optional : required).push_back(literal);
+    }
+    if (may_match(required)) optional.clear();
+    for (int literal : required) report(context, literals[literal].data(), literals[literal].size(), true);
+    for (int literal : optional) report(context, literals[literal].data(), literals[literal].size(), false);
 }

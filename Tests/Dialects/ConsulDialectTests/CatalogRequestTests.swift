@@ -23,7 +23,7 @@ import Testing
             #expect(answer.body.contains(#""ServiceID":"db""#), "\(query)")
             #expect(answer.headers["x-consul-effective-consistency"] == "leader")
         }
-        for query in ["?tag=v2", "?node-meta=rack:2", "?filter=Node==near"] {
+        for query in ["?tag=v2", "?tag=", "?node-meta=rack:2", "?filter=Node==near"] {
             #expect(try world.ask("GET", "/v1/catalog/service/db\(query)").body == "[]", "\(query)")
         }
         #expect(try world.ask("GET", "/v1/catalog/services").body == #"{"consul":[],"db":["v1"]}"#)

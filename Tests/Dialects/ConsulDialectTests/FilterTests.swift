@@ -33,6 +33,18 @@ import Testing
         #expect(try Filter(text, of: sample).takes(element) == isTaken)
     }
 
+    @Test("contains compares bytes, as Go does")
+    func containsBytes() throws {
+        func takes(_ filter: String, _ node: String) throws -> Bool {
+            try Filter(filter, of: sample).takes(.object(["Node": .text(node)]))
+        }
+        #expect(try takes(#"Node contains "OK\r""#, "200 OK\r\n"))
+        #expect(try takes("Node contains cafe", "cafe\u{301}"))
+        #expect(try !takes("Node contains K", "\u{212A}"))
+        #expect(try !takes("Node contains abcd", "abc"))
+        #expect(try takes(#"Node contains """#, ""))
+    }
+
     @Test(
         "what is no filter is refused",
         arguments: [

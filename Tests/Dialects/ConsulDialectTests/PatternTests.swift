@@ -76,6 +76,12 @@ import Testing
         }
     }
 
+    @Test("without captures, empty groups cost nothing")
+    func emptyGroups() throws {
+        #expect(try Pattern("(){1000}abc").stepCount > 1000)
+        #expect(try Pattern("(){1000}abc", captures: false).stepCount == Pattern("abc").stepCount)
+    }
+
     @Test("a search is charged by the size of the program and the length of the text")
     func charges() {
         func fits(_ pattern: String, _ length: Int) -> Bool {

@@ -5,16 +5,20 @@ extension CatalogIndex {
     /// Visits the readable checks with a status, or with any status for "any", on the nodes that have the metadata.
     /// The rows are valid during the call of `body`.
     ///
-    /// - Returns: when a service of those checks has last changed, also one that is not readable; 0 if there is none.
+    /// - Parameter filter: allows leaving out checks that it does not select. The caller applies it to the others.
+    /// - Returns: when a node or a service of those checks has last changed, also a service that is not readable; 0 if
+    ///   there is none. With a filter it covers all nodes and services, so it does not depend on what was left out.
     @discardableResult
     func visitChecks(
-        withStatus status: String, onNodesWith meta: [CatalogPair] = [], in seen: SeenCatalog,
+        withStatus status: String, onNodesWith meta: [CatalogPair] = [], narrowedBy filter: Filter? = nil,
+        in seen: SeenCatalog,
         _ body: (NodeRow, CheckRow, ServiceRow?) throws -> Void
     ) throws -> Int64 {
         let contents: NodeContents = NodeContents(in: seen, using: self)
-        var latest: Int64 = 0
+        var latest: Int64 = filter == nil ? 0 : try max(seen.all.servicesIndex(), seen.all.nodesIndex())
+        let query: SignatureQuery? = try filter.flatMap { try SignatureQuery($0, within: seen.budget) }
         let isAny: Bool = status == "any"
-        for posting in try candidates(for: isAny ? .anyCheck : .status(status), in: seen) {
+        for posting in try candidates(for: isAny ? .anyCheck : .status(status), matching: query, in: seen) {
             _ = posting.key.withUnsafeBytes(contents.move)
             guard let node: NodeRow = try contents.nodeRow(), seen.rights.allowsReading(.node, node.name),
                 try node.has(meta)
@@ -23,6 +27,7 @@ extension CatalogIndex {
             let ids: [String]? = status == CatalogCheck.passing ? nil : posting.ids
             func visit(_ check: CheckRow) throws {
                 guard isAny || check.status.text == status else { return }
+                latest = max(latest, node.modified)
                 guard !check.serviceID.isEmpty else { return try body(node, check, nil) }
                 guard let service: ServiceRow = try contents.service(check.serviceID, expectsMore: ids == nil)
                 else { return }

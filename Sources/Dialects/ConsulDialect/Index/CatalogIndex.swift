@@ -1,7 +1,7 @@
 import Coordination
 import Synchronization
 
-/// Finds nodes, services and checks by status, address, name or role without reading the whole catalog. Thread-safe.
+/// Finds nodes, services and checks by status, address, name, role or text without reading the whole catalog. Thread-safe.
 ///
 /// The index exists only in this member's memory, so it affects neither the stored data nor the hashes that
 /// members compare. It follows the store's history, which names the node of every change and is part of every
@@ -29,15 +29,22 @@ final class CatalogIndex: Sendable {
     var buildCount: Int { builds.load(ordering: .relaxed) }
 
     /// A superset of what matches the term in the view, in the order of the store. ACLs are not applied.
-    func candidates(for term: Term, in seen: SeenCatalog) throws -> [Posting] {
-        try candidates(for: term, in: seen.view, within: seen.budget)
-    }
-
-    func candidates(for term: Term, in view: any OrderedReader, within budget: RequestBudget) throws
+    ///
+    /// - Parameter query: allows leaving out the nodes whose checks do not match it.
+    func candidates(for term: Term, matching query: SignatureQuery? = nil, in seen: SeenCatalog) throws
         -> [Posting]
     {
+        try candidates(for: term, matching: query, in: seen.view, within: seen.budget)
+    }
+
+    func candidates(
+        for term: Term, matching query: SignatureQuery? = nil, in view: any OrderedReader,
+        within budget: RequestBudget
+    ) throws -> [Posting] {
         let version: Int64 = try update(from: view, within: budget)
-        if let found = contents.withLock({ $0?.candidates(for: term, at: version) }) { return found }
+        if let found = contents.withLock({ $0?.candidates(for: term, matching: query, at: version) }) {
+            return found
+        }
         return try CatalogReader(MeteredView(view, charging: budget)).nodes().map {
             Posting(key: CatalogNames.identity(of: $0.name), ids: nil)
         }

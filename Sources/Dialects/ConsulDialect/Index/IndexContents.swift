@@ -53,6 +53,9 @@ struct IndexContents: Sendable {
         fileprivate(set) var instances: [ServiceDirectory.Instance] = []
         /// Nil for a small node.
         private(set) var checkKeys: CheckKeys?
+        /// Nil for a node without checks, and once the signature has been moved to its slot.
+        fileprivate var signature: CheckSignature?
+        fileprivate var signatureSlot: Int?
 
         init(_ node: CatalogNode, in reader: CatalogReader) throws {
             key = CatalogNames.identity(of: node.name)
@@ -69,7 +72,11 @@ struct IndexContents: Sendable {
                 return true
             }
             let checks: [CatalogCheck] = try reader.checks(of: node.name)
-            if !checks.isEmpty { terms[.anyCheck] = [] }
+            if !checks.isEmpty {
+                terms[.anyCheck] = []
+                signature = CheckSignature(
+                    node: node.name, checks: checks, services: instances.lazy.map(\.variant))
+            }
             if checks.count > IndexContents.smallNodeRows {
                 checkKeys = Dictionary(grouping: checks) { CatalogNames.identity(of: $0.serviceID) }
                     .mapValues { $0.map { CatalogNames.identity(of: $0.id) } }
@@ -109,6 +116,7 @@ struct IndexContents: Sendable {
     private var nodes: [[UInt8]: NodeEntry] = [:]
     /// Each list is sorted by key.
     private var postings: [Term: [Posting]] = [:]
+    private var signatures: SignatureTable = SignatureTable()
     /// Oldest first. It is complete for versions after `oldestVersion`.
     private var recentUpdates: [(version: Int64, key: [UInt8])] = []
     private var oldestVersion: Int64
@@ -143,9 +151,15 @@ struct IndexContents: Sendable {
 
     /// A superset of the matches at `version`, which must not be later than the contents. Returns nil if the
     /// version is too old.
-    func candidates(for term: Term, at version: Int64) -> [Posting]? {
+    ///
+    /// - Parameter query: allows leaving out the nodes whose signature does not match it.
+    func candidates(for term: Term, matching query: SignatureQuery?, at version: Int64) -> [Posting]? {
         guard version >= oldestVersion else { return nil }
         var found: [Posting] = postings[term] ?? []
+        // If the query matches many nodes, reading all candidates costs little more than reading those.
+        if let query, let keys: [[UInt8]] = signatures.nodes(matching: query, limit: found.count / 2) {
+            found = keys.compactMap { Self.place(of: $0, in: found) }.sorted().map { found[$0] }
+        }
         // A node that has changed since then may have matched in any way.
         for update in recentUpdates.reversed() {
             guard update.version > version else { break }
@@ -170,6 +184,10 @@ struct IndexContents: Sendable {
         let instances: [ServiceDirectory.Instance] = services.replace(
             old?.instances ?? [], with: entry?.instances ?? [])
         entry?.instances = instances
+        if let slot: Int = old?.signatureSlot { signatures.remove(slot) }
+        if let signature: CheckSignature = entry?.signature.take() {
+            entry?.signatureSlot = signatures.insert(signature, ofNode: key)
+        }
         nodes[key] = entry
         totals.nodes = nodes.count
         totals.serviceInstances += instances.count - (old?.instances.count ?? 0)
@@ -184,9 +202,11 @@ struct IndexContents: Sendable {
     }
 
     /// Whether a list of candidates has the node with this key.
-    static func contains(_ key: [UInt8], in list: [Posting]) -> Bool {
+    static func contains(_ key: [UInt8], in list: [Posting]) -> Bool { place(of: key, in: list) != nil }
+
+    private static func place(of key: [UInt8], in list: [Posting]) -> Int? {
         let index: Int = lowerBound(of: key, in: list)
-        return index < list.count && list[index].key == key
+        return index < list.count && list[index].key == key ? index : nil
     }
 
     private static func set(_ posting: Posting, in list: inout [Posting]) {

@@ -187,7 +187,7 @@ extension ConsulCall {
         case .service(let name):
             guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing service name") }
             let filter = try filter(of: FilterSchema.serviceNode)
-            let (tags, isElsewhere) = (query.values("tag").filter { !$0.isEmpty }, asksOtherCluster)
+            let (tags, isElsewhere) = (query.values("tag"), asksOtherCluster)
             let nearness = nearness
             try find(about: name) { reader in
                 let list: ListResponse = ListResponse(within: reader.budget)

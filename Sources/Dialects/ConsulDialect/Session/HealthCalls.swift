@@ -41,8 +41,8 @@ extension ConsulCall {
             let (catalogIndex, isPretty): (CatalogIndex, Bool) = (endpoint.server.index, isPretty)
             try find { reader, _ in
                 let list: ListResponse = ListResponse(within: reader.budget)
-                let servicesIndex: Int64 = try catalogIndex.visitChecks(
-                    withStatus: status, onNodesWith: meta, in: reader
+                let ownersIndex: Int64 = try catalogIndex.visitChecks(
+                    withStatus: status, onNodesWith: meta, narrowedBy: filter.expression, in: reader
                 ) {
                     node, check, service in
                     guard
@@ -51,9 +51,9 @@ extension ConsulCall {
                     else { return }
                     try list.next().check(check, on: node, of: service)
                 }
-                // A check is shown with its service's name and tags, and metadata selects it by its node.
+                // A check is shown with its node's name and its service's name and tags. Metadata selects it by its node.
                 let index: Int64 = try max(
-                    reader.all.checksIndex(), servicesIndex,
+                    reader.all.checksIndex(), ownersIndex,
                     meta.isEmpty ? 0 : reader.all.nodesIndex())
                 return Finding(
                     answer: try list.answer(isPretty: isPretty), index: index,
@@ -80,7 +80,7 @@ extension ConsulCall {
         default: throw ConsulFault(.badRequest, "Invalid value for ?passing")
         }
         let (filter, meta, datacenter) = (try filter(of: FilterSchema.instance), wantedMeta, datacenter)
-        let (tags, isElsewhere) = (query.values("tag").filter { !$0.isEmpty }, asksOtherCluster)
+        let (tags, isElsewhere) = (query.values("tag"), asksOtherCluster)
         let nearness = nearness
         let (catalogIndex, isPretty): (CatalogIndex, Bool) = (endpoint.server.index, isPretty)
         try find(about: name) { reader in

@@ -12,8 +12,8 @@ struct FilterMatch: Sendable {
 
     /// The parts of the selector, each with the value that it has where a response omits it.
     private var path: [(name: String, zero: JSONValue)] = []
-    private let test: Test
-    private let isNegated: Bool
+    let test: Test
+    let isNegated: Bool
 
     init(_ selector: [String], _ test: Test, isNegated: Bool, schema: JSONValue) throws(Filter.Fault) {
         self.test = test
@@ -91,14 +91,30 @@ struct FilterMatch: Sendable {
             try budget.charge(steps: members.count)
             return members.contains { $0.name.utf8.elementsEqual(text.utf8) }
         case (.contains(let text), .text(let whole)):
-            // At worst the search compares the whole text at every position.
-            try budget.charge(steps: whole.utf8.count * (2 + text.utf8.count / 8))
-            return text.isEmpty || whole.contains(text)
+            return try Self.contains(whole, text, budget)
         case (.resembles(let pattern), .text(let text)), (.resembles(let pattern), .number(let text)):
             return try pattern.isFound(in: text, within: budget)
         case (.resembles(let pattern), .flag(let flag)):
             return try pattern.isFound(in: "\(flag)", within: budget)
         default: return false
+        }
+    }
+
+    /// `String` would find neither a line feed in CR LF nor a letter before a combining accent.
+    private static func contains(_ whole: String, _ part: String, _ budget: RequestBudget) throws -> Bool {
+        var (whole, part): (String, String) = (whole, part)
+        return try whole.withUTF8 { (whole: UnsafeBufferPointer<UInt8>) in
+            try part.withUTF8 { (part: UnsafeBufferPointer<UInt8>) in
+                guard !part.isEmpty, part.count <= whole.count else { return part.isEmpty }
+                try budget.charge(steps: whole.count / 4)
+                for start: Int in 0...whole.count - part.count where whole[start] == part[0] {
+                    var length: Int = 1
+                    while length < part.count, whole[start + length] == part[length] { length += 1 }
+                    try budget.charge(steps: 1 + length / 4)
+                    if length == part.count { return true }
+                }
+                return false
+            }
         }
     }
 

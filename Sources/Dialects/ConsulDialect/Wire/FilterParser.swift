@@ -134,7 +134,7 @@ struct FilterParser {
         } else if take(.word("matches")) {
             let text = try self.value()
             let pattern: Pattern
-            do { pattern = try Pattern(text) } catch {
+            do { pattern = try Pattern(text, captures: false) } catch {
                 throw Filter.Fault(
                     text:
                         "Failed to compile regular expression for match expression value: \(text): \(error.text)"

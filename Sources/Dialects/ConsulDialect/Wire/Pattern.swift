@@ -45,11 +45,13 @@ final class Pattern: @unchecked Sendable {
         return units
     }
 
-    init(_ text: String) throws(Fault) {
+    /// - Parameter captures: false if `groups` is not needed.
+    init(_ text: String, captures: Bool = true) throws(Fault) {
         guard Self.compilationUnits(of: text) <= Self.maxCompilationUnits else {
             throw Self.fault("expression too large", in: text)
         }
-        let compiled: OpaquePointer = synod_re2_compile(text, text.utf8.count, Int64(Self.maxMemoryBytes))
+        let compiled: OpaquePointer = synod_re2_compile(
+            text, text.utf8.count, Int64(Self.maxMemoryBytes), captures)
         if let reason: UnsafePointer<CChar> = synod_re2_error(compiled) {
             defer { synod_re2_free(compiled) }
             var length: Int = 0
@@ -86,6 +88,33 @@ final class Pattern: @unchecked Sendable {
         guard synod_re2_search(compiled, text, text.utf8.count, &bounds, Int32(count)) else { return nil }
         let bytes: [UInt8] = Array(text.utf8)
         return (0..<count).map { String(decoding: bytes[bounds[2 * $0]..<bounds[2 * $0 + 1]], as: UTF8.self) }
+    }
+
+    /// Lowercase strings without which no text matches.
+    struct Literals: Equatable {
+        /// A matching text, in lowercase, contains all of these.
+        var required: [[UInt8]] = []
+        /// If there are any, it also contains at least one of these.
+        var alternatives: [[UInt8]] = []
+    }
+
+    /// The work of `literals`, in units of a `RequestBudget`. RE2 compares each pair of a pattern's literals.
+    var literalUnits: Int { 64 + programSize * programSize / 4 }
+
+    var literals: Literals {
+        var found: Literals = Literals()
+        withUnsafeMutablePointer(to: &found) { (found: UnsafeMutablePointer<Literals>) in
+            synod_re2_literals(compiled, found) { context, start, length, isRequired in
+                let found: UnsafeMutablePointer<Literals> = context.assumingMemoryBound(to: Literals.self)
+                let literal: [UInt8] = [UInt8](UnsafeRawBufferPointer(start: start, count: length))
+                if isRequired {
+                    found.pointee.required.append(literal)
+                } else {
+                    found.pointee.alternatives.append(literal)
+                }
+            }
+        }
+        return found
     }
 
     /// A search cannot be interrupted, so it is charged in advance for the case that the DFA's cache never hits.
