@@ -87,7 +87,8 @@ def test_the_status_of_an_http_check_decides_although_its_body_does_not_end(agen
 
 
 def test_a_script_keeps_no_more_output_than_its_definition_allows(agent):
-    assert result(agent, "script", Args=["printf", "0123456789"], OutputMaxSize=4) == ("passing", "6789")
+    assert result(agent, "script", Args=["printf", "0123456789"], OutputMaxSize=4) == (
+        "passing", "Captured 4 of 10 bytes\n...\n6789")
 
 
 def test_a_tcp_check_with_tls_needs_a_handshake(agent, tmp_path):

@@ -84,6 +84,7 @@ struct ScriptProbe: Sendable {
     /// What it says, as far as it is kept; nil where it has not closed its output in time.
     private func read(_ descriptor: Int32, until deadline: NIODeadline) -> String? {
         var (output, chunk): ([UInt8], [UInt8]) = ([], [UInt8](repeating: 0, count: 4096))
+        var total: Int = 0
         while true {
             let left = deadline - .now()
             guard left > .zero else { return nil }
@@ -92,7 +93,12 @@ struct ScriptProbe: Sendable {
             guard count > 0 else { continue }
             let length = Glibc.read(descriptor, &chunk, chunk.count)
             if length < 0, errno == EINTR { continue }
-            guard length > 0 else { return String(decoding: output, as: UTF8.self) }
+            guard length > 0 else {
+                let notice: String =
+                    total > output.count ? "Captured \(output.count) of \(total) bytes\n...\n" : ""
+                return notice + String(decoding: output, as: UTF8.self)
+            }
+            total += length
             output = (output + chunk[..<length]).suffix(min(outputLimit, Self.mostBytes))
         }
     }
