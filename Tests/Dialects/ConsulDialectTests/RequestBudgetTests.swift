@@ -92,6 +92,27 @@ import Testing
         #expect(world.server.pool.counters.refusedWork == 1)
     }
 
+    @Test("contains is charged for the bytes that it compares")
+    func longContains() throws {
+        let world = try makeWorld { $0.maxWorkUnits = 3000 }
+        let words = (0..<700).map { "w\($0)" }.joined()
+        try registerCheck(output: words + String(repeating: "a", count: 100_000), in: world)
+        let path = "health/node/a?filter=Output+contains+"
+        #expect(try ask(world, "GET", path + words.suffix(1000)).answer.body.contains("w699"))
+        #expect(try ask(world, "GET", path + String(repeating: "a", count: 1000) + "b").answer.status == 422)
+    }
+
+    @Test("work ends soon after it is cancelled")
+    func cancellation() throws {
+        let budget = RequestBudget.unlimited
+        var isCancelled = false
+        budget.isCancelled = { isCancelled }
+        for _ in 0..<10_000 { try budget.charge(units: 1) }
+        isCancelled = true
+        #expect(throws: (any Error).self) { for _ in 0..<5000 { try budget.charge(units: 1) } }
+        #expect(budget.exceeded == .cancelled)
+    }
+
     @Test("the size of a filter's compiled expressions and the number of parameters are limited")
     func requestSize() throws {
         let world = try makeWorld()

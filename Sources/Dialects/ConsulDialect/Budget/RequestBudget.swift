@@ -10,9 +10,10 @@ import HTTP
 ///
 /// Every `charge` throws `WorkAllowance.Spent` once a limit is exceeded.
 final class RequestBudget {
-    enum Limit { case work, bytes }
+    enum Limit { case work, bytes, cancelled }
 
     private static let stepsPerUnit: Int = 64
+    private static let unitsPerCancellationCheck: Int = 4096
     private static let bytesPerUnit: Int = 256
     /// An event loop encodes a response of this size in about a millisecond.
     private static let eventLoopBytes: Int = 256 << 10
@@ -22,9 +23,12 @@ final class RequestBudget {
     /// Stays set, so that the caller notices it even if a handler has swallowed the error.
     private(set) var exceeded: Limit?
     private(set) var isOnEventLoop: Bool = false
+    /// Is asked now and then during the work. If it returns true, the next `charge` throws.
+    var isCancelled: (() -> Bool)?
     private let allowance: WorkAllowance
     private var loadableBytes: Int
     private var steps: Int = 0
+    private var unitsUntilCancellationCheck: Int = 0
 
     /// The budget on an event loop. It draws on `allowance`, by which the loop limits all reads of one turn.
     convenience init(onEventLoop allowance: WorkAllowance) {
@@ -73,8 +77,12 @@ final class RequestBudget {
         steps += count
         guard steps >= Self.stepsPerUnit else { return }
         allowance.renew(units: allowance.units - steps / Self.stepsPerUnit)
+        unitsUntilCancellationCheck -= steps / Self.stepsPerUnit
         steps %= Self.stepsPerUnit
         if allowance.units < 0, exceeded == nil { exceeded = .work }
+        guard unitsUntilCancellationCheck < 0 else { return }
+        unitsUntilCancellationCheck = Self.unitsPerCancellationCheck
+        if exceeded == nil, isCancelled?() == true { exceeded = .cancelled }
     }
 
     func check() throws {

@@ -110,6 +110,8 @@ final class RequestPool: Sendable {
         }
     }
 
+    static let disconnected: ConsulFault = ConsulFault("the client disconnected")
+
     private static let queueFull: ConsulFault = ConsulFault(
         .tooManyRequests,
         "rate limit exceeded, try again later: too many costly requests are waiting for a worker thread "
@@ -119,6 +121,7 @@ final class RequestPool: Sendable {
     /// status.
     private func refusal(exceeding limit: RequestBudget.Limit) -> ConsulFault {
         switch limit {
+        case .cancelled: return Self.disconnected
         case .work:
             state.withLock { $0.counters.refusedWork += 1 }
             return ConsulFault(

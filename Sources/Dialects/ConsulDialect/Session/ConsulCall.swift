@@ -12,26 +12,6 @@ import Synchronization
 /// only through `respond`, `submit`, `ask`, `find` and `inspect`: these record the action, and the event loop
 /// performs it after the handler has returned. Any other side effect must come after the handler's last read.
 final class ConsulCall: ServiceCaller, TurnReader {
-    /// What a read has found, and what to wait for where that is not newer than what the client knows.
-    struct Finding: Sendable {
-        var answer: ConsulAnswer
-        /// As the client is told.
-        var index: Int64
-        /// When what was asked for has changed last. That of something absent is not the index that is told.
-        var changed: Int64
-        var watched: KeyRange
-        var tells = Told.all
-        /// False if the body was dropped because the request was expected to go on waiting.
-        var hasBody: Bool = true
-
-        func isNewer(than known: UInt64) -> Bool { changed > 0 && UInt64(changed) > known }
-
-        /// Of the read itself, in headers.
-        enum Told: Sendable { case all, consistency, contact, index, nothing }
-    }
-
-    typealias Read = @Sendable (SeenCatalog, WorkAllowance?) throws -> Finding
-
     /// One run of a handler.
     private final class Attempt {
         /// Nil if each read opens a view of its own.
@@ -269,9 +249,9 @@ final class ConsulCall: ServiceCaller, TurnReader {
         ) {
             view, budget -> Value in
             // A write takes effect even if its client does not wait for the response.
-            if isRead, call.isAbandoned.load(ordering: .relaxed) {
-                throw ConsulFault("the client disconnected")
-            }
+            guard isRead else { return try job(view, budget) }
+            if call.isAbandoned.load(ordering: .relaxed) { throw RequestPool.disconnected }
+            budget.isCancelled = { call.isAbandoned.load(ordering: .relaxed) }
             return try job(view, budget)
         } completion: { outcome in
             nonisolated(unsafe) let outcome = outcome
