@@ -53,6 +53,48 @@ def test_the_recovery_token_lists_the_members_while_servers_respond(site, server
     assert sorted(each["Name"] for each in members) == ["client", "server"]
 
 
+def test_the_recovery_token_reads_only_the_checks_of_the_node(site, server):
+    client = site.client(acl={**ACL, "tokens": {"agent": ROOT_TOKEN}}).start().registered()
+    for agent in (server, client):
+        agent.api.put("agent/token/agent_recovery", {"Token": "recovery"})
+        agent.api.put("agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
+        agent.api.put("agent/check/register", {"Name": "disk", "TTL": "1h"})
+        recovery = Client(agent.port, "recovery")
+        assert recovery.get("agent/services") == {}
+        assert list(recovery.get("agent/checks")) == ["disk"]
+        for method, path in [("GET", "agent/service/web"), ("PUT", "agent/check/pass/disk"),
+                             ("PUT", "agent/service/deregister/web"), ("GET", "catalog/nodes")]:
+            assert recovery.ask(method, path)[0] == 403, path
+
+
+def test_the_default_token_keeps_its_secret_and_makes_no_administrator(site, server):
+    client = site.client(acl={**ACL, "tokens": {"agent": ROOT_TOKEN}}).start().registered()
+    default = token(server, "default", 'operator = "write"')
+    for agent in (client, server):
+        anonymous, owner = Client(agent.port), Client(agent.port, default["SecretID"])
+        assert anonymous.ask("GET", "acl/token/self")[0] == 403
+        agent.api.put("agent/token/default", {"Token": default["SecretID"]})
+        own = anonymous.get("acl/token/self")
+        assert (own["AccessorID"], own["SecretID"]) == (default["AccessorID"], "<hidden>")
+        assert owner.get("acl/token/self")["SecretID"] == default["SecretID"]
+        assert anonymous.ask("GET", "operator/raft/configuration")[0] == 200
+        removal = "operator/raft/peer?address=192.0.2.1:8300"
+        assert anonymous.ask("DELETE", removal)[0] == 403
+        assert owner.ask("DELETE", removal)[0] != 403
+
+
+def test_an_agent_reports_the_statistics_of_its_role(site, server):
+    client = site.client(acl={**ACL, "tokens": {"agent": ROOT_TOKEN}}).start().registered()
+    client.api.put("agent/service/register", {"Name": "web", "Checks": [{"TTL": "1h"}, {"TTL": "2h"}]})
+    until(20, lambda: client.api.get("agent/self")["Stats"]["consul"]["known_servers"] == "1", "the agent knows no server")
+    of_client, of_server = (agent.api.get("agent/self")["Stats"] for agent in (client, server))
+    assert of_client["agent"] == {"checks": "2", "services": "1"}
+    assert (of_client["consul"]["acl"], of_client["consul"]["server"]) == ("enabled", "false")
+    assert "raft" not in of_client
+    assert (of_server["raft"]["state"], of_server["raft"]["num_peers"], of_server["consul"]["leader"]) == ("Leader", "0", "true")
+    assert int(of_server["raft"]["applied_index"]) > 0
+
+
 @pytest.mark.parametrize("path", ["id/web", "name/web"])
 def test_a_service_that_may_not_be_read_is_forbidden_rather_than_missing(site, server, path):
     client = site.client(acl={**ACL, "tokens": {"agent": ROOT_TOKEN}}).start().registered()

@@ -142,6 +142,7 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
             ClientAgentAPI.secret(of: head).isEmpty
         {
             headers.replaceOrAdd(name: "X-Consul-Token", value: token)
+            headers.replaceOrAdd(name: RemoteAgent.defaultTokenHeader, value: "true")
         }
         return HTTPRequestHead(version: .http1_1, method: head.method, uri: head.uri, headers: headers)
     }

@@ -51,6 +51,12 @@ struct AccessRights: Sendable {
     /// Of everybody where there are no access lists.
     static let unlimited = AccessRights()
 
+    /// What the recovery token may do with an agent's services and checks: it sees the checks of the node itself.
+    static let agentRecovery: AccessRights = AccessRights(
+        of: "agent recovery token",
+        rules: [AccessRules.Rule(subject: .node, name: [], isPrefix: true, level: .read)],
+        allowsByDefault: false)
+
     private init() { (holder, isUnlimited, allowsByDefault) = ("", true, true) }
 
     init(of holder: String, _ rules: [AccessRules], allowsByDefault: Bool) {

@@ -113,10 +113,15 @@ extension ConsulCall {
     }
 
     private func showOwnToken() throws(ConsulFault) {
-        let secret = secret
+        // The default token's secret stays hidden, because a client that presents it may be an administrator.
+        let isShown: Bool = !presentedSecret.isEmpty
+        let secret: String = secret.isEmpty ? endpoint.server.access.tokens.standard : secret
         try find { reader, _ in
-            let document = secret.isEmpty ? nil : try reader.all.document(.token, alias: secret)
-            let answer = try document.map { ConsulAnswer.json(try Self.token($0, in: reader.all)) }
+            let hasToken: Bool = isShown || AccessToken.isCredential(secret)
+            let document = hasToken ? try reader.all.document(.token, alias: secret) : nil
+            let answer = try document.map {
+                ConsulAnswer.json(try Self.token($0, in: reader.all, showsSecret: isShown))
+            }
             return try Self.finding(answer ?? Self.absent(.noToken), about: .token, in: reader)
         }
     }

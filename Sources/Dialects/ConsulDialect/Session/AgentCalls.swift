@@ -46,6 +46,8 @@ extension ConsulCall {
                 bypassesACLs = true
             } else if route.acceptsRecoveryToken, localAgent?.tokens.isRecovery(secret) == true {
                 bypassesACLs = true
+            } else if route.concernsAgentRecords, endpoint.server.access.settings.isOn {
+                hasRecoveryToken = localAgent?.tokens.isRecovery(secret) == true
             }
             return
         }
@@ -262,11 +264,15 @@ extension ConsulCall {
                 meta: node?.meta ?? NodeSettings.builtInMeta, aclPolicy: settings.access.policy,
                 domain: settings.dns.domainText, ports: agent == nil ? settings.ports : nil,
                 leaderAddress: endpoint.leaderAddress,
-                isLeader: agent == nil && status.leaderID != 0 && status.leaderID == status.memberID))
+                local: agent == nil ? localAgent?.store.local : nil, status: agent == nil ? status : nil))
     }
 }
 
 extension ConsulRoute {
+    var concernsAgentRecords: Bool {
+        if case .agent(let route) = self { route.concernsRecords } else { false }
+    }
+
     /// Whether the route controls or describes the agent, which `acl.tokens.agent_recovery` allows.
     var acceptsRecoveryToken: Bool {
         switch self {

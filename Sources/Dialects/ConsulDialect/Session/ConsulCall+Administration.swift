@@ -65,7 +65,7 @@ extension ConsulCall {
         auditEvent = event(requirement.action)
         let (standing, ownRefusal) = standing(for: requirement)
         switch endpoint.server.settings.authorizer.authorize(
-            requirement.operation, on: ConsulAdministrators.name, standing: standing, secret: secret,
+            requirement.operation, on: ConsulAdministrators.name, standing: standing, secret: presentedSecret,
             from: origin, endpoint.service)
         {
         case .leftToAPI: return
@@ -90,7 +90,8 @@ extension ConsulCall {
         do throws(ConsulFault) {
             let rights = try rights()
             try rights.demand(level, subject, name)
-            let hasToken = AccessToken.isCredential(secret) && rights.hasRuleAllowing(level, subject, name)
+            let hasToken =
+                AccessToken.isCredential(presentedSecret) && rights.hasRuleAllowing(level, subject, name)
             return (hasToken || hasCertificate ? .administrator : .unprivileged, nil)
         } catch { return (.unprivileged, error) }
     }

@@ -38,6 +38,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
     let body: [UInt8]
     /// What the client shows to say who it is; empty for nothing.
     let secret: String
+    /// As `secret`, but empty if the client sent none and got the default token of its client agent.
+    let presentedSecret: String
     /// Whether this process asks for it, by what stands in its files.
     let isOwn: Bool
     /// The node whose agent, which has no data of its own, hands the request on.
@@ -78,6 +80,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
     var auditEvent: AuditEvent?
     /// Whether an administrator of another API has been authorized for this cluster-wide operation.
     var bypassesACLs: Bool = false
+    /// Whether the request is about the agent's services and checks, and has the agent's recovery token.
+    var hasRecoveryToken: Bool = false
     /// The address of the connection, for `ClientTraffic`.
     var anonymousClient: ClientLabel = ClientOrigin.unknown.label
     /// The accessor ID of the request's token, once a write has been authorized with it.
@@ -97,6 +101,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
         self.path = path
         query = QueryParameters(uri: head.uri)
         secret = Self.secret(query, head.headers)
+        presentedSecret = head.headers.contains(name: RemoteAgent.defaultTokenHeader) ? "" : secret
         isOwn = head.headers.first(name: ConsulServer.markHeader) == endpoint.server.ownMark
         agent = head.headers.first(name: RemoteAgent.nodeHeader).flatMap { $0.isEmpty ? nil : $0 }
         agentRunsScripts = head.headers.first(name: RemoteAgent.scriptsHeader) == "on"
@@ -115,8 +120,10 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     /// The catalog as the client sees it in a view.
     private func seen(_ view: any OrderedReader, within budget: RequestBudget) throws -> SeenCatalog {
-        let seen = try SeenCatalog(
-            view, for: bypassesACLs ? nil : secret, endpoint.server.access, within: budget)
+        var seen = try SeenCatalog(
+            view, for: bypassesACLs || hasRecoveryToken ? nil : secret, endpoint.server.access, within: budget
+        )
+        if hasRecoveryToken { seen.rights = .agentRecovery }
         // A write has one handler at a time, so no other thread uses the property.
         if method != .GET, !seen.rights.isUnlimited { accessor = seen.rights.accessor }
         return seen

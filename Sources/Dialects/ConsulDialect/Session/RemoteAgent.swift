@@ -12,6 +12,8 @@ public enum RemoteAgent {
     package static let keyHeader: String = "X-Synod-Agent-Key"
     /// The hosts in the agent's `retry_join`, separated by commas, while it knows no cluster.
     package static let serversHeader: String = "X-Synod-Agent-Servers"
+    /// Marks a request whose token has been filled in because its client sent none.
+    package static let defaultTokenHeader: String = "X-Synod-Default-Token"
     /// The server adds it to the requests of an agent that has to show a token in place of a certificate.
     static let unverifiedHeader: String = "X-Synod-Agent-Unverified"
     /// The check that says whether it is there; as that of a member, on which sessions depend.

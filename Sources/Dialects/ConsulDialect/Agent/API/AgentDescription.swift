@@ -19,7 +19,11 @@ struct AgentDescription {
         /// Nil if a server describes a client agent of release 0.3. A listener that is off has -1.
         var ports: (http: Int, https: Int, dns: Int)?
         var leaderAddress: String
-        var isLeader: Bool = false
+        var local: LocalState?
+        /// Of a client agent: the servers that respond to it.
+        var knownServers: Int?
+        /// Of a server.
+        var status: ServiceStatus?
     }
 
     static let version: JSONValue = .object([
@@ -50,6 +54,41 @@ struct AgentDescription {
         ])
     }
 
+    /// What `consul info` prints. Every value is a string, as in Consul.
+    private func statistics(_ details: Details) -> JSONValue {
+        var sections: [JSONValue.Member] = []
+        func add(_ name: String, _ values: KeyValuePairs<String, String?>) {
+            let members: [JSONValue.Member] = values.compactMap { (name: String, value: String?) in
+                value.map { JSONValue.Member(name: name, value: .text($0)) }
+            }
+            sections.append(JSONValue.Member(name: name, value: .members(members)))
+        }
+        if let local: LocalState = details.local {
+            add("agent", ["checks": "\(local.checks.count)", "services": "\(local.services.count)"])
+        }
+        add("build", ["version": ConsulServer.version])
+        let isLeader: Bool = details.status.map { $0.leaderID != 0 && $0.leaderID == $0.memberID } ?? false
+        add(
+            "consul",
+            [
+                "acl": usesACLs ? "enabled" : "disabled",
+                "known_servers": details.knownServers.map(String.init),
+                "leader": "\(isLeader)", "leader_addr": details.leaderAddress,
+                "server": "\(serverPort != nil)",
+            ])
+        if let status: ServiceStatus = details.status {
+            let peers: Int = status.members.count { $0.id != status.memberID && status.hasVote($0) }
+            add(
+                "raft",
+                [
+                    "applied_index": "\(status.appliedSlot)", "commit_index": "\(status.chosenSlot)",
+                    "num_peers": "\(peers)",
+                    "state": isLeader ? "Leader" : status.leaderID == 0 ? "Candidate" : "Follower",
+                ])
+        }
+        return .members(sections)
+    }
+
     func about(_ details: Details) -> JSONValue {
         let isServer: Bool = serverPort != nil
         return .object([
@@ -59,12 +98,7 @@ struct AgentDescription {
                 "NodeID": .text(id), "Revision": .text(""), "Server": .flag(isServer),
                 "Version": .text(ConsulServer.version),
             ]), "DebugConfig": debugConfig(details), "Coord": ConsulCall.coordinate, "Member": member,
-            "Stats": .object([
-                "consul": .object([
-                    "leader": .text("\(details.isLeader)"), "leader_addr": .text(details.leaderAddress),
-                    "server": .text("\(isServer)"),
-                ])
-            ]), "Meta": .pairs(details.meta), "xDS": .null,
+            "Stats": statistics(details), "Meta": .pairs(details.meta), "xDS": .null,
         ])
     }
 

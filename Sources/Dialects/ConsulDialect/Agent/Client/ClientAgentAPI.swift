@@ -75,8 +75,11 @@ package final class ClientAgentAPI: Sendable {
         let shown: String = Self.secret(of: request.head)
         return loop.makeCompletedFuture { try Self.validate(request, query) }.flatMap {
             [self] () -> EventLoopFuture<AccessRights> in
-            guard !request.route.acceptsRecoveryToken || !agent.tokens.isRecovery(shown) else {
-                return loop.makeSucceededFuture(.unlimited)
+            if agent.tokens.isRecovery(shown) {
+                if request.route.acceptsRecoveryToken { return loop.makeSucceededFuture(.unlimited) }
+                if request.route.concernsAgentRecords, resolver.usesACLs {
+                    return loop.makeSucceededFuture(.agentRecovery)
+                }
             }
             return resolver.rights(
                 of: shown.isEmpty ? agent.tokens.standard : shown, hasServer: cluster.hasServer, on: loop)
@@ -260,7 +263,8 @@ package final class ClientAgentAPI: Sendable {
             AgentDescription.Details(
                 meta: identity.node.meta ?? [], aclPolicy: cluster.report?.aclPolicy ?? "allow",
                 domain: cluster.report?.domain ?? DNSSettings().domainText, ports: ports,
-                leaderAddress: cluster.hasServer ? cluster.report?.leaderAddress ?? "" : ""))
+                leaderAddress: cluster.hasServer ? cluster.report?.leaderAddress ?? "" : "",
+                local: agent.store.local, knownServers: cluster.responding.count))
     }
 
     private func readings(_ cluster: ClusterView) -> [AgentMetrics.Reading] {

@@ -27,6 +27,7 @@ final class AgentConnectionGate: ChannelInboundHandler {
         // The server's default token is for the clients of its own listeners.
         if ConsulCall.secret(QueryParameters(uri: head.uri), head.headers).isEmpty {
             head.headers.replaceOrAdd(name: "X-Consul-Token", value: AccessToken.anonymousSecret)
+            head.headers.replaceOrAdd(name: RemoteAgent.defaultTokenHeader, value: "true")
         }
         if head.headers.first(name: RemoteAgent.tokenHeader)?.isEmpty != false {
             head.headers.replaceOrAdd(name: RemoteAgent.tokenHeader, value: AccessToken.anonymousSecret)
