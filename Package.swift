@@ -536,10 +536,7 @@ let settings: [SwiftSetting] =
 /// ends with them: optimised, they keep one core busy for a minute while the others wait. Loops over data belong below.
 /// `SYNOD_UNOPTIMIZED` names further targets, separated by commas, for a faster build while you work on them.
 let unoptimised =
-    (part == .server
-        ? [
-            "synod", "AdminCLI", "ScheduledBackups", "StudyCommands", "Lab",
-        ] : [])
+    (part == .server ? ["synod", "StudyCommands", "Lab"] : [])
     + (Context.environment["SYNOD_UNOPTIMIZED"] ?? "").split(separator: ",").map(String.init)
 
 /// `make fuzz` sets `SYNOD_FUZZ_RUNTIME` to the path of libFuzzer's library. Our modules then report
@@ -555,7 +552,7 @@ let optimizedForSize: [String] =
     isReleaseTestable
     ? [
         "AdminAPI", "ConsulAgent", "ConsulCLI", "ChubbyCLI", "CommandSupport", "ChubbyProxy", "Migration",
-        "EtcdProtobuf", "GroupProtobuf", "SynodClient",
+        "AdminCLI", "ScheduledBackups", "EtcdProtobuf", "GroupProtobuf", "SynodClient",
         "SpaceTime", "GroupSimulation", "SnapshotSimulation", "Exploration", "Impossibility", "RunSolver",
     ] : []
 
