@@ -1,734 +1,492 @@
 // swift-tools-version: 6.1
 import PackageDescription
 
-// The manifest is a table of floors. A target may depend only on targets of a lower floor (or on the
-// tools that stand beside the house); `check()` below refuses the package when one does not, and
-// `Tests/ArchitectureTests` holds every `import` against the same table.
+// This manifest is two tables, `modules` and `tests`, and the code that turns their rows into targets.
+// A module may use only modules of lower layers. Tests/ArchitectureTests checks the tables and every `import`.
 
-/// `Packaging/Study` is this manifest and `Sources` once more, by links. A package that depends on that
-/// folder has the part `lab` without a variable in its environment, and so resolves no package of others.
-let isStudyOnly = Context.packageDirectory.hasSuffix("/Packaging/Study")
-
-/// How much of the house a build takes.
-enum Part: Int {
-    /// What runs in the server and needs neither a network stack nor a C library, and the tools that its tests
-    /// need: `SYNOD_CORE=1`, `make core`.
+/// How much of the package a build contains. Each part includes the parts before it.
+enum Part: Comparable {
+    /// The deterministic cores and their simulator. `SYNOD_CORE=1` selects this part.
     case core
-    /// Also what studies the cores: models, scenarios, checkers and their commands: `SYNOD_LAB=1`, `make lab`.
+    /// Adds the models, the checkers and the lab, and needs no other package. `SYNOD_LAB=1` selects this part.
     case lab
     /// Everything.
     case server
 }
 
-let part: Part =
-    isStudyOnly
-    ? .lab
-    : Context.environment["SYNOD_CORE"] != nil
-        ? .core : Context.environment["SYNOD_LAB"] != nil ? .lab : .server
+/// The folders of `Sources`, except for the C libraries in `System`.
+enum Folder { case base, protocols, network, cluster, dialects, groups, clients, study, commands }
 
-func isBuilt(_ floor: Floor) -> Bool {
-    floor.part.rawValue <= part.rawValue && !(isStudyOnly && floor.in == nil)
-}
-
-/// What only the server needs. A package that uses `Hosting` or a core asks for no traits, and never hears of it:
-/// `.package(url: …, traits: [])`.
-let ofServer = TargetDependencyCondition.when(traits: ["Server"])
-
-let nio = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
-let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
-let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
-let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
-let nioHTTP2 = Target.Dependency.product(name: "NIOHTTP2", package: "swift-nio-http2")
-let nioHPACK = Target.Dependency.product(name: "NIOHPACK", package: "swift-nio-http2")
-let nioWebSocket = Target.Dependency.product(name: "NIOWebSocket", package: "swift-nio")
-let tracing = Target.Dependency.product(
-    name: "Tracing", package: "swift-distributed-tracing", condition: ofServer)
-let nioTLS = Target.Dependency.product(name: "NIOTLS", package: "swift-nio")
-let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
-let protobuf = Target.Dependency.product(
-    name: "SwiftProtobuf", package: "swift-protobuf", condition: ofServer)
-let arguments = Target.Dependency.product(
-    name: "ArgumentParser", package: "swift-argument-parser", condition: ofServer)
-
-/// What a folder of `Sources` is for, and of which others its targets may use what.
-enum Folder: String {
-    case base = "Base"
-    case protocols = "Protocols"
-    case network = "Network"
-    case cluster = "Cluster"
-    case dialects = "Dialects"
-    case groups = "Groups"
-    case clients = "Clients"
-    case study = "Study"
-    case commands = "Commands"
-
-    /// Nil for all of a folder. `System` has C libraries, which every folder may use.
-    var uses: [(folder: Folder, targets: [String]?)] {
-        switch self {
-        case .base: []
-        case .protocols, .network: [(.base, nil)]
-        case .cluster: [(.base, nil), (.protocols, ["Paxos", "ChubbyProtocol"]), (.network, ["PeerLinks"])]
-        case .dialects:
-            [(.base, nil), (.protocols, ["ChubbyProtocol"]), (.network, nil), (.cluster, ["Coordination"])]
-        case .groups: [(.base, nil), (.protocols, nil), (.network, nil)]
-        case .clients:
-            [
-                (.base, nil), (.protocols, ["ChubbyProtocol", "ClientSessions"]),
-                (.cluster, ["Coordination", "Member"]),
-            ]
-        case .study: [(.base, nil), (.protocols, nil), (.network, ["PeerLinks"]), (.cluster, nil)]
-        case .commands:
-            [.base, .protocols, .network, .cluster, .dialects, .groups, .clients, .study].map { ($0, nil) }
-        }
-    }
-
-    func mayUse(_ target: String, in other: Folder) -> Bool {
-        other == self
-            || uses.contains { $0.folder == other && ($0.targets.map { $0.contains(target) } ?? true) }
-    }
-}
-
-struct Floor {
-    let level: Int
+struct Module {
     let name: String
-    /// Nil for what stands in `Tests`.
-    var `in`: Folder?
-    var uses: [String] = []
-    var external: [Target.Dependency] = []
-    var part = Part.server
-}
+    /// This is nil for tests.
+    let folder: Folder?
+    let part: Part
+    /// The modules that it may import, from this package or another.
+    let uses: [String]
 
-let floors: [Floor] = [
-    // L0 vocabulary
-    Floor(level: 0, name: "Automata", in: .base, part: .core),
-    Floor(level: 0, name: "LogicalTime", in: .base, uses: ["Automata"], part: .core),
-    Floor(level: 0, name: "ProtobufWire", in: .base, part: .core),
-    // L1 protocols
-    Floor(level: 1, name: "ChubbyProtocol", in: .protocols, uses: ["ProtobufWire"], part: .core),
-    Floor(level: 1, name: "Paxos", in: .protocols, uses: ["Automata"], part: .core),
-    Floor(level: 1, name: "Consensus", in: .protocols, uses: ["Automata"], part: .core),
-    Floor(level: 1, name: "Multicast", in: .protocols, uses: ["Automata"], part: .core),
-    Floor(level: 1, name: "GlobalSnapshot", in: .protocols, uses: ["Automata", "LogicalTime"], part: .core),
-    Floor(level: 1, name: "PeerLinks", in: .network, uses: ["Automata"], part: .core),
-    // L2 replicated
-    Floor(level: 2, name: "Replica", in: .cluster, uses: ["Automata", "Paxos"], part: .core),
-    Floor(
-        level: 2, name: "Coordination", in: .cluster, uses: ["Automata", "ProtobufWire", "ChubbyProtocol"],
-        part: .core),
-    Floor(
-        level: 2, name: "ClientSessions", in: .protocols, uses: ["Automata", "ChubbyProtocol"], part: .core),
-    Floor(
-        level: 2, name: "GroupCommunication", in: .protocols,
-        uses: ["Automata", "Paxos", "Multicast", "Consensus"],
-        part: .core
-    ),
-    // L3 what a member decides, and durability
-    Floor(
-        level: 3, name: "Member", in: .cluster, uses: ["Automata", "Paxos", "Replica", "Coordination"],
-        part: .core),
-    Floor(
-        level: 3, name: "RollbackRecovery", in: .protocols,
-        uses: ["Automata", "GlobalSnapshot", "Multicast", "GroupCommunication"], part: .core),
-    Floor(level: 3, name: "WriteAheadLog", in: .cluster, uses: ["Automata", "CLinux"], part: .core),
-    Floor(level: 3, name: "LayeredStore", in: .cluster, uses: ["Coordination"], part: .core),
-    // What whoever serves clients needs beside their protocol.
-    Floor(level: 3, name: "Listening", in: .network, uses: ["CSockets"], external: [nio, nioPosix]),
-    // L4 over libraries of others
-    Floor(
-        level: 4, name: "HTTP", in: .network, uses: ["CZlib", "Listening"],
-        external: [nio, nioHTTP1]),
-    Floor(level: 4, name: "DNS", in: .network),
-    Floor(
-        level: 4, name: "LMDBStore", in: .cluster,
-        uses: ["Automata", "Coordination", "LayeredStore", "CLMDB", "CLinux", "CXXHash"]),
-    Floor(
-        level: 4, name: "GRPC", in: .network, uses: ["CNghttp2", "CZlib", "Listening"],
-        external: [nio, nioPosix, nioHTTP1]),
-    Floor(level: 4, name: "EtcdProtobuf", in: .dialects, external: [protobuf]),
-    Floor(level: 4, name: "GroupProtobuf", in: .groups, external: [protobuf]),
-    Floor(
-        level: 4, name: "TLS", in: .network, uses: ["Listening", "CCrypto"],
-        external: [nio, nioPosix, nioTLS, nioSSL]),
-    // L5 hosts of protocols on sockets, and what all dialects have in common
-    Floor(
-        level: 5, name: "Endpoints", in: .dialects, uses: ["Coordination", "HTTP", "Listening", "CCrypto"],
-        external: [nio, nioHTTP1]),
-    Floor(
-        level: 5, name: "Hosting", in: .groups,
-        uses: [
-            "Automata", "PeerLinks", "Multicast", "GlobalSnapshot", "GroupCommunication", "RollbackRecovery",
-            "TextForms", "CSockets",
-        ],
-        external: [nio, nioPosix]),
-    Floor(
-        level: 5, name: "Runtime", in: .cluster,
-        uses: [
-            "Automata", "PeerLinks", "Paxos", "Replica", "Coordination", "Member", "WriteAheadLog",
-            "LayeredStore", "LMDBStore", "CLinux", "CSockets",
-        ],
-        external: [nio, nioPosix]),
-    Floor(
-        level: 5, name: "SynodClient", in: .clients,
-        uses: ["Automata", "ProtobufWire", "TextForms", "ChubbyProtocol", "ClientSessions"],
-        external: [nio, nioPosix, nioHTTP2, nioHPACK]),
-    // L6 dialects
-    Floor(
-        level: 6, name: "EtcdDialect", in: .dialects,
-        uses: [
-            "Automata", "Coordination", "Endpoints", "Listening", "GRPC", "HTTP", "TLS", "EtcdProtobuf",
-            "CCrypt", "CCrypto",
-        ],
-        external: [nio, nioPosix, nioHTTP1, nioWebSocket, protobuf, tracing]),
-    Floor(
-        level: 6, name: "ZooKeeperDialect", in: .dialects,
-        uses: [
-            "Automata", "Coordination", "Endpoints", "Listening", "HTTP", "TextForms", "CCrypto", "CZlib",
-        ],
-        external: [nio, nioPosix, nioHTTP1]),
-    Floor(
-        level: 6, name: "ConsulDialect", in: .dialects,
-        uses: [
-            "Automata", "Coordination", "Endpoints", "Listening", "HTTP", "GRPC", "TLS", "DNS", "TextForms",
-            "CCrypto", "CLinux", "CRE2",
-        ],
-        external: [nio, nioPosix, nioHTTP1, nioTLS]),
-    Floor(
-        level: 6, name: "ChubbyDialect", in: .dialects,
-        uses: [
-            "Automata", "ProtobufWire", "TextForms", "ChubbyProtocol", "Coordination", "Endpoints",
-            "Listening", "GRPC", "HTTP", "TLS",
-        ],
-        external: [nio, nioHTTP1]),
-    Floor(
-        level: 6, name: "AdminAPI", in: .dialects,
-        uses: [
-            "Automata", "ChubbyProtocol", "Coordination", "Endpoints", "HTTP", "Listening", "TextForms",
-            "CConsoleFiles",
-        ],
-        external: [nio, nioPosix, nioHTTP1]),
-    // beside the house
-    Floor(level: 0, name: "Simulation", in: .study, uses: ["Automata", "LogicalTime"], part: .core),
-    Floor(level: 0, name: "ModelChecking", in: .study, uses: ["Automata"], part: .core),
-    Floor(level: 0, name: "TextForms", in: .base, part: .core),
-    Floor(level: 0, name: "Linearizability", in: .study, uses: ["TextForms"], part: .core),
-    Floor(level: 0, name: "SpaceTime", in: .study, uses: ["TextForms"], part: .lab),
-    // L6 compose
-    Floor(
-        level: 6, name: "SnapshotSimulation", in: .study,
-        uses: [
-            "Automata", "LogicalTime", "GlobalSnapshot", "GroupCommunication", "RollbackRecovery",
-            "Simulation", "TextForms",
-        ], part: .lab),
-    Floor(
-        level: 6, name: "ClusterSimulation", in: .study,
-        uses: [
-            "Automata", "PeerLinks", "Paxos", "Replica", "Coordination", "Member", "WriteAheadLog",
-            "LayeredStore", "Simulation", "Linearizability", "ChubbyProtocol", "ClientSessions",
-        ], part: .core
-    ),
-    Floor(
-        level: 6, name: "Impossibility", in: .study,
-        uses: ["Automata", "Paxos", "Consensus", "Simulation"],
-        part: .lab),
-    Floor(
-        level: 6, name: "GroupSimulation", in: .study,
-        uses: ["Automata", "Multicast", "GroupCommunication", "Simulation", "TextForms"],
-        part: .lab),
-    Floor(
-        level: 6, name: "Models", in: .study,
-        uses: [
-            "Automata", "Paxos", "Consensus", "GlobalSnapshot", "Multicast", "GroupCommunication",
-            "ModelChecking", "TextForms", "ChubbyProtocol", "ClientSessions", "Coordination",
-        ], part: .lab),
-    // Apart from `Hosting`, so that only who encrypts builds the library for it.
-    Floor(level: 6, name: "HostingTLS", in: .groups, uses: ["Hosting"], external: [nio, nioSSL]),
-    Floor(level: 6, name: "SynodClientTLS", in: .clients, uses: ["SynodClient"], external: [nio, nioSSL]),
-    Floor(
-        level: 6, name: "SynodTesting", in: .clients,
-        uses: ["SynodClient", "Automata", "ProtobufWire", "ChubbyProtocol", "Coordination", "Member"],
-        external: [nio]),
-    Floor(
-        level: 6, name: "GroupService", in: .groups, uses: ["Hosting", "GRPC", "Listening", "GroupProtobuf"],
-        external: [nio, nioPosix, protobuf]),
-    Floor(
-        level: 6, name: "Exploration", in: .study,
-        uses: ["Automata", "ModelChecking", "SpaceTime", "TextForms"], part: .lab
-    ),
-    Floor(
-        level: 6, name: "RunSolver", in: .study,
-        uses: [
-            "Automata", "LogicalTime", "Paxos", "Consensus", "Multicast", "GlobalSnapshot", "Simulation",
-            "SpaceTime", "TextForms",
-        ], part: .lab),
-    // L7 to look at
-    Floor(
-        level: 7, name: "Lab", in: .study,
-        uses: [
-            "Automata", "Paxos", "Consensus", "GlobalSnapshot", "Multicast", "GroupCommunication", "Replica",
-            "Simulation", "SpaceTime", "TextForms", "SnapshotSimulation", "Impossibility", "ChubbyProtocol",
-            "ClientSessions", "Coordination", "Models", "Exploration", "RunSolver",
-        ], part: .lab),
-    // L8 the commands that study
-    Floor(
-        level: 8, name: "StudyCommands", in: .study,
-        uses: [
-            "Simulation", "TextForms", "Lab", "Exploration", "SpaceTime", "ModelChecking", "Impossibility",
-            "GroupSimulation", "Linearizability", "SnapshotSimulation",
-            "ClusterSimulation",
-            "Models", "RunSolver",
-        ],
-        part: .lab),
-    // The programs that `synod` contains beside the server, and the code that they share with it.
-    Floor(
-        level: 7, name: "CommandSupport", in: .commands,
-        uses: [
-            "Automata", "CLinux", "ConsulDialect", "Coordination", "HTTP", "Hosting", "Listening", "Runtime",
-            "TLS", "TextForms", "WriteAheadLog",
-        ], external: [nio, nioPosix, nioHTTP1, arguments]),
-    Floor(
-        level: 8, name: "ConsulCLI", in: .commands,
-        uses: ["CommandSupport", "ConsulDialect", "TLS", "TextForms", "WriteAheadLog"],
-        external: [nio, nioPosix, nioHTTP1]),
-    Floor(
-        level: 9, name: "ConsulAgent", in: .commands,
-        uses: [
-            "CommandSupport", "ConsulCLI", "ConsulDialect", "Coordination", "HTTP", "Listening", "Runtime",
-            "TLS", "TextForms",
-        ], external: [nio, nioPosix, nioHTTP1]),
-    Floor(
-        level: 8, name: "AdminCLI", in: .commands,
-        uses: ["AdminAPI", "CommandSupport", "Coordination", "Runtime", "TLS", "TextForms"],
-        external: [nioHTTP1]),
-    Floor(
-        level: 9, name: "Migration", in: .commands,
-        uses: [
-            "AdminAPI", "AdminCLI", "Automata", "CommandSupport", "ConsulCLI", "ConsulDialect",
-            "Coordination",
-            "EtcdDialect", "ProtobufWire", "Runtime", "SynodClient", "TLS", "TextForms", "ZooKeeperDialect",
-        ], external: [nio, nioPosix, nioHTTP1]),
-    Floor(
-        level: 8, name: "ScheduledBackups", in: .commands,
-        uses: ["Automata", "CCrypto", "CommandSupport", "Coordination", "Endpoints", "TLS", "WriteAheadLog"],
-        external: [nioHTTP1]),
-    Floor(
-        level: 8, name: "ChubbyCLI", in: .commands,
-        uses: ["ChubbyProtocol", "CommandSupport", "SynodClient", "SynodClientTLS"],
-        external: [nio, nioPosix, arguments]),
-    Floor(
-        level: 9, name: "ChubbyProxy", in: .commands,
-        uses: [
-            "Automata", "ChubbyCLI", "ChubbyDialect", "ChubbyProtocol", "CommandSupport", "Coordination",
-            "GRPC", "Hosting", "Listening", "Runtime", "SynodClient",
-        ], external: [nio, nioPosix, arguments]),
-]
-
-/// L10: the commands. `synod` composes everything; `synod-lab` needs no network stack.
-let command = Floor(
-    level: 10, name: "synod", in: .commands,
-    uses: [
-        "Automata", "Paxos", "Replica", "Coordination", "WriteAheadLog", "LMDBStore", "Runtime", "Listening",
-        "GRPC", "HTTP", "TLS", "Endpoints", "EtcdDialect", "ZooKeeperDialect", "ConsulDialect", "Hosting",
-        "ChubbyProtocol", "ChubbyDialect", "GroupService", "StudyCommands", "CommandSupport", "ConsulCLI",
-        "ConsulAgent", "ChubbyCLI", "ChubbyProxy", "AdminAPI", "AdminCLI", "ScheduledBackups",
-        "Migration", "TextForms", "CLinux", "CJemalloc", "CResolver", "CYaml",
-    ],
-    external: [nio, nioPosix, nioHTTP1, arguments])
-
-let studyProgram = Floor(level: 9, name: "SynodLab", in: .commands, uses: ["StudyCommands"], part: .lab)
-
-/// Test targets, with what they use beyond the target they are named after.
-let tests: [Floor] = [
-    Floor(level: 10, name: "ArchitectureTests", part: .core),
-    Floor(level: 10, name: "AutomataTests", uses: ["Automata"], part: .core),
-    Floor(level: 10, name: "LogicalTimeTests", uses: ["LogicalTime", "Automata"], part: .core),
-    Floor(level: 10, name: "PeerLinksTests", uses: ["PeerLinks", "Automata"], part: .core),
-    Floor(
-        level: 10, name: "PaxosTests", uses: ["ModelChecking", "Simulation", "Paxos", "Automata"], part: .core
-    ),
-    Floor(
-        level: 10, name: "GlobalSnapshotTests", uses: ["GlobalSnapshot", "Automata", "LogicalTime"],
-        part: .core
-    ),
-    Floor(
-        level: 10, name: "SnapshotSimulationTests",
-        uses: [
-            "SnapshotSimulation", "RollbackRecovery", "GlobalSnapshot", "Simulation", "Automata",
-            "LogicalTime",
-        ], part: .lab),
-    Floor(level: 10, name: "ReplicaTests", uses: ["Replica", "Paxos", "Automata"], part: .core),
-    Floor(
-        level: 10, name: "MemberTests", uses: ["Member", "Replica", "Paxos", "Coordination", "Automata"],
-        part: .core),
-    Floor(
-        level: 10, name: "CoordinationTests",
-        uses: ["Coordination", "Member", "Automata", "Paxos", "ChubbyProtocol", "ProtobufWire"], part: .core),
-    Floor(
-        level: 10, name: "ClientSessionsTests",
-        uses: ["ClientSessions", "ChubbyProtocol", "ProtobufWire", "Automata"], part: .core),
-    Floor(
-        level: 10, name: "WriteAheadLogTests", uses: ["WriteAheadLog", "Automata", "Simulation", "CLinux"],
-        part: .core),
-    Floor(
-        level: 10, name: "SimulationTests",
-        uses: [
-            "ClusterSimulation", "Simulation", "Replica", "Paxos", "Automata", "LogicalTime", "Coordination",
-            "LayeredStore",
-        ], part: .core),
-    Floor(level: 10, name: "ConsensusTests", uses: ["Consensus", "Automata", "Simulation"], part: .core),
-    Floor(level: 10, name: "RunSolverTests", uses: ["RunSolver", "Simulation", "SpaceTime"], part: .lab),
-    Floor(level: 10, name: "SpaceTimeTests", uses: ["SpaceTime", "TextForms"], part: .lab),
-    Floor(
-        level: 10, name: "LabTests", uses: ["Lab", "Exploration", "ModelChecking", "Models", "SpaceTime"],
-        part: .lab),
-    Floor(
-        level: 10, name: "ExplorationTests",
-        uses: ["Exploration", "ModelChecking", "SpaceTime", "Automata"], part: .lab),
-    Floor(
-        level: 10, name: "StudyCommandsTests",
-        uses: ["StudyCommands", "Lab", "Linearizability", "TextForms"],
-        part: .lab),
-    Floor(
-        level: 10, name: "ImpossibilityTests",
-        uses: ["Impossibility", "Paxos", "Consensus", "Automata", "Simulation"], part: .lab),
-    Floor(
-        level: 10, name: "MulticastTests", uses: ["Multicast", "Automata", "Simulation", "ModelChecking"],
-        part: .core),
-    Floor(
-        level: 10, name: "GroupSimulationTests", uses: ["GroupSimulation", "Multicast"], part: .lab),
-    Floor(
-        level: 10, name: "GroupCommunicationTests",
-        uses: ["GroupCommunication", "Multicast", "Paxos", "Automata", "Simulation"], part: .core),
-    Floor(
-        level: 10, name: "RollbackRecoveryTests",
-        uses: [
-            "RollbackRecovery", "GroupCommunication", "GlobalSnapshot", "Multicast", "Paxos", "Automata",
-            "Simulation",
-        ], part: .core),
-    Floor(level: 10, name: "ModelCheckingTests", uses: ["ModelChecking", "Automata"], part: .core),
-    Floor(
-        level: 10, name: "ModelsTests", uses: ["Models", "ModelChecking", "GlobalSnapshot", "Automata"],
-        part: .lab),
-    Floor(
-        level: 10, name: "PublicInterfaceTests",
-        uses: [
-            "Automata", "LogicalTime", "Paxos", "Consensus", "Multicast", "GlobalSnapshot",
-            "GroupCommunication", "Simulation", "Linearizability",
-        ],
-        part: .lab
-    ),
-    Floor(
-        level: 10, name: "LinearizabilityTests", uses: ["Linearizability"], part: .lab),
-    Floor(
-        level: 10, name: "LMDBStoreTests",
-        uses: ["LMDBStore", "LayeredStore", "Automata", "Coordination", "CLMDB"]),
-    Floor(
-        level: 10, name: "RuntimeTests",
-        uses: [
-            "Runtime", "Member", "Replica", "Paxos", "Automata", "Coordination", "PeerLinks",
-            "WriteAheadLog", "LayeredStore", "LMDBStore",
-        ],
-        external: [nio, nioPosix]),
-    Floor(
-        level: 10, name: "HostingTests",
-        uses: [
-            "Hosting", "HostingTLS", "Automata", "Multicast", "GlobalSnapshot", "GroupCommunication",
-            "RollbackRecovery",
-            "SpaceTime", "Paxos", "PeerLinks",
-        ],
-        external: [nio, nioPosix]),
-    Floor(
-        level: 10, name: "GroupServiceTests",
-        uses: ["GroupService", "GroupProtobuf", "Hosting", "GRPC", "GRPCTestSupport"],
-        external: [nio, nioPosix, protobuf]),
-    Floor(
-        level: 10, name: "GRPCTests", uses: ["GRPC", "Listening", "GRPCTestSupport", "CNghttp2"],
-        external: [nio, nioPosix, nioHTTP1, nioEmbedded]),
-    Floor(
-        level: 10, name: "HTTPTests", uses: ["HTTP", "Listening"],
-        external: [nio, nioEmbedded, nioPosix, nioHTTP1]),
-    Floor(
-        level: 10, name: "EtcdDialectTests",
-        uses: [
-            "EtcdDialect", "EtcdProtobuf", "Automata", "Coordination", "Endpoints", "Listening", "Member",
-            "GRPC", "GRPCTestSupport", "CZlib", "Simulation",
-        ],
-        external: [nio, nioEmbedded, nioPosix, nioHTTP1, protobuf]),
-    Floor(
-        level: 10, name: "TLSTests", uses: ["TLS", "Listening"],
-        external: [nio, nioEmbedded, nioPosix, nioSSL]),
-    Floor(
-        level: 10, name: "ZooKeeperDialectTests",
-        uses: ["ZooKeeperDialect", "Automata", "Coordination", "Listening", "Member"],
-        external: [nio, nioEmbedded, nioPosix, nioHTTP1]),
-    Floor(
-        level: 10, name: "SynodTests",
-        uses: [
-            "synod", "Runtime", "Coordination", "Listening", "TLS", "EtcdDialect", "ZooKeeperDialect",
-            "WriteAheadLog", "TextForms", "CommandSupport", "ConsulCLI", "ConsulAgent", "ScheduledBackups",
-            "Endpoints",
-        ]),
-    Floor(
-        level: 10, name: "SynodClientTests",
-        uses: [
-            "SynodClient", "SynodClientTLS", "SynodTesting", "Automata", "Coordination", "Member", "GRPC",
-            "EtcdDialect",
-            "ChubbyDialect", "ChubbyProtocol",
-        ],
-        external: [nio, nioPosix]),
-    Floor(level: 10, name: "SynodTestingTests", uses: ["SynodClient", "SynodTesting"]),
-    Floor(
-        level: 10, name: "AdminAPITests", uses: ["AdminAPI", "Coordination", "Endpoints"], external: [nio]),
-    Floor(
-        level: 10, name: "ScheduledBackupsTests",
-        uses: ["ScheduledBackups", "CommandSupport", "Automata", "Coordination"]),
-    Floor(level: 10, name: "DNSTests", uses: ["DNS"]),
-    Floor(
-        level: 10, name: "ConsulDialectTests",
-        uses: [
-            "ConsulDialect", "Coordination", "Endpoints", "Member", "Automata", "DNS", "HTTP", "TextForms",
-        ],
-        external: [nio, nioPosix, nioEmbedded]),
-    Floor(
-        level: 10, name: "CounterTests",
-        uses: ["synod", "CommandSupport", "Coordination", "Endpoints", "Listening", "Runtime"],
-        external: [nio, nioPosix]),
-    Floor(
-        level: 10, name: "FuzzTests",
-        uses: [
-            "Automata", "ProtobufWire", "TextForms", "ChubbyProtocol", "Paxos", "Replica", "Coordination",
-            "Member", "Runtime", "HTTP", "GRPC", "DNS", "Endpoints", "EtcdProtobuf", "EtcdDialect",
-            "ZooKeeperDialect", "ConsulDialect", "ChubbyDialect", "ConsulAgent",
-        ],
-        external: [nio, nioEmbedded, nioHTTP1]),
-]
-
-/// What several test targets share.
-let testSupport: [Floor] = [
-    Floor(level: 10, name: "GRPCTestSupport", uses: ["CNghttp2"], external: [nio, nioPosix])
-]
-
-func check(_ floor: Floor) {
-    for used in floor.uses {
-        guard let below = floors.first(where: { $0.name == used }) else { continue }
-        precondition(
-            below.part.rawValue <= floor.part.rawValue,
-            "\(floor.name) may not depend on \(used): it is not always built")
-        let sidewaysInVocabulary = floor.level == 0 && below.level == 0
-        precondition(
-            below.level < floor.level || sidewaysInVocabulary,
-            "\(floor.name) (L\(floor.level)) may not depend on \(used) (L\(below.level)): arrows point down"
-        )
-        if let folder = floor.in, let other = below.in {
-            precondition(
-                folder.mayUse(used, in: other),
-                "\(floor.name) may not depend on \(used): \(folder.rawValue) does not use that of \(other.rawValue)"
-            )
-        }
+    /// Only the architecture tests read `layer`. The names in `uses` are separated by white space.
+    init(_ name: String, in folder: Folder? = nil, layer: Int = 10, part: Part = .server, uses: String = "") {
+        self.name = name
+        self.folder = folder
+        self.part = part
+        self.uses = uses.split(whereSeparator: \.isWhitespace).map(String.init)
     }
 }
 
-/// `SYNOD_STRICT=1` makes every warning of our own targets an error (`make check`).
-let settings: [SwiftSetting] =
-    [.swiftLanguageMode(.v6)]
-    + (Context.environment["SYNOD_STRICT"] != nil ? [.unsafeFlags(["-warnings-as-errors"])] : [])
+let modules: [Module] = [
+    Module("Automata", in: .base, layer: 0, part: .core),
+    Module("LogicalTime", in: .base, layer: 0, part: .core, uses: "Automata"),
+    Module("ProtobufWire", in: .base, layer: 0, part: .core),
+    Module("TextForms", in: .base, layer: 0, part: .core),
 
-/// The server's release does not optimise these targets. They read flags, connect the parts and print, and the build
-/// ends with them: optimised, they keep one core busy for a minute while the others wait. Loops over data belong below.
-/// `SYNOD_UNOPTIMIZED` names further targets, separated by commas, for a faster build while you work on them.
-let unoptimised =
-    (part == .server ? ["synod", "StudyCommands", "Lab"] : [])
-    + (Context.environment["SYNOD_UNOPTIMIZED"] ?? "").split(separator: ",").map(String.init)
+    Module("ChubbyProtocol", in: .protocols, layer: 1, part: .core, uses: "ProtobufWire"),
+    Module("Paxos", in: .protocols, layer: 1, part: .core, uses: "Automata"),
+    Module("Consensus", in: .protocols, layer: 1, part: .core, uses: "Automata"),
+    Module("Multicast", in: .protocols, layer: 1, part: .core, uses: "Automata"),
+    Module("GlobalSnapshot", in: .protocols, layer: 1, part: .core, uses: "Automata LogicalTime"),
+    Module("ClientSessions", in: .protocols, layer: 2, part: .core, uses: "Automata ChubbyProtocol"),
+    Module(
+        "GroupCommunication", in: .protocols, layer: 2, part: .core,
+        uses: "Automata Paxos Multicast Consensus"),
+    Module(
+        "RollbackRecovery", in: .protocols, layer: 3, part: .core,
+        uses: "Automata GlobalSnapshot Multicast GroupCommunication"),
 
-/// `make fuzz` sets `SYNOD_FUZZ_RUNTIME` to the path of libFuzzer's library. Our modules then report
-/// coverage, and `FuzzTests` is built as the executable `synod-fuzz` instead of as tests.
+    Module("PeerLinks", in: .network, layer: 1, part: .core, uses: "Automata"),
+    Module("Listening", in: .network, layer: 3, uses: "CSockets NIOCore NIOPosix"),
+    Module("HTTP", in: .network, layer: 4, uses: "CZlib Listening NIOCore NIOHTTP1"),
+    Module("DNS", in: .network, layer: 4),
+    Module("GRPC", in: .network, layer: 4, uses: "CNghttp2 CZlib Listening NIOCore NIOPosix NIOHTTP1"),
+    Module("TLS", in: .network, layer: 4, uses: "Listening CCrypto NIOCore NIOPosix NIOTLS NIOSSL"),
+
+    Module("Replica", in: .cluster, layer: 2, part: .core, uses: "Automata Paxos"),
+    Module("Coordination", in: .cluster, layer: 2, part: .core, uses: "Automata ProtobufWire ChubbyProtocol"),
+    Module("Member", in: .cluster, layer: 3, part: .core, uses: "Automata Paxos Replica Coordination"),
+    Module("WriteAheadLog", in: .cluster, layer: 3, part: .core, uses: "Automata CLinux"),
+    Module("LayeredStore", in: .cluster, layer: 3, part: .core, uses: "Coordination"),
+    Module(
+        "LMDBStore", in: .cluster, layer: 4, uses: "Automata Coordination LayeredStore CLMDB CLinux CXXHash"),
+    Module(
+        "Runtime", in: .cluster, layer: 5,
+        uses: """
+            Automata PeerLinks Paxos Replica Coordination Member WriteAheadLog LayeredStore LMDBStore CLinux
+            CSockets NIOCore NIOPosix
+            """),
+
+    Module("EtcdProtobuf", in: .dialects, layer: 4, uses: "SwiftProtobuf"),
+    Module(
+        "Endpoints", in: .dialects, layer: 5, uses: "Coordination HTTP Listening CCrypto NIOCore NIOHTTP1"),
+    Module(
+        "EtcdDialect", in: .dialects, layer: 6,
+        uses: """
+            Automata Coordination Endpoints Listening GRPC HTTP TLS EtcdProtobuf CCrypt CCrypto NIOCore
+            NIOPosix NIOHTTP1 NIOWebSocket SwiftProtobuf Tracing
+            """),
+    Module(
+        "ZooKeeperDialect", in: .dialects, layer: 6,
+        uses: """
+            Automata Coordination Endpoints Listening HTTP TextForms CCrypto CZlib NIOCore NIOPosix NIOHTTP1
+            """),
+    Module(
+        "ConsulDialect", in: .dialects, layer: 6,
+        uses: """
+            Automata Coordination Endpoints Listening HTTP GRPC TLS DNS TextForms CCrypto CLinux CRE2 NIOCore
+            NIOPosix NIOHTTP1 NIOTLS
+            """),
+    Module(
+        "ChubbyDialect", in: .dialects, layer: 6,
+        uses: """
+            Automata ProtobufWire TextForms ChubbyProtocol Coordination Endpoints Listening GRPC HTTP TLS
+            NIOCore NIOHTTP1
+            """),
+    Module(
+        "AdminAPI", in: .dialects, layer: 6,
+        uses: """
+            Automata ChubbyProtocol Coordination Endpoints HTTP Listening TextForms CConsoleFiles NIOCore
+            NIOPosix NIOHTTP1
+            """),
+
+    Module("GroupProtobuf", in: .groups, layer: 4, uses: "SwiftProtobuf"),
+    Module(
+        "Hosting", in: .groups, layer: 5,
+        uses: """
+            Automata PeerLinks Multicast GlobalSnapshot GroupCommunication RollbackRecovery TextForms CSockets
+            NIOCore NIOPosix
+            """),
+    // TLS is a module of its own, so that only programs that encrypt build BoringSSL.
+    Module("HostingTLS", in: .groups, layer: 6, uses: "Hosting NIOCore NIOSSL"),
+    Module(
+        "GroupService", in: .groups, layer: 6,
+        uses: "Hosting GRPC Listening GroupProtobuf NIOCore NIOPosix SwiftProtobuf"),
+
+    Module(
+        "SynodClient", in: .clients, layer: 5,
+        uses: """
+            Automata ProtobufWire TextForms ChubbyProtocol ClientSessions NIOCore NIOPosix NIOHTTP2 NIOHPACK
+            """),
+    Module("SynodClientTLS", in: .clients, layer: 6, uses: "SynodClient NIOCore NIOSSL"),
+    Module(
+        "SynodTesting", in: .clients, layer: 6,
+        uses: "SynodClient Automata ProtobufWire ChubbyProtocol Coordination Member NIOCore"),
+
+    Module("Simulation", in: .study, layer: 0, part: .core, uses: "Automata LogicalTime"),
+    Module("ModelChecking", in: .study, layer: 0, part: .core, uses: "Automata"),
+    Module("Linearizability", in: .study, layer: 0, part: .core, uses: "TextForms"),
+    Module("SpaceTime", in: .study, layer: 0, part: .lab, uses: "TextForms"),
+    Module(
+        "SnapshotSimulation", in: .study, layer: 6, part: .lab,
+        uses: "Automata LogicalTime GlobalSnapshot GroupCommunication RollbackRecovery Simulation TextForms"),
+    Module(
+        "ClusterSimulation", in: .study, layer: 6, part: .core,
+        uses: """
+            Automata PeerLinks Paxos Replica Coordination Member WriteAheadLog LayeredStore Simulation
+            Linearizability ChubbyProtocol ClientSessions
+            """),
+    Module("Impossibility", in: .study, layer: 6, part: .lab, uses: "Automata Paxos Consensus Simulation"),
+    Module(
+        "GroupSimulation", in: .study, layer: 6, part: .lab,
+        uses: "Automata Multicast GroupCommunication Simulation TextForms"),
+    Module(
+        "Models", in: .study, layer: 6, part: .lab,
+        uses: """
+            Automata Paxos Consensus GlobalSnapshot Multicast GroupCommunication ModelChecking TextForms
+            ChubbyProtocol ClientSessions Coordination
+            """),
+    Module(
+        "Exploration", in: .study, layer: 6, part: .lab, uses: "Automata ModelChecking SpaceTime TextForms"),
+    Module(
+        "RunSolver", in: .study, layer: 6, part: .lab,
+        uses: "Automata LogicalTime Paxos Consensus Multicast GlobalSnapshot Simulation SpaceTime TextForms"),
+    Module(
+        "Lab", in: .study, layer: 7, part: .lab,
+        uses: """
+            Automata Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation SpaceTime
+            TextForms SnapshotSimulation Impossibility ChubbyProtocol ClientSessions Coordination Models
+            Exploration RunSolver
+            """),
+    Module(
+        "StudyCommands", in: .study, layer: 8, part: .lab,
+        uses: """
+            Simulation TextForms Lab Exploration SpaceTime ModelChecking Impossibility GroupSimulation
+            Linearizability SnapshotSimulation ClusterSimulation Models RunSolver
+            """),
+
+    Module(
+        "CommandSupport", in: .commands, layer: 7,
+        uses: """
+            Automata CLinux Coordination HTTP Hosting Listening Runtime TLS TextForms WriteAheadLog NIOCore
+            NIOPosix NIOHTTP1 ArgumentParser
+            """),
+    Module(
+        "ConsulCLI", in: .commands, layer: 8,
+        uses: "CommandSupport ConsulDialect TLS TextForms WriteAheadLog NIOCore NIOPosix NIOHTTP1"),
+    Module(
+        "AdminCLI", in: .commands, layer: 8,
+        uses: "AdminAPI CommandSupport Coordination Runtime TLS TextForms NIOHTTP1"),
+    Module(
+        "ScheduledBackups", in: .commands, layer: 8,
+        uses: "Automata CCrypto CommandSupport Coordination Endpoints TLS WriteAheadLog NIOHTTP1"),
+    Module(
+        "ChubbyCLI", in: .commands, layer: 8,
+        uses: "ChubbyProtocol CommandSupport SynodClient SynodClientTLS NIOCore NIOPosix ArgumentParser"),
+    Module(
+        "ConsulAgent", in: .commands, layer: 9,
+        uses: """
+            CommandSupport ConsulCLI ConsulDialect Coordination HTTP Listening Runtime TLS TextForms NIOCore
+            NIOPosix NIOHTTP1
+            """),
+    Module(
+        "Migration", in: .commands, layer: 9,
+        uses: """
+            AdminAPI AdminCLI Automata CommandSupport ConsulCLI ConsulDialect Coordination EtcdDialect
+            ProtobufWire Runtime SynodClient TLS TextForms ZooKeeperDialect NIOCore NIOPosix NIOHTTP1
+            """),
+    Module(
+        "ChubbyProxy", in: .commands, layer: 9,
+        uses: """
+            Automata ChubbyCLI ChubbyDialect ChubbyProtocol CommandSupport Coordination GRPC Hosting Listening
+            Runtime SynodClient NIOCore NIOPosix ArgumentParser
+            """),
+    Module("SynodLab", in: .commands, layer: 9, part: .lab, uses: "StudyCommands"),
+    Module(
+        "synod", in: .commands, layer: 10,
+        uses: """
+            Automata Paxos Replica Coordination WriteAheadLog LMDBStore Runtime Listening GRPC HTTP TLS
+            Endpoints EtcdDialect ZooKeeperDialect ConsulDialect Hosting ChubbyProtocol ChubbyDialect
+            GroupService StudyCommands CommandSupport ConsulCLI ConsulAgent ChubbyCLI ChubbyProxy AdminAPI
+            AdminCLI ScheduledBackups Migration TextForms CLinux CJemalloc CResolver CYaml NIOCore NIOPosix
+            NIOHTTP1 ArgumentParser
+            """),
+]
+
+let tests: [Module] = [
+    Module("ArchitectureTests", part: .core),
+    Module("AutomataTests", part: .core, uses: "Automata"),
+    Module("ClientSessionsTests", part: .core, uses: "ClientSessions ChubbyProtocol ProtobufWire Automata"),
+    Module("ConsensusTests", part: .core, uses: "Consensus Automata Simulation"),
+    Module(
+        "CoordinationTests", part: .core,
+        uses: "Coordination Member Automata Paxos ChubbyProtocol ProtobufWire"),
+    Module("GlobalSnapshotTests", part: .core, uses: "GlobalSnapshot Automata LogicalTime"),
+    Module(
+        "GroupCommunicationTests", part: .core,
+        uses: "GroupCommunication Multicast Paxos Automata Simulation"),
+    Module("LogicalTimeTests", part: .core, uses: "LogicalTime Automata"),
+    Module("MemberTests", part: .core, uses: "Member Replica Paxos Coordination Automata"),
+    Module("ModelCheckingTests", part: .core, uses: "ModelChecking Automata"),
+    Module("MulticastTests", part: .core, uses: "Multicast Automata Simulation ModelChecking"),
+    Module("PaxosTests", part: .core, uses: "ModelChecking Simulation Paxos Automata"),
+    Module("PeerLinksTests", part: .core, uses: "PeerLinks Automata"),
+    Module("ReplicaTests", part: .core, uses: "Replica Paxos Automata"),
+    Module(
+        "RollbackRecoveryTests", part: .core,
+        uses: "RollbackRecovery GroupCommunication GlobalSnapshot Multicast Paxos Automata Simulation"),
+    Module(
+        "SimulationTests", part: .core,
+        uses: "ClusterSimulation Simulation Replica Paxos Automata LogicalTime Coordination LayeredStore"),
+    Module("WriteAheadLogTests", part: .core, uses: "WriteAheadLog Automata Simulation CLinux"),
+    Module("ExplorationTests", part: .lab, uses: "Exploration ModelChecking SpaceTime Automata"),
+    Module("GroupSimulationTests", part: .lab, uses: "GroupSimulation Multicast"),
+    Module("ImpossibilityTests", part: .lab, uses: "Impossibility Paxos Consensus Automata Simulation"),
+    Module("LabTests", part: .lab, uses: "Lab Exploration ModelChecking Models SpaceTime"),
+    Module("LinearizabilityTests", part: .lab, uses: "Linearizability"),
+    Module("ModelsTests", part: .lab, uses: "Models ModelChecking GlobalSnapshot Automata"),
+    Module(
+        "PublicInterfaceTests", part: .lab,
+        uses: """
+            Automata LogicalTime Paxos Consensus Multicast GlobalSnapshot GroupCommunication Simulation
+            Linearizability
+            """),
+    Module("RunSolverTests", part: .lab, uses: "RunSolver Simulation SpaceTime"),
+    Module(
+        "SnapshotSimulationTests", part: .lab,
+        uses: "SnapshotSimulation RollbackRecovery GlobalSnapshot Simulation Automata LogicalTime"),
+    Module("SpaceTimeTests", part: .lab, uses: "SpaceTime TextForms"),
+    Module("StudyCommandsTests", part: .lab, uses: "StudyCommands Lab Linearizability TextForms"),
+    Module("AdminAPITests", uses: "AdminAPI Coordination Endpoints NIOCore"),
+    Module(
+        "ConsulDialectTests",
+        uses: """
+            ConsulDialect Coordination Endpoints Member Automata DNS HTTP TextForms NIOCore NIOPosix
+            NIOEmbedded
+            """),
+    Module(
+        "CounterTests",
+        uses: "synod CommandSupport Coordination Endpoints Listening Runtime NIOCore NIOPosix"),
+    Module("DNSTests", uses: "DNS"),
+    Module(
+        "EtcdDialectTests",
+        uses: """
+            EtcdDialect EtcdProtobuf Automata Coordination Endpoints Listening Member GRPC GRPCTestSupport
+            CZlib Simulation NIOCore NIOEmbedded NIOPosix NIOHTTP1 SwiftProtobuf
+            """),
+    Module(
+        "FuzzTests",
+        uses: """
+            Automata ProtobufWire TextForms ChubbyProtocol Paxos Replica Coordination Member Runtime HTTP GRPC
+            DNS Endpoints EtcdProtobuf EtcdDialect ZooKeeperDialect ConsulDialect ChubbyDialect ConsulAgent
+            NIOCore NIOEmbedded NIOHTTP1
+            """),
+    Module("GRPCTestSupport", uses: "CNghttp2 NIOCore NIOPosix"),
+    Module(
+        "GRPCTests", uses: "GRPC Listening GRPCTestSupport CNghttp2 NIOCore NIOPosix NIOHTTP1 NIOEmbedded"),
+    Module(
+        "GroupServiceTests",
+        uses: "GroupService GroupProtobuf Hosting GRPC GRPCTestSupport NIOCore NIOPosix SwiftProtobuf"),
+    Module("HTTPTests", uses: "HTTP Listening NIOCore NIOEmbedded NIOPosix NIOHTTP1"),
+    Module(
+        "HostingTests",
+        uses: """
+            Hosting HostingTLS Automata Multicast GlobalSnapshot GroupCommunication RollbackRecovery SpaceTime
+            Paxos PeerLinks NIOCore NIOPosix
+            """),
+    Module("LMDBStoreTests", uses: "LMDBStore LayeredStore Automata Coordination CLMDB"),
+    Module(
+        "RuntimeTests",
+        uses: """
+            Runtime Member Replica Paxos Automata Coordination PeerLinks WriteAheadLog LayeredStore LMDBStore
+            NIOCore NIOPosix
+            """),
+    Module("ScheduledBackupsTests", uses: "ScheduledBackups CommandSupport Automata Coordination"),
+    Module(
+        "SynodClientTests",
+        uses: """
+            SynodClient SynodClientTLS SynodTesting Automata Coordination Member GRPC EtcdDialect
+            ChubbyDialect ChubbyProtocol NIOCore NIOPosix
+            """),
+    Module("SynodTestingTests", uses: "SynodClient SynodTesting"),
+    Module(
+        "SynodTests",
+        uses: """
+            synod Runtime Coordination Listening TLS EtcdDialect ZooKeeperDialect WriteAheadLog TextForms
+            CommandSupport ConsulCLI ConsulAgent ScheduledBackups Endpoints
+            """),
+    Module("TLSTests", uses: "TLS Listening NIOCore NIOEmbedded NIOPosix NIOSSL"),
+    Module(
+        "ZooKeeperDialectTests",
+        uses: """
+            ZooKeeperDialect Automata Coordination Listening Member NIOCore NIOEmbedded NIOPosix NIOHTTP1
+            """),
+]
+
+/// The C libraries. `CLinux` declares what Swift's Glibc module leaves out, and is the only one that the cores use.
+let linuxHeaders = Target.systemLibrary(name: "CLinux", path: "Sources/System/CLinux")
+let cLibraries: [Target] = [
+    systemLibrary("CCrypt", debian: "libcrypt-dev"),
+    systemLibrary("CCrypto", pkgConfig: "libcrypto", debian: "libssl-dev"),
+    systemLibrary("CLMDB", pkgConfig: "lmdb", debian: "liblmdb-dev"),
+    systemLibrary("CNghttp2", pkgConfig: "libnghttp2", debian: "libnghttp2-dev"),
+    systemLibrary("CResolver", debian: "libc6-dev"),
+    systemLibrary("CXXHash", debian: "libxxhash-dev"),
+    systemLibrary("CYaml", debian: "libyaml-dev"),
+    systemLibrary("CZlib", pkgConfig: "zlib", debian: "zlib1g-dev"),
+    cTarget("CConsoleFiles"),
+    cTarget("CJemalloc", linking: "jemalloc"),
+    // The name of RE2's shared library changes with each Debian release, so a package could not depend on it.
+    cTarget("CRE2", linking: ":libre2.a"),
+    cTarget("CSockets"),
+]
+
+let packages: [Package.Dependency] = [
+    .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+    .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
+    .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.6"),
+    // Its traits would link all of Foundation, with 40 MB of locale data.
+    .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
+    .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
+    .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+]
+
+/// The modules of those packages. A program that asks for no traits does not fetch those that only the server needs.
+let externalModules: [(name: String, package: String, isForServer: Bool)] = [
+    ("ArgumentParser", "swift-argument-parser", true), ("SwiftProtobuf", "swift-protobuf", true),
+    ("Tracing", "swift-distributed-tracing", true), ("NIOSSL", "swift-nio-ssl", false),
+    ("NIOHTTP2", "swift-nio-http2", false), ("NIOHPACK", "swift-nio-http2", false),
+    ("NIOCore", "swift-nio", false), ("NIOEmbedded", "swift-nio", false), ("NIOHTTP1", "swift-nio", false),
+    ("NIOPosix", "swift-nio", false), ("NIOTLS", "swift-nio", false), ("NIOWebSocket", "swift-nio", false),
+]
+
+/// The modules that other packages can depend on.
+let libraries: [String] = [
+    "Automata", "LogicalTime", "Paxos", "Consensus", "Multicast", "GlobalSnapshot", "GroupCommunication",
+    "Replica", "Simulation", "ModelChecking", "Linearizability", "SpaceTime", "Exploration", "GRPC",
+    "Hosting", "HostingTLS", "SynodClient", "SynodClientTLS", "SynodTesting",
+]
+
+/// The files and folders inside a module that are not compiled.
+let excluded: [String: [String]] = [
+    "ChubbyProtocol": ["proto"], "EtcdProtobuf": ["proto", "README.md"],
+    "GroupProtobuf": ["proto", "README.md"], "FuzzTests": ["Driver"], "ReplicaTests": ["Scenarios"],
+    "RunSolverTests": ["Published"], "SnapshotSimulationTests": ["Golden"],
+]
+
+// MARK: What this build contains
+
+/// `Packaging/Study` consists of symlinks to this manifest and to `Sources`. A package that depends on that folder
+/// gets the part `lab` without an environment variable, and without our tests.
+let isStudyOnly: Bool = Context.packageDirectory.hasSuffix("/Packaging/Study")
+
+func isSet(_ variable: String) -> Bool { Context.environment[variable] != nil }
+
+let part: Part = isStudyOnly ? .lab : isSet("SYNOD_CORE") ? .core : isSet("SYNOD_LAB") ? .lab : .server
+
+/// `make fuzz` sets this to the path of libFuzzer's library. Our modules then report coverage, and `FuzzTests` becomes
+/// the executable `synod-fuzz`.
 let fuzzRuntime: String? = part == .server ? Context.environment["SYNOD_FUZZ_RUNTIME"] : nil
 
-/// The Makefile sets `SYNOD_TESTABLE_RELEASE=1`, so that the release binary and the Swift tests share one build.
-let isReleaseTestable: Bool = Context.environment["SYNOD_TESTABLE_RELEASE"] != nil
+/// `make docs` adds the plugin that writes the pages of the libraries.
+let plugins: [Package.Dependency] =
+    isSet("SYNOD_DOCS")
+    ? [.package(url: "https://github.com/swiftlang/swift-docc-plugin", from: "1.5.0")] : []
 
-/// The Makefile's release optimizes these targets for size, which keeps the binary below 50 MB. None limits the server's
-/// throughput. Other builds get no such flag, because it would keep a package from depending on a tag.
-let optimizedForSize: [String] =
-    isReleaseTestable
-    ? [
-        "AdminAPI", "ConsulAgent", "ConsulCLI", "ChubbyCLI", "CommandSupport", "ChubbyProxy", "Migration",
-        "AdminCLI", "ScheduledBackups", "EtcdProtobuf", "GroupProtobuf", "SynodClient",
-        "SpaceTime", "GroupSimulation", "SnapshotSimulation", "Exploration", "Impossibility", "RunSolver",
-    ] : []
+let built: [Module] = (modules + (isStudyOnly ? [] : tests)).filter { $0.part <= part }
 
-/// By default, a second process would check the declarations of an unoptimized module again.
-let withoutOptimization: [String] = ["-Onone", "-no-emit-module-separately-wmo"]
-
-func swiftSettings(of floor: Floor) -> [SwiftSetting] {
-    if fuzzRuntime != nil, !floor.name.hasSuffix("Protobuf") {
-        return settings + [.unsafeFlags(["-sanitize=fuzzer"])]
-    }
-    var flags: [String] = []
-    if unoptimised.contains(floor.name) {
-        flags += withoutOptimization + ["-assert-config", "Release"]
-    } else if optimizedForSize.contains(floor.name) {
-        flags.append("-Osize")
-    }
-    // With a section for each function, the linker leaves out those that only the tests call.
-    if isReleaseTestable { flags += ["-enable-testing", "-Xfrontend", "-function-sections"] }
-    return flags.isEmpty ? settings : settings + [.unsafeFlags(flags, .when(configuration: .release))]
-}
-
-/// Optimizing the tests themselves would take longer than running them.
-let testSettings: [SwiftSetting] =
-    settings + (isReleaseTestable ? [.unsafeFlags(withoutOptimization, .when(configuration: .release))] : [])
-
-func path(_ floor: Floor) -> String { "Sources/\(floor.in!.rawValue)/\(floor.name)" }
-
-/// Tests are in the folder that has the target they are named after. Tests of the whole package are in `Tests` itself.
-func testPath(_ floor: Floor) -> String {
-    let tested = (floors + [command]).first {
-        floor.name.lowercased().hasPrefix($0.name.lowercased() + "test")
-    }
-    return ["Tests", tested?.in?.rawValue, floor.name].compactMap { $0 }.joined(separator: "/")
-}
-
-func target(_ floor: Floor) -> Target {
-    check(floor)
-    return .target(
-        name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: path(floor),
-        exclude: floor.name.hasSuffix("Protobuf")
-            ? ["proto", "README.md"] : floor.name == "ChubbyProtocol" ? ["proto"] : [],
-        swiftSettings: swiftSettings(of: floor))
-}
-
-/// What tests read as text.
-let stories = [
-    "ReplicaTests": ["Scenarios"], "SnapshotSimulationTests": ["Golden"], "RunSolverTests": ["Published"],
-]
-
-func testTarget(_ floor: Floor) -> Target {
-    check(floor)
-    if floor.name == "FuzzTests", let fuzzRuntime { return fuzzTarget(floor, runtime: fuzzRuntime) }
-    return .testTarget(
-        name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: testPath(floor), exclude: stories[floor.name] ?? (floor.name == "FuzzTests" ? ["Driver"] : []),
-        swiftSettings: testSettings)
-}
-
-func fuzzTarget(_ floor: Floor, runtime: String) -> Target {
-    .executableTarget(
-        name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: testPath(floor), exclude: ["Suites"], swiftSettings: settings,
-        linkerSettings: [.unsafeFlags(["-Xlinker", runtime]), .linkedLibrary("stdc++")])
-}
-
-func testSupportTarget(_ floor: Floor) -> Target {
-    check(floor)
-    return .target(
-        name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: testPath(floor), swiftSettings: testSettings)
-}
-
-func executableTarget(_ floor: Floor) -> Target {
-    check(floor)
-    return .executableTarget(
-        name: floor.name, dependencies: floor.uses.map { .init(stringLiteral: $0) } + floor.external,
-        path: path(floor), swiftSettings: swiftSettings(of: floor),
-        linkerSettings: floor.name == command.name ? [releaseLayout()] : [])
-}
-
-/// Packed relocations make the server's binary 3 MB smaller. They need glibc 2.36, and the toolchain's default linker
-/// cannot write them. `Benchmarks/function_order.py` explains the order of the functions.
-func releaseLayout() -> LinkerSetting {
-    let flags: [String] = [
-        "-z", "pack-relative-relocs", "--no-warn-symbol-ordering",
-        "--symbol-ordering-file=\(Context.packageDirectory)/Packaging/function-order.txt",
-    ]
-    return .unsafeFlags(["-use-ld=lld"] + flags.flatMap { ["-Xlinker", $0] }, .when(configuration: .release))
-}
-
-let systemLibraries: [Target] = [
-    .systemLibrary(
-        name: "CLMDB", path: "Sources/System/CLMDB", pkgConfig: "lmdb", providers: [.apt(["liblmdb-dev"])]),
-    .systemLibrary(name: "CCrypt", path: "Sources/System/CCrypt", providers: [.apt(["libcrypt-dev"])]),
-    .systemLibrary(
-        name: "CCrypto", path: "Sources/System/CCrypto", pkgConfig: "libcrypto",
-        providers: [.apt(["libssl-dev"])]),
-    .systemLibrary(
-        name: "CNghttp2", path: "Sources/System/CNghttp2", pkgConfig: "libnghttp2",
-        providers: [.apt(["libnghttp2-dev"])]),
-    .systemLibrary(
-        name: "CZlib", path: "Sources/System/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
-    .systemLibrary(name: "CYaml", path: "Sources/System/CYaml", providers: [.apt(["libyaml-dev"])]),
-    .systemLibrary(name: "CXXHash", path: "Sources/System/CXXHash", providers: [.apt(["libxxhash-dev"])]),
-    .systemLibrary(name: "CResolver", path: "Sources/System/CResolver"),
-    .target(
-        name: "CJemalloc", path: "Sources/System/CJemalloc", linkerSettings: [.linkedLibrary("jemalloc")]),
-    .target(name: "CConsoleFiles", path: "Sources/System/CConsoleFiles"),
-    // The name of RE2's shared library changes with each Debian release, so a package could not depend on it.
-    .target(name: "CRE2", path: "Sources/System/CRE2", linkerSettings: [.linkedLibrary(":libre2.a")]),
-]
-
-/// What every program with sockets reads them with. Nothing imports it: it is linked where a target depends on it.
-let sockets = Target.target(name: "CSockets", path: "Sources/System/CSockets")
-
-/// What Swift's Glibc module leaves out: headers only, so that the cores' build has it too.
-let systemCalls = Target.systemLibrary(name: "CLinux", path: "Sources/System/CLinux")
-
-/// `SYNOD_DOCS=1` adds what writes the pages of the public libraries (`make docs`).
-let documentation: [Package.Dependency] =
-    Context.environment["SYNOD_DOCS"] == nil
-    ? [] : [.package(url: "https://github.com/swiftlang/swift-docc-plugin", from: "1.5.0")]
+let products: [Product] =
+    libraries.filter(built.map(\.name).contains).map { .library(name: $0, targets: [$0]) }
+    + (part >= .lab ? [.executable(name: "synod-lab", targets: ["SynodLab"])] : [])
+    + (part == .server ? [.executable(name: "synod", targets: ["synod"])] : [])
+    + (fuzzRuntime != nil ? [.executable(name: "synod-fuzz", targets: ["FuzzTests"])] : [])
 
 let package = Package(
     name: "synod",
     platforms: [.macOS(.v15)],
-    products: [
-        .library(name: "Automata", targets: ["Automata"]),
-        .library(name: "LogicalTime", targets: ["LogicalTime"]),
-        .library(name: "Paxos", targets: ["Paxos"]),
-        .library(name: "Consensus", targets: ["Consensus"]),
-        .library(name: "Multicast", targets: ["Multicast"]),
-        .library(name: "GlobalSnapshot", targets: ["GlobalSnapshot"]),
-        .library(name: "GroupCommunication", targets: ["GroupCommunication"]),
-        .library(name: "Replica", targets: ["Replica"]),
-        .library(name: "Simulation", targets: ["Simulation"]),
-        .library(name: "ModelChecking", targets: ["ModelChecking"]),
-    ]
-        + (part == .core
-            ? []
-            : [
-                .library(name: "Linearizability", targets: ["Linearizability"]),
-                .library(name: "SpaceTime", targets: ["SpaceTime"]),
-                .library(name: "Exploration", targets: ["Exploration"]),
-                .executable(name: "synod-lab", targets: ["SynodLab"]),
-            ])
-        + (part != .server
-            ? []
-            : [
-                .executable(name: "synod", targets: ["synod"]), .library(name: "GRPC", targets: ["GRPC"]),
-                .library(name: "Hosting", targets: ["Hosting"]),
-                .library(name: "HostingTLS", targets: ["HostingTLS"]),
-                .library(name: "SynodClient", targets: ["SynodClient"]),
-                .library(name: "SynodClientTLS", targets: ["SynodClientTLS"]),
-                .library(name: "SynodTesting", targets: ["SynodTesting"]),
-            ]),
+    products: products,
     traits: [
         .trait(name: "Server", description: "What the server needs beyond sockets: messages, flags, traces."),
         .default(enabledTraits: ["Server"]),
     ],
-    dependencies: part != .server
-        ? documentation
-        : documentation + [
-            .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-            .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
-            .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.6"),
-            // Its traits would bring all of Foundation, with 40 MB of tables for languages.
-            .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
-            .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
-            .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        ],
-    targets: floors.filter(isBuilt).map(target) + tests.filter(isBuilt).map(testTarget)
-        + testSupport.filter(isBuilt).map(testSupportTarget)
-        + [studyProgram, command].filter(isBuilt).map(executableTarget)
-        + [systemCalls] + (part == .server ? systemLibraries + [sockets] : [])
+    dependencies: plugins + (part == .server ? packages : []),
+    targets: built.map(target) + [linuxHeaders] + (part == .server ? cLibraries : []),
+    swiftLanguageModes: [.v6]
 )
 
-if fuzzRuntime != nil { package.products.append(.executable(name: "synod-fuzz", targets: ["FuzzTests"])) }
+// MARK: From rows to targets
+
+func target(_ module: Module) -> Target {
+    let (name, path, exclude) = (module.name, path(of: module), excluded[module.name] ?? [])
+    let uses: [Target.Dependency] = module.uses.map(dependency)
+    let settings: [SwiftSetting] = swiftSettings(of: module)
+    if name == "FuzzTests", let fuzzRuntime {
+        return .executableTarget(
+            name: name, dependencies: uses, path: path, exclude: ["Suites"],
+            linkerSettings: [.unsafeFlags(["-Xlinker", fuzzRuntime]), .linkedLibrary("stdc++")])
+    }
+    if name.hasSuffix("Tests") {
+        return .testTarget(name: name, dependencies: uses, path: path, exclude: exclude)
+    }
+    if name == "synod" || name == "SynodLab" {
+        return .executableTarget(
+            name: name, dependencies: uses, path: path, swiftSettings: settings,
+            linkerSettings: name == "synod" ? [functionOrder()] : [])
+    }
+    return .target(name: name, dependencies: uses, path: path, exclude: exclude, swiftSettings: settings)
+}
+
+/// A test is in the folder of the module that it is named after. Tests of the whole package are in `Tests` itself.
+func path(of module: Module) -> String {
+    let tested: Module? = modules.first { module.name.lowercased().hasPrefix($0.name.lowercased() + "test") }
+    let folder: String? = (module.folder ?? tested?.folder).map {
+        "\($0)".prefix(1).uppercased() + "\($0)".dropFirst()
+    }
+    return [module.folder == nil ? "Tests" : "Sources", folder, module.name].compactMap { $0 }
+        .joined(separator: "/")
+}
+
+func dependency(_ name: String) -> Target.Dependency {
+    guard let external = externalModules.first(where: { $0.name == name }) else { return .byName(name: name) }
+    return .product(
+        name: name, package: external.package,
+        condition: external.isForServer ? .when(traits: ["Server"]) : nil)
+}
+
+func swiftSettings(of module: Module) -> [SwiftSetting] {
+    if fuzzRuntime != nil, module.folder != nil, !module.name.hasSuffix("Protobuf") {
+        return [.unsafeFlags(["-sanitize=fuzzer"])]
+    }
+    // These modules read flags, connect the others and print. The release build ends with them, and optimizing them
+    // would keep one core busy for a minute while the others wait. Loops over data belong in lower layers.
+    guard part == .server, ["synod", "StudyCommands", "Lab"].contains(module.name) else { return [] }
+    let flags: [String] = ["-Onone", "-no-emit-module-separately-wmo", "-assert-config", "Release"]
+    return [.unsafeFlags(flags, .when(configuration: .release))]
+}
+
+/// `Benchmarks/function_order.py` explains why the release orders its functions, which needs lld.
+func functionOrder() -> LinkerSetting {
+    let file = "\(Context.packageDirectory)/Packaging/function-order.txt"
+    return .unsafeFlags(
+        [
+            "-use-ld=lld", "-Xlinker", "--no-warn-symbol-ordering", "-Xlinker",
+            "--symbol-ordering-file=\(file)",
+        ],
+        .when(configuration: .release))
+}
+
+func systemLibrary(_ name: String, pkgConfig: String? = nil, debian: String) -> Target {
+    .systemLibrary(
+        name: name, path: "Sources/System/\(name)", pkgConfig: pkgConfig, providers: [.apt([debian])])
+}
+
+func cTarget(_ name: String, linking library: String? = nil) -> Target {
+    .target(name: name, path: "Sources/System/\(name)", linkerSettings: library.map { [.linkedLibrary($0)] })
+}

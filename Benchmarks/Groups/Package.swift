@@ -5,10 +5,7 @@ import PackageDescription
 // and cut off (`Tests/System/group_faults.py`), and for measurements beside other systems (`Benchmarks/groups.py`). And a
 // process of a program that is recorded while it is busy (`Benchmarks/snapshots.py`).
 
-/// `SYNOD_STRICT=1` makes every warning an error.
-let settings: [SwiftSetting] =
-    [.swiftLanguageMode(.v6)]
-    + (Context.environment["SYNOD_STRICT"] != nil ? [.unsafeFlags(["-warnings-as-errors"])] : [])
+let settings: [SwiftSetting] = [.swiftLanguageMode(.v6)]
 
 let package = Package(
     name: "groups",

@@ -28,6 +28,36 @@ import Testing
         }
     }
 
+    /// The other folders that a folder may use: whole, or as `Folder/Module` for one of their modules.
+    private static let folderUses = [
+        "Base": [],
+        "Protocols": ["Base"],
+        "Network": ["Base"],
+        "Cluster": ["Base", "Protocols/Paxos", "Protocols/ChubbyProtocol", "Network/PeerLinks"],
+        "Dialects": ["Base", "Protocols/ChubbyProtocol", "Network", "Cluster/Coordination"],
+        "Groups": ["Base", "Protocols", "Network"],
+        "Clients": [
+            "Base", "Protocols/ChubbyProtocol", "Protocols/ClientSessions", "Cluster/Coordination",
+            "Cluster/Member",
+        ],
+        "Study": ["Base", "Protocols", "Network/PeerLinks", "Cluster"],
+        "Commands": ["Base", "Protocols", "Network", "Cluster", "Dialects", "Groups", "Clients", "Study"],
+    ]
+
+    @Test("a module uses only the folders that its own folder may use")
+    func foldersUseFolders() throws {
+        for floor in floors.all {
+            guard let folder = floor.folder else { continue }
+            let allowed = try #require(Self.folderUses[folder]) + [folder]
+            for used in floor.uses.compactMap({ floors[$0] }) {
+                let other = used.folder ?? "Tests"
+                #expect(
+                    allowed.contains(other) || allowed.contains("\(other)/\(used.name)"),
+                    "\(floor.name) may not use \(other)/\(used.name)")
+            }
+        }
+    }
+
     @Test("every folder of sources is a floor of the table, and every floor has a folder")
     func foldersAreFloors() throws {
         func names(in folder: String) throws -> [String] {
@@ -114,6 +144,8 @@ import Testing
             ("Member", ["WriteAheadLog", "LayeredStore", "PeerLinks"]),
             ("Runtime", dialects), ("GRPC", ["Coordination", "Replica", "Runtime"]),
             ("SynodClient", ["Coordination", "Member", "CSockets"]),
+            // Every command waits for this module, so it must not wait for a frontend.
+            ("CommandSupport", dialects),
         ]
         for dialect in dialects {
             let others = dialects.filter { $0 != dialect }

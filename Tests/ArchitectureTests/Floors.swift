@@ -26,38 +26,26 @@ struct Floors {
     static let package = Floors(manifest: SourceTree.package.text("Package.swift"))
 
     init(manifest: String) {
-        var products: [(variable: String, module: String)] = []
-        for match in manifest.matches(of: /let (\w+) = Target\.Dependency\.product\(\s*name: "(\w+)"/) {
-            products.append((String(match.1), String(match.2)))
-        }
-        var floors: [Floor] = []
-        let entry = /Floor\(\s*level: (\d+), name: "(\w+)"((?:[^()\[\]]|\[[^\]]*\])*)\)/
-        for match in manifest.matches(of: entry) {
-            let rest = String(match.3)
-            floors.append(
-                Floor(
-                    level: Int(match.1) ?? -1, name: String(match.2), uses: Self.list("uses", in: rest),
-                    external: Self.list("external", in: rest).compactMap { name in
-                        products.first { $0.variable == name }?.module
-                    },
-                    folder: rest.firstMatch(of: /in: \.(\w+)/).map {
-                        $0.1.prefix(1).uppercased() + $0.1.dropFirst()
-                    },
-                    part: Part.allCases.first { rest.contains("part: .\($0)") } ?? .server))
-        }
-        all = floors
-        systemLibraries = manifest.matches(of: /(?:systemLibrary|\.target)\(\s*name: "(\w+)"/).map {
+        let external = manifest.matches(of: /\("(\w+)", "swift-[\w-]+", (?:true|false)\)/).map {
             String($0.1)
         }
-    }
-
-    private static func list(_ label: String, in text: String) -> [String] {
-        guard let start = text.range(of: label + ": ["),
-            let end = text[start.upperBound...].firstIndex(of: "]")
-        else { return [] }
-        return text[start.upperBound..<end].split(separator: ",").map {
-            $0.filter { $0.isLetter || $0.isNumber }
-        }.filter { !$0.isEmpty }
+        all = manifest.matches(of: /\bModule\(\s*"(\w+)"([^()]*)\)/).map { match in
+            let rest = match.2
+            let uses = (rest.firstMatch(of: /uses: "+([^"]*)"/)?.1 ?? "").split(
+                whereSeparator: \.isWhitespace
+            )
+            .map(String.init)
+            return Floor(
+                level: rest.firstMatch(of: /layer: (\d+)/).flatMap { Int($0.1) } ?? 10, name: String(match.1),
+                uses: uses.filter { !external.contains($0) }, external: uses.filter(external.contains),
+                folder: rest.firstMatch(of: /in: \.(\w+)/).map {
+                    $0.1.prefix(1).uppercased() + $0.1.dropFirst()
+                },
+                part: Part.allCases.first { rest.contains("part: .\($0)") } ?? .server)
+        }
+        systemLibraries = manifest.matches(of: /(?:systemLibrary|cTarget)\((?:name: )?"(\w+)"/).map {
+            String($0.1)
+        }
     }
 
     subscript(name: String) -> Floor? { all.first { $0.name == name } }

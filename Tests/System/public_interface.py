@@ -25,7 +25,7 @@ RECORDED = os.path.join(places.ROOT, "Tests", "Compatibility", "Interface")
 def libraries():
     """Those that the manifest offers."""
     with open(os.path.join(places.ROOT, "Package.swift")) as manifest:
-        return sorted(re.findall(r'\.library\(name: "(\w+)"', manifest.read()))
+        return sorted(re.findall(r'"(\w+)"', re.search(r"let libraries: \[String\] = \[(.*?)\]", manifest.read(), re.S)[1]))
 
 
 class Build:
@@ -34,7 +34,7 @@ class Build:
     def __init__(self, folder):
         path = places.newest_built("description.json", folder)
         if not path:
-            raise SystemExit(f"{folder} has no build: run make release-tests")
+            raise SystemExit(f"{folder} has no build: run make build-tests")
         self.products = os.path.dirname(path)
         with open(path) as description:
             commands = json.load(description)["swiftCommands"].values()

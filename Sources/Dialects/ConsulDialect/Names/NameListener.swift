@@ -1,8 +1,6 @@
-import ConsulDialect
 import Listening
 import NIOCore
 import NIOPosix
-import Runtime
 
 /// Where questions about names come in, in packets and over connections.
 package struct NameListener {
