@@ -81,7 +81,7 @@ def prepare(suite):
     if not peers.ensure(packages, os.path.dirname(os.path.dirname(python(suite)))):
         return False
     if not SUITES[suite].installed and not os.path.isdir(source(suite)):
-        download = [python(suite), "-m", "pip", "download", "--quiet", "--no-deps", "--no-binary", ":all:"]
+        download = places.online(python(suite), "-m", "pip", "download", "--quiet", "--no-deps", "--no-binary", ":all:")
         done = subprocess.run([*download, "-d", ENVIRONMENT, packages[0]], capture_output=True, timeout=240)
         archive = f"{source(suite)}.tar.gz"
         if done.returncode != 0 or not os.path.exists(archive):

@@ -136,8 +136,8 @@ def script(name, *words, **options):
 
 def build(package):
     done = subprocess.run(
-        ["swift", "build", "--package-path", BENCHMARKS / package, "--scratch-path", SCRATCH, *FAST_BUILD], check=False,
-        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=1200)
+        places.online("swift", "build", "--package-path", BENCHMARKS / package, "--scratch-path", SCRATCH, *FAST_BUILD),
+        check=False, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=1200)
     assert done.returncode == 0, done.stdout[-3000:]
 
 

@@ -11,6 +11,7 @@ import sys
 import urllib.parse
 import zipfile
 
+from . import places
 from .browser import Browser
 from .secured import Mix, Secured
 from .servers import free_port
@@ -78,7 +79,8 @@ def axe_source():
     pattern = os.path.join(CACHE, AXE_PACKAGE.replace("==", "=").replace("-", "_").replace("=", "-") + "-*.whl")
     if not glob.glob(pattern):
         subprocess.run(
-            [sys.executable, "-m", "pip", "download", "--quiet", "--no-deps", "--dest", CACHE, AXE_PACKAGE], check=False
+            places.online(sys.executable, "-m", "pip", "download", "--quiet", "--no-deps", "--dest", CACHE, AXE_PACKAGE),
+            check=False,
         )
     for wheel in glob.glob(pattern):
         with zipfile.ZipFile(wheel) as archive:

@@ -21,7 +21,7 @@ def ensure(packages=PACKAGES, venv=places.VENV, timeout=240, python=sys.executab
         if not os.path.exists(program):
             subprocess.run([python, "-m", "venv", venv], check=True, timeout=timeout, capture_output=True)
         subprocess.run(
-            [program, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", *packages],
+            places.online(program, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", *packages),
             check=True, timeout=timeout, capture_output=True)
     except (OSError, subprocess.SubprocessError) as error:
         detail = getattr(error, "stderr", b"") or b""

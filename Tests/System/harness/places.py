@@ -4,6 +4,7 @@ import contextlib
 import fcntl
 import os
 import shutil
+import subprocess
 import tempfile
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
@@ -16,6 +17,12 @@ def synod():
     if named:
         return named
     return newest_built("synod")
+
+
+def require_optimized(binary: str | os.PathLike[str] | None) -> None:
+    """Ends a benchmark that would measure the quick build. Releases before 0.5 do not say how they were built."""
+    if binary and b"not optimized" in subprocess.run([binary, "version"], capture_output=True).stdout:
+        raise SystemExit(f"{binary} is not optimized; build one with `make release` and name it in SYNOD_BINARY")
 
 
 def newest_built(name: str, scratch: str = ".build") -> str | None:
@@ -66,6 +73,12 @@ def installing(name):
     with open(os.path.join(os.path.dirname(VENV), f"{name}.lock"), "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
+
+
+def online(*command: str | os.PathLike[str]) -> list[str | os.PathLike[str]]:
+    """The command line that runs an installer with the test runner's network, outside the stage's namespace."""
+    outer = os.environ.get("SYNOD_TEST_OUTER_NETWORK", "")
+    return ["nsenter", f"--net={outer}", *command] if os.path.exists(outer) else list(command)
 
 
 def scratch(prefix):

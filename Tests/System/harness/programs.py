@@ -24,7 +24,7 @@ def ensure(packages, timeout=300):
         raise Skip("micromamba is not on this machine, which installs " + ", ".join(missing))
     verb = "install" if os.path.isdir(os.path.join(FOLDER, "conda-meta")) else "create"
     done = subprocess.run(
-        ["micromamba", verb, "--yes", "--quiet", "--prefix", FOLDER, "--channel", "conda-forge", *missing],
+        places.online("micromamba", verb, "--yes", "--quiet", "--prefix", FOLDER, "--channel", "conda-forge", *missing),
         capture_output=True, text=True, timeout=timeout)
     if done.returncode != 0:
         raise Skip(f"no {', '.join(missing)} from conda-forge: {done.stderr.strip()[-300:]}")

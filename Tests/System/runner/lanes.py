@@ -1,4 +1,4 @@
-"""Runs stages in parallel lanes. Each lane has its own range of ports."""
+"""Runs stages in parallel lanes. A stage has its own network namespace, or else its own range of ports."""
 
 import os
 import time
@@ -19,7 +19,7 @@ CLEANUP_SECONDS = 5
 
 
 def base_ports() -> list[int]:
-    """The first port of each lane that fits below the ephemeral ports. There is always one lane."""
+    """The first port of each range that fits below the ephemeral ports. There is always one range."""
     first = int(os.environ.get("SYNOD_TEST_BASE_PORT", BASE_PORT))
     return list(range(first, FIRST_EPHEMERAL_PORT - PORTS_PER_LANE + 1, PORTS_PER_LANE)) or [first]
 
@@ -48,22 +48,26 @@ def run(stages: list[Stage], lanes: int, extra_lanes: int = 0, is_idle: Callable
         logs: Path = LOGS) -> Generator[Run, None, None]:
     """Starts the stages in the given order, and yields each one when it has finished."""
     is_idle = is_idle or IdleSampler()
-    waiting, free_ports = list(stages), base_ports()[:lanes + extra_lanes]
-    running: dict[Run, int] = {}
+    waiting, ports = list(stages), base_ports()
+    # The first port of each running stage, or None if the stage has its own network.
+    running: dict[Run, int | None] = {}
     try:
         while waiting or running:
             taken = {one.stage.resource for one in running} - {None}
             stage = next((stage for stage in waiting if stage.resource not in taken), None)
             # Sampling on every pass keeps the sample recent.
-            may_start = is_idle() or len(running) < lanes
-            if stage and free_ports and may_start:
+            may_start = len(running) < lanes + (extra_lanes if is_idle() else 0)
+            port = next((port for port in ports if port not in running.values()), None)
+            if stage and may_start and (port or stage.has_own_network):
                 waiting.remove(stage)
-                port = free_ports.pop(0)
-                running[Run(stage, port, logs)] = port
+                if stage.has_own_network:
+                    running[Run(stage, ports[0], logs)] = None
+                else:
+                    running[Run(stage, port, logs)] = port
                 continue
             time.sleep(POLL_SECONDS)
             for finished in [one for one in running if one.poll()]:
-                free_ports.append(running.pop(finished))
+                del running[finished]
                 yield finished
     finally:
         for one in running:

@@ -20,6 +20,7 @@ LIMIT_SECONDS = 600
 # The time between SIGINT and SIGKILL.
 GRACE_SECONDS = 30
 POLL_SECONDS = 0.05
+NETWORK_NAMESPACE = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 # Build progress, and the lines that Swift Testing prints for tests that start or pass.
 NOISE = re.compile(r'◇|\[\d+/\d+\]|✔ (Test|Suite) |.*" started\.$')
 
@@ -33,6 +34,8 @@ class Stage:
     is_build: bool = False
     # Stages that name the same resource never run at the same time.
     resource: str | None = None
+    # The stage runs in a new network namespace that has only a loopback interface.
+    has_own_network: bool = False
 
 
 class Run:
@@ -49,13 +52,18 @@ class Run:
         environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
         if base_port is not None:
             environment["SYNOD_TEST_BASE_PORT"] = str(base_port)
+        command = stage.command
+        if stage.has_own_network:
+            # harness.places.online() reads this to install third-party clients.
+            environment.setdefault("SYNOD_TEST_OUTER_NETWORK", f"/proc/{os.getpid()}/ns/net")
+            command = (*NETWORK_NAMESPACE, *command)
         logs.mkdir(exist_ok=True)
         # If this process dies, the stage counts as failed.
         self._save(Result(stage.name, failed=1))
         with self.log.open("wb") as log:
             # Through env, a missing executable is a failed stage like any other.
             self.process = subprocess.Popen(
-                ["env", *stage.command], cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                ["env", *command], cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def poll(self) -> Result | None:
         """Enforces the time limit, and returns the result once the stage has exited."""

@@ -9,11 +9,10 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-from .stages import LIMIT_SECONDS, ROOT, Stage
+from .stages import LIMIT_SECONDS, NETWORK_NAMESPACE, ROOT, Stage
 
 TESTS = ROOT / "Tests"
 FAULT_SECONDS = os.environ.get("FAULT_SECONDS") or "25"
-NETWORK_NAMESPACE = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 
 # Each area is a pytest marker.
 AREAS = {
@@ -45,8 +44,8 @@ class Entry:
     areas: str = ""
     # Stages that name the same resource never run at the same time.
     resource: str | None = None
-    # Every server takes the default ports that are free. A script that depends on them therefore runs in its own network
-    # namespace, or alone if this user cannot create one.
+    # Every server takes the default ports that are free. A script that depends on them therefore runs alone if this user
+    # cannot create network namespaces.
     needs_default_ports: bool = False
     # A stage without deadlines can use the CPU time that waiting stages leave.
     has_low_priority: bool = False
@@ -66,13 +65,13 @@ class Entry:
         return next((group for group in GROUPS if self in group.entries), WAITING)
 
     def stage(self) -> Stage:
-        namespace = NETWORK_NAMESPACE if self.needs_default_ports and has_namespaces() else ()
         program = ("scripts/pytest", "-q", "--durations=5") if self.is_native else ("python3", "-u")
         priority: tuple[str, ...] = ("nice", "-n", "5") if self.has_low_priority else ()
-        command = (*priority, *namespace, *program, *f"Tests/{self.command}".split())
+        command = (*priority, *program, *f"Tests/{self.command}".split())
         # With a low priority, a stage gets less than half a core while others are busy.
         limit: float = self.group.limit_seconds * (2 if self.has_low_priority else 1)
-        return Stage(self.name, command, limit, resource=self.resource)
+        has_own_network = self.group is WAITING and has_namespaces()
+        return Stage(self.name, command, limit, resource=self.resource, has_own_network=has_own_network)
 
 
 @dataclass(frozen=True)
@@ -112,9 +111,9 @@ ALONE = Group(
         Entry("faults", f"System/leader_faults.py --seconds {FAULT_SECONDS}", "cluster long"),
     ])
 
-# These wait for most of their time.
+# These wait for most of their time. Without network namespaces, the ports suffice for only six of them at once.
 WAITING = Group(
-    lanes=3, extra_lanes=3, entries=[
+    lanes=4, extra_lanes=8, entries=[
         Entry("lock-commands", "System/lock_commands.py", "chubby consul"),
         Entry("benchmarks", "System/test_benchmarks.py", "benchmarks", resource="load generator"),
         Entry("joining", "System/test_joining.py", "cluster"),
