@@ -101,6 +101,7 @@ import large_store  # noqa: E402
 import one_key  # noqa: E402
 import stolen_time  # noqa: E402
 import zookeeper_clients  # noqa: E402
+from harness import places  # noqa: E402
 from harness.report import Skip  # noqa: E402
 
 CLIENTS = {"etcd": etcd_clients, "zookeeper": zookeeper_clients, "consul": consul_bench, "chubby": cell_bench}
@@ -167,11 +168,16 @@ def parsed():
         binaries.select(options)
     except Skip as reason:
         parser.error(str(reason))
+    # A smoke run checks the benchmarks themselves and measures nothing.
+    if not options.smoke:
+        places.require_optimized(places.synod())
     if options.turns and not options.earlier:
         parser.error("--turns: compares two builds, and needs --earlier")
     if options.earlier:
         if not (os.path.isfile(options.earlier) and os.access(options.earlier, os.X_OK)):
             parser.error(f"--earlier: {options.earlier} is no program")
+        if not options.smoke:
+            places.require_optimized(options.earlier)
         os.environ["SYNOD_EARLIER_BINARY"] = os.path.abspath(options.earlier)
         options.clients = [name for name in options.clients if name in ("etcd", "zookeeper")]
     if options.tls:

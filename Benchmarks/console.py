@@ -19,6 +19,7 @@ from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "Tests", "System"))
 
+from harness import places
 from harness.console import Page, Routes, with_console
 from harness.consul import Client
 from harness.four_apis import client, pieces
@@ -118,6 +119,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--scale", type=float, default=1.0, help="times the amount of data and the duration")
     scale: float = parser.parse_args().scale
+    places.require_optimized(places.synod())
     with with_console() as server:
         member = server.members[0]
         fill(member, scale)

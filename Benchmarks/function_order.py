@@ -145,6 +145,7 @@ def main() -> None:
     parser.add_argument("--smoke", action="store_true")
     options = parser.parse_args()
     program = places.synod()
+    places.require_optimized(program)
     names = functions(program)
     with tempfile.TemporaryDirectory(prefix="synod-functions-") as folder:
         Path(folder, "addresses").write_text("\n".join(f"{address:x}" for address in names))

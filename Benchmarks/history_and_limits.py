@@ -25,6 +25,7 @@ from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "Tests", "System"))
 
+from harness import places
 from harness.gateway import encode
 from harness.servers import Cluster
 from load import generate
@@ -120,6 +121,7 @@ def main() -> None:
     parser.add_argument("--only", choices=("history", "limits"))
     parser.add_argument("--members", type=int, default=1, choices=(1, 3))
     options = parser.parse_args()
+    places.require_optimized(places.synod())
     if options.only != "limits":
         measure_history(options)
     if options.only != "history":

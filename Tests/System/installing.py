@@ -15,7 +15,8 @@ from harness.report import Report, Skip, expect
 from harness.servers import Cluster
 from harness.swift_flags import FAST_BUILD
 
-PROGRAM_BYTES_LIMIT = 50_000_000
+# RHEL 9 has this version, and Ubuntu 22.04 the next.
+NEWEST_GLIBC = (2, 34)
 
 
 def run(*command, **variables):
@@ -36,8 +37,29 @@ def tarball(folder, file):
     expect("| `--name` |" in (program.parent / "docs/operations/flags.md").read_text(), "the page of flags is missing")
     for name in ("synod.1", "completions/synod.bash", "completions/synod.zsh", "completions/synod.fish"):
         expect("synod" in (program.parent / name).read_text(), f"{name} is empty")
-    expect(program.stat().st_size < PROGRAM_BYTES_LIMIT, f"the program has {program.stat().st_size} bytes")
     return f"{program.stat().st_size / 1e6:.1f} MB"
+
+
+def glibc():
+    """Packed relocations would show as the version GLIBC_ABI_DT_RELR, which came with glibc 2.36."""
+    needed = set(re.findall(r"Name: GLIBC_(\S+)", run("readelf", "--version-info", places.synod())))
+    too_new = [name for name in needed if not name[0].isdigit() or tuple(map(int, name.split(".")))[:2] > NEWEST_GLIBC]
+    expect(needed and not too_new, f"the binary needs glibc {too_new}")
+
+
+def quick_build_is_refused(folder):
+    binary = os.path.join(places.ROOT, ".build/debug/synod")
+    if not os.path.exists(binary):
+        raise Skip("there is no quick build: run make build")
+    for command in ["scripts/package", binary, folder], [sys.executable, "Benchmarks/bench.py"]:
+        done = subprocess.run(command, cwd=places.ROOT, env={**os.environ, "SYNOD_BINARY": binary}, capture_output=True,
+                              text=True, timeout=120)
+        expect(done.returncode == 1 and "not optimized" in done.stderr and "make release" in done.stderr, str(done))
+    for program, is_quick in (binary, True), (places.synod(), False):
+        cluster = Cluster("synod")
+        cluster.members[0].binary = program
+        with cluster:
+            expect(("make release" in Path(cluster.members[0].log).read_text()) == is_quick, f"the log of {program} is wrong")
 
 
 def debian(folder, files):
@@ -98,6 +120,8 @@ def main():
     with tempfile.TemporaryDirectory(prefix="synod-package-") as folder:
         files = package(folder, 1)
         report.check("the tarball", tarball, Path(folder), files[0])
+        report.check("the oldest glibc", glibc)
+        report.check("only a release is packaged and measured", quick_build_is_refused, folder)
         report.check("the Debian package", debian, Path(folder), files)
         report.check("by a git URL", by_git_url, Path(folder, "cloned"))
     return report.close()

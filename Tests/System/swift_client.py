@@ -4,7 +4,7 @@ members are killed, and the program of the README.
 
     swift_client.py [--seconds 600]
 
-It needs the Swift tests (`make tests`) and the example Leader (examples.py) built.
+It needs the Swift tests (`make build-tests`) and the example Leader (examples.py) built.
 """
 
 import argparse

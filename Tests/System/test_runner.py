@@ -35,7 +35,7 @@ def test_every_script_is_listed():
 
 def test_stage_names_are_distinct():
     names = [entry.name for path in table.TESTS.glob("*/*.py") if (entry := table.entry(path))]
-    names += re.findall(r"(?m)^runner (?:make|stage)(?: --limit \d+)? (\w[\w-]*)", (stages.ROOT / "scripts/test").read_text())
+    names += re.findall(r"runner (?:make|stage)(?: --\w+ \d+)* (\w[\w-]*)", (stages.ROOT / "scripts/test").read_text())
     assert sorted(names) == sorted(set(names))
 
 
@@ -100,6 +100,35 @@ def test_lanes_have_their_own_ports(is_idle, resource, expected, tmp_path, monke
     assert max(at_once) == expected
     assert [run.stage for run, _ in started] == many
     assert all(run.log.read_text().startswith(f"{port}\n") for run, port in started)
+
+
+def test_stages_with_their_own_network_need_no_range_of_ports(tmp_path, monkeypatch):
+    if not table.has_namespaces():
+        pytest.skip("this user cannot create network namespaces")
+    monkeypatch.setenv("SYNOD_TEST_BASE_PORT", "29000")
+    # Each stage listens on the same port, and ends only when all of them do.
+    program = f"""
+import os, pathlib, socket, subprocess, sys, time
+sys.path.insert(0, "Tests/System")
+from harness import places
+listener = socket.create_server(("127.0.0.1", 29000))
+assert subprocess.check_output(places.online("readlink", "/proc/self/ns/net"), text=True).strip() != os.readlink("/proc/self/ns/net")
+folder = pathlib.Path("{tmp_path}")
+(folder / f"{{os.getpid()}}.listening").touch()
+while len(list(folder.glob("*.listening"))) < 3:
+    time.sleep(0.05)
+print("1 passed, 0 failed")
+"""
+    many = [Stage(f"s{number}", (sys.executable, "-c", program), 60, has_own_network=True) for number in range(3)]
+    assert [run.result.failed for run in lanes.run(many, 3, logs=tmp_path)] == [0, 0, 0]
+
+
+def test_make_has_help_and_the_targets_that_the_manual_names():
+    listing = subprocess.run(["make", "help"], cwd=stages.ROOT, capture_output=True, text=True).stdout
+    assert {"run", "lab", "release", "test"} <= set(re.findall(r"(?m)^  ([a-z-]+) ", listing))
+    pages = [stages.ROOT / "README.md", stages.ROOT / "CONTRIBUTING.md", *stages.ROOT.glob("docs/**/*.md")]
+    named = {target for page in pages for target in re.findall(r"`(?:\w+=\S+ )*make ([a-z-]+)", page.read_text())}
+    assert named <= set(re.findall(r"(?m)^([a-z-]+):", (stages.ROOT / "Makefile").read_text()))
 
 
 def test_lanes_stay_below_the_ephemeral_ports(monkeypatch):

@@ -199,5 +199,8 @@ enum Versions {
     static let zooKeeper = ZooKeeperServer.version
     /// The version of HashiCorp's Consul whose behaviour is offered.
     static let consul = ConsulServer.version
-    static var line: String { "synod \(synod) (serves the API of etcd \(etcd))" }
+    /// The benchmarks and `scripts/package` refuse a binary whose line says "not optimized".
+    static var line: String {
+        "synod \(synod) (serves the API of etcd \(etcd)\(BuildProfile.isOptimized ? "" : "; not optimized"))"
+    }
 }

@@ -5,7 +5,7 @@ import json
 import math
 import sys
 
-from .priority import use_idle_time_only
+from . import priority
 from .results import Result, failure_excerpt, summary
 from .stages import LIMIT_SECONDS, LOGS, Run, Stage
 
@@ -33,20 +33,23 @@ def close(pytest_exit_code: int) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     commands = parser.add_subparsers(dest="verb", required=True)
-    commands.add_parser("make", help="make a target").add_argument("target")
+    parser.set_defaults(nice=0)
+    make = commands.add_parser("make", help="make a target")
+    make.add_argument("target")
     stage = commands.add_parser("stage", help="run a command that runs tests")
+    for command in make, stage:
+        command.add_argument("--nice", type=int, default=0, help="lower the CPU priority by 1 to 19, in a new session")
     stage.add_argument("--limit", type=float, default=LIMIT_SECONDS, help="the time limit in seconds")
-    stage.add_argument("--idle", action="store_true", help="use only CPU time that other processes leave unused")
     stage.add_argument("name")
     stage.add_argument("command", nargs=argparse.REMAINDER)
     commands.add_parser("close", help="print the summary of all stages").add_argument("pytest_exit_code", type=int)
     options = parser.parse_args()
+    if options.nice:
+        priority.lower(options.nice)
     if options.verb == "make":
         print(f"=== making {options.target}", flush=True)
         return run(Stage(options.target, ("make", "--no-print-directory", options.target), math.inf, is_build=True))
     if options.verb == "stage":
-        if options.idle:
-            use_idle_time_only()
         return run(Stage(options.name, tuple(options.command), options.limit))
     return close(options.pytest_exit_code)
 

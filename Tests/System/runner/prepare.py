@@ -39,11 +39,10 @@ def builds() -> None:
 
     # Scratch folder, packages and options, as the scripts use them. The examples in one folder share their dependencies.
     plan = [
-        (".build-examples", ["Tests/Compatibility", "Benchmarks/Groups", "Benchmarks/Clients", "Benchmarks/Transport"], FAST_BUILD),
+        (".build-examples", ["Tests/Compatibility", "Benchmarks/Groups", "Benchmarks/Clients", "Benchmarks/Transport",
+                             "Tests/System/torture/programs/LockContenders"], FAST_BUILD),
         ("Benchmarks/Load/.build", ["Benchmarks/Load"], ["-c", "release"]),
     ]
-    # At the lowest priority, these builds get the CPU time that Synod's own builds leave unused.
-    os.nice(19)
     os.environ.update(LD_PRELOAD="libjemalloc.so.2", MALLOC_CONF="thp:always,metadata_thp:always")
     for scratch, packages, options in plan:
         if (ROOT / scratch).exists():

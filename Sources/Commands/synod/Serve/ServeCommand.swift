@@ -48,6 +48,7 @@ struct ServeCommand: Sendable {
             beneath: beneath, read: ProcessInput.contents)
         var settings = try ServeSettings(values, personality: personality, hasData: DataDirectory.isClaimed)
         complete(&settings)
+        if !BuildProfile.isOptimized { settings.notices.append(BuildProfile.notice) }
         var output = try Log(settings.logOutputs, form: settings.logForm)
         output.frontends = settings.frontends
         let log = Reporter(from: settings.server.logThreshold, log: output.write)
