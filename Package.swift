@@ -39,6 +39,7 @@ let modules: [Module] = [
     Module("LogicalTime", in: .base, layer: 0, part: .core, uses: "Automata"),
     Module("ProtobufWire", in: .base, layer: 0, part: .core),
     Module("TextForms", in: .base, layer: 0, part: .core),
+    Module("FileAccess", in: .base, layer: 3, part: .lab),
 
     Module("ChubbyProtocol", in: .protocols, layer: 1, part: .core, uses: "ProtobufWire"),
     Module("Paxos", in: .protocols, layer: 1, part: .core, uses: "Automata"),
@@ -54,11 +55,13 @@ let modules: [Module] = [
         uses: "Automata GlobalSnapshot Multicast GroupCommunication"),
 
     Module("PeerLinks", in: .network, layer: 1, part: .core, uses: "Automata"),
-    Module("Listening", in: .network, layer: 3, uses: "CSockets NIOCore NIOPosix"),
-    Module("HTTP", in: .network, layer: 4, uses: "CZlib Listening NIOCore NIOHTTP1"),
+    Module("Listening", in: .network, layer: 3, uses: "NIOCore NIOPosix"),
+    Module("HTTP", in: .network, layer: 4, uses: "CZlib Listening FileAccess TextForms NIOCore NIOHTTP1"),
     Module("DNS", in: .network, layer: 4),
-    Module("GRPC", in: .network, layer: 4, uses: "CNghttp2 CZlib Listening NIOCore NIOPosix NIOHTTP1"),
-    Module("TLS", in: .network, layer: 4, uses: "Listening CCrypto NIOCore NIOPosix NIOTLS NIOSSL"),
+    Module(
+        "GRPC", in: .network, layer: 4, uses: "CNghttp2 CZlib Listening TextForms NIOCore NIOPosix NIOHTTP1"),
+    Module(
+        "TLS", in: .network, layer: 4, uses: "Listening CCrypto FileAccess NIOCore NIOPosix NIOTLS NIOSSL"),
 
     Module("Replica", in: .cluster, layer: 2, part: .core, uses: "Automata Paxos"),
     Module("Coordination", in: .cluster, layer: 2, part: .core, uses: "Automata ProtobufWire ChubbyProtocol"),
@@ -71,12 +74,13 @@ let modules: [Module] = [
         "Runtime", in: .cluster, layer: 5,
         uses: """
             Automata PeerLinks Paxos Replica Coordination Member WriteAheadLog LayeredStore LMDBStore CLinux
-            CSockets NIOCore NIOPosix
+            FileAccess TextForms NIOCore NIOPosix
             """),
 
     Module("EtcdProtobuf", in: .dialects, layer: 4, uses: "SwiftProtobuf"),
     Module(
-        "Endpoints", in: .dialects, layer: 5, uses: "Coordination HTTP Listening CCrypto NIOCore NIOHTTP1"),
+        "Endpoints", in: .dialects, layer: 5,
+        uses: "Coordination HTTP Listening CCrypto Automata NIOCore NIOHTTP1"),
     Module(
         "EtcdDialect", in: .dialects, layer: 6,
         uses: """
@@ -91,8 +95,8 @@ let modules: [Module] = [
     Module(
         "ConsulDialect", in: .dialects, layer: 6,
         uses: """
-            Automata Coordination Endpoints Listening HTTP GRPC TLS DNS TextForms CCrypto CLinux CRE2 NIOCore
-            NIOPosix NIOHTTP1 NIOTLS
+            Automata Coordination Endpoints Listening HTTP GRPC TLS DNS TextForms CCrypto CLinux CRE2
+            FileAccess NIOCore NIOPosix NIOHTTP1 NIOTLS
             """),
     Module(
         "ChubbyDialect", in: .dialects, layer: 6,
@@ -103,22 +107,22 @@ let modules: [Module] = [
     Module(
         "AdminAPI", in: .dialects, layer: 6,
         uses: """
-            Automata ChubbyProtocol Coordination Endpoints HTTP Listening TextForms CConsoleFiles NIOCore
-            NIOPosix NIOHTTP1
+            Automata ChubbyProtocol Coordination Endpoints HTTP Listening TextForms CConsoleFiles FileAccess
+            NIOCore NIOPosix NIOHTTP1
             """),
 
     Module("GroupProtobuf", in: .groups, layer: 4, uses: "SwiftProtobuf"),
     Module(
         "Hosting", in: .groups, layer: 5,
         uses: """
-            Automata PeerLinks Multicast GlobalSnapshot GroupCommunication RollbackRecovery TextForms CSockets
-            NIOCore NIOPosix
+            Automata PeerLinks Multicast GlobalSnapshot GroupCommunication RollbackRecovery TextForms
+            FileAccess NIOCore NIOPosix
             """),
     // TLS is a module of its own, so that only programs that encrypt build BoringSSL.
-    Module("HostingTLS", in: .groups, layer: 6, uses: "Hosting NIOCore NIOSSL"),
+    Module("HostingTLS", in: .groups, layer: 6, uses: "Hosting FileAccess NIOCore NIOSSL"),
     Module(
         "GroupService", in: .groups, layer: 6,
-        uses: "Hosting GRPC Listening GroupProtobuf NIOCore NIOPosix SwiftProtobuf"),
+        uses: "Hosting GRPC Listening GroupProtobuf TextForms NIOCore NIOPosix SwiftProtobuf"),
 
     Module(
         "SynodClient", in: .clients, layer: 5,
@@ -154,7 +158,8 @@ let modules: [Module] = [
             ChubbyProtocol ClientSessions Coordination
             """),
     Module(
-        "Exploration", in: .study, layer: 6, part: .lab, uses: "Automata ModelChecking SpaceTime TextForms"),
+        "Exploration", in: .study, layer: 6, part: .lab,
+        uses: "Automata ModelChecking SpaceTime TextForms FileAccess"),
     Module(
         "RunSolver", in: .study, layer: 6, part: .lab,
         uses: "Automata LogicalTime Paxos Consensus Multicast GlobalSnapshot Simulation SpaceTime TextForms"),
@@ -163,60 +168,68 @@ let modules: [Module] = [
         uses: """
             Automata Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation SpaceTime
             TextForms SnapshotSimulation Impossibility ChubbyProtocol ClientSessions Coordination Models
-            Exploration RunSolver
+            Exploration RunSolver FileAccess
             """),
     Module(
         "StudyCommands", in: .study, layer: 8, part: .lab,
         uses: """
             Simulation TextForms Lab Exploration SpaceTime ModelChecking Impossibility GroupSimulation
-            Linearizability SnapshotSimulation ClusterSimulation Models RunSolver
+            Linearizability SnapshotSimulation ClusterSimulation Models RunSolver FileAccess
             """),
 
     Module(
         "CommandSupport", in: .commands, layer: 7,
         uses: """
-            Automata CLinux Coordination HTTP Hosting Listening Runtime TLS TextForms WriteAheadLog NIOCore
-            NIOPosix NIOHTTP1 ArgumentParser
+            Automata CLinux Coordination HTTP Hosting Listening Runtime TLS TextForms WriteAheadLog FileAccess
+            NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
     Module(
         "ConsulCLI", in: .commands, layer: 8,
-        uses: "CommandSupport ConsulDialect TLS TextForms WriteAheadLog NIOCore NIOPosix NIOHTTP1"),
+        uses: """
+            CommandSupport ConsulDialect TLS TextForms WriteAheadLog FileAccess NIOCore NIOPosix NIOHTTP1
+            """),
     Module(
         "AdminCLI", in: .commands, layer: 8,
         uses: "AdminAPI CommandSupport Coordination Runtime TLS TextForms NIOHTTP1"),
     Module(
         "ScheduledBackups", in: .commands, layer: 8,
-        uses: "Automata CCrypto CommandSupport Coordination Endpoints TLS WriteAheadLog NIOHTTP1"),
+        uses: """
+            Automata CCrypto CommandSupport Coordination Endpoints TLS WriteAheadLog FileAccess TextForms
+            NIOHTTP1
+            """),
     Module(
         "ChubbyCLI", in: .commands, layer: 8,
-        uses: "ChubbyProtocol CommandSupport SynodClient SynodClientTLS NIOCore NIOPosix ArgumentParser"),
+        uses: """
+            ChubbyProtocol CommandSupport SynodClient SynodClientTLS FileAccess NIOCore NIOPosix
+            ArgumentParser
+            """),
     Module(
         "ConsulAgent", in: .commands, layer: 9,
         uses: """
-            CommandSupport ConsulCLI ConsulDialect Coordination HTTP Listening Runtime TLS TextForms NIOCore
-            NIOPosix NIOHTTP1
+            CommandSupport ConsulCLI ConsulDialect Coordination HTTP Listening Runtime TLS TextForms
+            FileAccess Automata NIOCore NIOPosix NIOHTTP1
             """),
     Module(
         "Migration", in: .commands, layer: 9,
         uses: """
-            AdminAPI AdminCLI Automata CommandSupport ConsulCLI ConsulDialect Coordination EtcdDialect
-            ProtobufWire Runtime SynodClient TLS TextForms ZooKeeperDialect NIOCore NIOPosix NIOHTTP1
+            AdminAPI AdminCLI Automata CommandSupport ConsulCLI ConsulDialect Coordination EtcdDialect Runtime
+            SynodClient TLS TextForms ZooKeeperDialect EtcdProtobuf SwiftProtobuf NIOCore NIOPosix NIOHTTP1
             """),
     Module(
         "ChubbyProxy", in: .commands, layer: 9,
         uses: """
             Automata ChubbyCLI ChubbyDialect ChubbyProtocol CommandSupport Coordination GRPC Hosting Listening
-            Runtime SynodClient NIOCore NIOPosix ArgumentParser
+            Runtime SynodClient FileAccess NIOCore NIOPosix ArgumentParser
             """),
-    Module("SynodLab", in: .commands, layer: 9, part: .lab, uses: "StudyCommands"),
+    Module("SynodLab", in: .commands, layer: 9, part: .lab, uses: "StudyCommands FileAccess"),
     Module(
         "synod", in: .commands, layer: 10,
         uses: """
             Automata Paxos Replica Coordination WriteAheadLog LMDBStore Runtime Listening GRPC HTTP TLS
             Endpoints EtcdDialect ZooKeeperDialect ConsulDialect Hosting ChubbyProtocol ChubbyDialect
             GroupService StudyCommands CommandSupport ConsulCLI ConsulAgent ChubbyCLI ChubbyProxy AdminAPI
-            AdminCLI ScheduledBackups Migration TextForms CLinux CJemalloc CResolver CYaml NIOCore NIOPosix
-            NIOHTTP1 ArgumentParser
+            AdminCLI ScheduledBackups Migration TextForms CLinux CJemalloc CResolver CYaml FileAccess CSockets
+            NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
 ]
 
@@ -245,8 +258,10 @@ let tests: [Module] = [
     Module(
         "SimulationTests", part: .core,
         uses: "ClusterSimulation Simulation Replica Paxos Automata LogicalTime Coordination LayeredStore"),
+    Module("TextFormsTests", part: .core, uses: "TextForms"),
     Module("WriteAheadLogTests", part: .core, uses: "WriteAheadLog Automata Simulation CLinux"),
     Module("ExplorationTests", part: .lab, uses: "Exploration ModelChecking SpaceTime Automata"),
+    Module("FileAccessTests", part: .lab, uses: "FileAccess"),
     Module("GroupSimulationTests", part: .lab, uses: "GroupSimulation Multicast"),
     Module("ImpossibilityTests", part: .lab, uses: "Impossibility Paxos Consensus Automata Simulation"),
     Module("LabTests", part: .lab, uses: "Lab Exploration ModelChecking Models SpaceTime"),
@@ -308,7 +323,7 @@ let tests: [Module] = [
             Runtime Member Replica Paxos Automata Coordination PeerLinks WriteAheadLog LayeredStore LMDBStore
             NIOCore NIOPosix
             """),
-    Module("ScheduledBackupsTests", uses: "ScheduledBackups CommandSupport Automata Coordination"),
+    Module("ScheduledBackupsTests", uses: "ScheduledBackups CommandSupport Automata Coordination TextForms"),
     Module(
         "SynodClientTests",
         uses: """
@@ -406,6 +421,8 @@ let products: [Product] =
     libraries.filter(built.map(\.name).contains).map { .library(name: $0, targets: [$0]) }
     + (part >= .lab ? [.executable(name: "synod-lab", targets: ["SynodLab"])] : [])
     + (part == .server ? [.executable(name: "synod", targets: ["synod"])] : [])
+    // This replaces libc's `read` in a program that links it. docs/guides/groups.md says who needs that.
+    + (part == .server ? [.library(name: "SocketReadWorkaround", targets: ["CSockets"])] : [])
     + (fuzzRuntime != nil ? [.executable(name: "synod-fuzz", targets: ["FuzzTests"])] : [])
 
 let package = Package(

@@ -143,10 +143,12 @@ import Testing
             ("WriteAheadLog", ["Replica", "Paxos", "Member"]), ("LMDBStore", ["Replica", "Paxos", "Member"]),
             ("Member", ["WriteAheadLog", "LayeredStore", "PeerLinks"]),
             ("Runtime", dialects), ("GRPC", ["Coordination", "Replica", "Runtime"]),
-            ("SynodClient", ["Coordination", "Member", "CSockets"]),
+            ("SynodClient", ["Coordination", "Member"]),
             // Every command waits for this module, so it must not wait for a frontend.
             ("CommandSupport", dialects),
         ]
+        // A library must not replace libc's `read` in the programs that use it.
+        never += floors.all.filter { $0.name != "synod" }.map { ($0.name, ["CSockets"]) }
         for dialect in dialects {
             let others = dialects.filter { $0 != dialect }
             never.append((dialect, ["Replica", "Paxos", "Member", "WriteAheadLog", "Runtime"] + others))
