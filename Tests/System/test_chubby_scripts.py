@@ -229,7 +229,7 @@ def test_the_certificate_decides_acls_quotas_rate_limits_and_attribution(tmp_pat
         for verb in ("read", "write"):
             assert f'"bob" may not {verb}' in json.loads(call("bob", f"{verb}/ls/local/secret"))["message"]
             assert json.loads(call("bob", f"{verb}/ls/local/secret?principal=anna"))["code"] == 7
-        assert "--http1.1" in call("bob", "read/ls/local/acl/hers", version="--http2")
+        assert call("anna", "read/ls/local/secret", version="--http2") == "s"
         assert 'the quota of "anna"' in json.loads(call("anna", "write/ls/local/third"))["message"]
         # A write counts as one request, although it takes several steps.
         assert "stat" in call("carol", "write/ls/local/acl/hers", "anna")

@@ -1,8 +1,19 @@
-"""A plain request over HTTP/2 has no more permissions than one over HTTP/1.1."""
+"""A plain request over HTTP/2 has the same identity and permissions as one over HTTP/1.1."""
 
+import json
 import subprocess
 
+from harness.admin import admin
+from harness.cells import Cell
+from harness.certificates import Authority
+from harness.gateway import encode
 from harness.servers import Cluster, free_port
+
+HTTP2 = "--http2-prior-knowledge"
+
+
+def curl(*words):
+    return subprocess.run(["curl", "-sS", "--noproxy", "*", *words], capture_output=True, text=True, timeout=60).stdout
 
 
 def test_an_anonymous_client_is_not_a_local_administrator():
@@ -14,3 +25,33 @@ def test_an_anonymous_client_is_not_a_local_administrator():
                 ["curl", "-sS", "--noproxy", "*", version, "-d", "{}", url], capture_output=True, text=True, timeout=30
             )
             assert "requires an administrator" in done.stdout, done
+
+
+def test_the_history_the_audit_log_and_rate_limits_see_the_address(tmp_path):
+    flags = [f"--audit-log={tmp_path}/audit", "--client-rate-limits=address:127.0.0.9=1"]
+    with Cluster("synod", 1, flags=flags) as cluster:
+        member = cluster.members[0]
+
+        def post(source, route, body):
+            return curl(HTTP2, "--interface", source, "-d", json.dumps(body), f"http://{member.endpoint}/v3/{route}")
+
+        post("127.0.0.8", "kv/put", {"key": encode("key")})
+        assert [each["address"] for each in admin(member, "history", "key")["changes"]] == ["127.0.0.8"]
+        post("127.0.0.8", "maintenance/defragment", {})
+        assert any("too many requests" in post("127.0.0.9", "kv/put", {"key": encode("other")}) for _ in range(30))
+        assert member.stop() == 0
+        lines = map(json.loads, (tmp_path / "audit").read_text().splitlines())
+        assert [each["address"] for each in lines if each["type"] == "request" and each["api"] == "etcd"] == ["127.0.0.8"]
+
+
+def test_chubby_sees_the_certificate_and_the_address(tmp_path):
+    authority = Authority(str(tmp_path))
+    server, anna = authority.sign("server"), authority.sign("anna")
+    with Cell(1, f"--chubby-cert-file={server[0]}", f"--chubby-key-file={server[1]}", f"--chubby-ca-file={authority.path}") as cell:
+        cell.master()
+        words = ["--http2", "-w", "%{http_version}", "--cacert", authority.path, "--cert", anna[0], "--key", anna[1], "-d", "x"]
+        url = f"https://{cell.cell_endpoints}/v1/write/ls/local/file"
+        assert curl(*words, url).endswith("}\n2")
+        assert 'certificate is for \\"anna\\"' in curl(*words, url + "?principal=bob")
+        changes = admin(cell.members[0], "history", "/ls/local/file")["changes"]
+        assert {(each["principal"], each["address"]) for each in changes} == {("anna", "127.0.0.1")}

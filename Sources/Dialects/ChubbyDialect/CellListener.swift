@@ -25,7 +25,9 @@ package enum CellListener {
             },
             configureHTTP1: { channel in
                 let pipeline = channel.pipeline.syncOperations
-                let certified = (try? pipeline.handler(type: CertificateNote.self))?.name
+                let certified =
+                    RelayedConnection.of(channel)?.certificate.flatMap(CertificateSubject.commonName)
+                    ?? (try? pipeline.handler(type: CertificateNote.self))?.name
                 try pipeline.addHandler(
                     HTTPConnection {
                         CellRequests(on: $0, certified: certified, isEncrypted: encryption != nil, at: desk)

@@ -81,8 +81,9 @@ final class GRPCHandler: ChannelInboundHandler, ChannelOutboundHandler {
         session.onWork = { [unowned self] in scheduleFlush() }
         session.meter = ConnectionMeter.of(context.channel)
         if let configureHTTP1 {
+            let origin = RelayedConnection(from: context.channel, certificate: clientCertificate)
             session.openPassage = { [eventLoop = context.eventLoop, meter = session.meter] in
-                Passage.open(for: $0, $1, on: eventLoop, meter: meter, configureHTTP1)
+                Passage.open(for: $0, $1, on: eventLoop, meter: meter, origin: origin, configureHTTP1)
             }
         }
         self.session = session

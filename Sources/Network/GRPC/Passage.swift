@@ -5,7 +5,7 @@ import NIOHTTP1
 import NIOPosix
 
 /// A request over HTTP/2 that is no call, as for a page or with JSON: over a pair of sockets it goes to what serves HTTP/1.1, for
-/// which the other end is a client's connection like any other.
+/// which the other end is a client's connection like any other. `RelayedConnection` tells it who the client is.
 ///
 /// So there is one gateway, which knows one kind of connection. The detour costs about 0.2 ms, and such
 /// requests are rare.
@@ -31,7 +31,7 @@ final class Passage: ChannelInboundHandler {
     /// Nil where it cannot be, which the client is told. `configure` adds what serves HTTP/1.1 to a channel that has its codecs.
     static func open(
         for stream: HTTP2Stream, _ request: RequestHead, on loop: any EventLoop, meter: ConnectionMeter?,
-        _ configure: @escaping @Sendable (any Channel) throws -> Void
+        origin: RelayedConnection, _ configure: @escaping @Sendable (any Channel) throws -> Void
     ) -> Passage? {
         func refuse(_ status: Int) -> Passage? {
             stream.respond(status, [])
@@ -57,6 +57,7 @@ final class Passage: ChannelInboundHandler {
         let server = ClientBootstrap(group: loop).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
                 if let meter = meters.value.server { try channel.pipeline.syncOperations.addHandler(meter) }
+                try channel.pipeline.syncOperations.addHandler(origin)
                 try channel.pipeline.syncOperations.addHTTP1Codecs()
                 try configure(channel)
             }

@@ -65,9 +65,7 @@ final class SessionlessCall {
         }
         guard desk.needsCertificates else { return request.principal ?? "" }
         guard let certified else {
-            throw CellRefusal(
-                .denied,
-                "this call requires a client certificate with a common name, and HTTP/1.1 (curl --http1.1)")
+            throw CellRefusal(.denied, "this call requires a client certificate with a common name")
         }
         guard (request.principal ?? certified).utf8.elementsEqual(certified.utf8) else {
             throw CellRefusal(.denied, "the client certificate is for \"\(certified)\"; omit principal")

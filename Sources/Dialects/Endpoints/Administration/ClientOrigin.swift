@@ -1,5 +1,6 @@
 import Coordination
 import Glibc
+import Listening
 import NIOCore
 
 /// Where a client's connection comes from. One instance serves all requests of the connection.
@@ -16,10 +17,12 @@ package final class ClientOrigin: Sendable {
 
     /// Call this on the channel's event loop.
     package init(of channel: (any Channel)?, isEncrypted: Bool) {
-        label = ClientLabel(
-            address: channel?.remoteAddress.map { $0.ipAddress ?? "a Unix socket" } ?? "an unknown address")
+        let relayed: RelayedConnection? = channel.flatMap(RelayedConnection.of)
+        let address: SocketAddress? = relayed == nil ? channel?.remoteAddress : relayed?.remoteAddress
+        label = ClientLabel(address: address.map { $0.ipAddress ?? "a Unix socket" } ?? "an unknown address")
         self.isEncrypted = isEncrypted
-        localAdministrator = channel.flatMap(Self.peerUser).flatMap { $0 == 0 || $0 == geteuid() ? $0 : nil }
+        let user: uid_t? = (relayed?.client ?? channel).flatMap(Self.peerUser)
+        localAdministrator = user == 0 || user == geteuid() ? user : nil
     }
 
     package var address: String { label.address }
@@ -39,7 +42,7 @@ package final class ClientOrigin: Sendable {
             level: SocketOptionLevel(SOL_SOCKET), name: SocketOptionName(SO_PEERCRED))
         // On the channel's event loop the future is already complete, so the callback runs at once.
         var user: uid_t?
-        // A plain request over HTTP/2 reaches its handler through a socket pair of this process, which has no
+        // A server's own Consul agent sends requests through a socket pair of this process, which has no
         // name. Its credentials are the server's own and say nothing about the client.
         let isNamed: Bool = channel.localAddress?.pathname?.isEmpty == false
         credentials.assumeIsolated().whenSuccess { if isNamed || $0.process != getpid() { user = $0.user } }
