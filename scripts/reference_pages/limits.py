@@ -96,7 +96,7 @@ def storage(flags: Flags) -> list[Limit]:
         ),
         Limit(
             "Storage quota of one API",
-            "None, [unless an API is secured](../operations/quotas.md#default-quotas-when-an-api-is-secured)",
+            "None",
             "api-quota-bytes",
         ),
         Limit(
@@ -126,6 +126,14 @@ def storage(flags: Flags) -> list[Limit]:
         Limit(
             "Audit log lines for refusals, for failed logins and for ACL changes, each per second",
             count(constant("Dialects/Endpoints/Administration/AuditLog.swift", "entriesPerSecond")),
+        ),
+        Limit(
+            "Lines queued for one blocked log output; further lines are dropped",
+            size(constant("Base/FileAccess/Output/OutputQueue.swift", "capacityBytes")),
+        ),
+        Limit(
+            "Wait at exit for blocked log outputs",
+            duration(constant("Base/FileAccess/Output/OutputQueue+Process.swift", "exitWaitSeconds")),
         ),
         Limit("Keys and values of one undo", size(constant(COORDINATION + "Journal/UndoPlan.swift", "maxBytes"))),
         Limit(

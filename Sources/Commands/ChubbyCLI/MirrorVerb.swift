@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChubbyProtocol
 import CommandSupport
+import FileAccess
 import SynodClient
 
 /// `synod chubby mirror`: keeps a small tree the same as one in another cell, driven by events (Burrows 2006, section 2.12).
@@ -21,6 +22,7 @@ struct MirrorVerb: ParsableCommand {
     @Argument(help: "Directory to copy to. It is created if it does not exist.") var copy: String
 
     func run() throws {
+        if !once { StandardStreams.useQueues() }
         try CellOptions.interruptible("chubby mirror") { [self] in
             var hasCopied = false
             while true {

@@ -2,6 +2,7 @@ import ArgumentParser
 import ChubbyCLI
 import ChubbyDialect
 import CommandSupport
+import FileAccess
 import GRPC
 import Glibc
 import Hosting
@@ -51,6 +52,7 @@ package struct ProxyCommand: ParsableCommand {
     package func run() throws {
         // A proxy has nothing to reload, and service managers send this signal to ask for that.
         signal(SIGHUP, SIG_IGN)
+        StandardStreams.useQueues()
         try CellOptions.interruptible("proxy") { [self] in
             try await RelayLimits.install(limitValues, descriptorsPerConnection: 1) {
                 writeAll("synod proxy: \($0)\n", to: 2)

@@ -53,6 +53,7 @@ package struct MetricsText {
             }
         }
         if let limiter = ResourceLimiter.current { text += Self.limits(of: limiter) }
+        text += Self.outputs
     }
 
     private mutating func begin(_ name: String, _ type: String) {

@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 
 /// Runs a command under a lock, for `synod chubby lock` and `synod consul lock`.
@@ -54,13 +55,8 @@ package struct LockedJob {
     package static func blockSignals() -> Signals {
         // An inherited SIG_IGN would discard the command's exit status.
         signal(SIGCHLD, SIG_DFL)
-        var hangup = sigaction()
-        sigaction(SIGHUP, nil, &hangup)
-        let isUnderNohup =
-            unsafeBitCast(hangup.__sigaction_handler.sa_handler, to: Int.self)
-            == unsafeBitCast(SIG_IGN, to: Int.self)
         return Signals(
-            [SIGTERM, SIGINT, SIGQUIT, SIGCHLD, SIGTSTP, SIGTTOU] + (isUnderNohup ? [] : [SIGHUP]))
+            [SIGTERM, SIGINT, SIGQUIT, SIGCHLD, SIGTSTP, SIGTTOU] + (Signals.ignoresHangup ? [] : [SIGHUP]))
     }
 
     /// Waits while no job runs, and returns the signal if one asks this process to exit. SIGCHLD ends the
@@ -80,6 +76,8 @@ package struct LockedJob {
         throws(UsageError)
         -> Outcome
     {
+        // The job shares this process's output and may fill it. A message must not delay the job's end.
+        StandardStreams.useQueues()
         if !JobProcesses.adoptOrphans() {
             writeAll(
                 "warning: cannot become a subreaper, so daemons that the job starts will keep running\n",

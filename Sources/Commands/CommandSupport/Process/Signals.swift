@@ -15,6 +15,14 @@ package struct Signals: Sendable {
         pthread_sigmask(SIG_BLOCK, &set, nil)
     }
 
+    /// Whether SIGHUP is ignored, as under `nohup`. A blocked signal is delivered even then, so leave it out.
+    package static var ignoresHangup: Bool {
+        var action = sigaction()
+        sigaction(SIGHUP, nil, &action)
+        return unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self)
+            == unsafeBitCast(SIG_IGN, to: Int.self)
+    }
+
     /// The one that comes within the time, if any does.
     package func wait(milliseconds: Int) -> Int32? {
         var (set, limit) = (

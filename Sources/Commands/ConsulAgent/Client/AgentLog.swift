@@ -1,7 +1,7 @@
 import CommandSupport
 import ConsulDialect
+import FileAccess
 import FoundationEssentials
-import Glibc
 
 /// A client agent's log. It has few lines and opens its file for each, so a rotation needs no signal.
 struct AgentLog: Sendable {
@@ -16,17 +16,22 @@ struct AgentLog: Sendable {
     let warn: @Sendable (String) -> Void
 
     init(_ settings: Settings) throws(UsageError) {
-        if let path: String = settings.file {
-            close(try AgentFiles.create(path, flags: O_APPEND, key: "log_file"))
-        }
+        let file: OutputQueue? = try Self.open(settings.file)
         let (logsInfo, logsWarnings): (Bool, Bool) = (
             !["warn", "error"].contains(settings.level), settings.level != "error"
         )
-        info = { if logsInfo { Self.write($0, level: "info", settings) } }
-        warn = { if logsWarnings { Self.write($0, level: "warn", settings) } }
+        info = { if logsInfo { Self.write($0, level: "info", settings, file) } }
+        warn = { if logsWarnings { Self.write($0, level: "warn", settings, file) } }
     }
 
-    private static func write(_ text: String, level: String, _ settings: Settings) {
+    private static func open(_ path: String?) throws(UsageError) -> OutputQueue? {
+        guard let path else { return nil }
+        do { return try OutputQueue.open(path, mode: 0o644) } catch {
+            throw UsageError(message: "log_file: cannot write to \(path): \(error.reason)")
+        }
+    }
+
+    private static func write(_ text: String, level: String, _ settings: Settings, _ file: OutputQueue?) {
         let time: String = Date().formatted(.iso8601)
         let record: JSONValue = .object(["level": .text(level), "ts": .text(time), "msg": .text(text)])
         let json: String? = settings.isJSON ? String(decoding: record.encoded(), as: UTF8.self) : nil
@@ -34,12 +39,10 @@ struct AgentLog: Sendable {
         let message: String = text.unicodeScalars.map {
             $0.value < 0x20 ? $0.escaped(asASCII: true) : String($0)
         }.joined()
-        let line: String = (json ?? "\(time) \(level) \(message)") + "\n"
-        writeAll(line, to: 2)
-        guard let path: String = settings.file,
-            let file: Int32 = try? AgentFiles.create(path, flags: O_APPEND, key: "log_file")
-        else { return }
-        writeAll(line, to: file)
-        close(file)
+        let line = Array(((json ?? "\(time) \(level) \(message)") + "\n").utf8)
+        OutputQueue.standardError.add(line)
+        guard let file, file !== OutputQueue.standardError else { return }
+        file.reopen()
+        file.add(line)
     }
 }

@@ -1,5 +1,6 @@
 import CommandSupport
 import ConsulDialect
+import FileAccess
 import Glibc
 import Listening
 import NIOCore
@@ -34,6 +35,8 @@ final class ClientAgent: Sendable {
         let signals: Signals = Signals([SIGTERM, SIGINT, SIGHUP, leaveSignal])
         signal(SIGPIPE, SIG_IGN)
         let log: AgentLog = try AgentLog(plan.log)
+        StandardStreams.useQueues()
+        OutputQueue.sendWarnings(to: log.warn)
         for line: String in plan.notices { log.warn(line) }
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let agent: ClientAgent = try ClientAgent(plan, reloader: reloader, log: log, on: loop)
@@ -137,8 +140,7 @@ final class ClientAgent: Sendable {
         let announcement: String =
             "Serving the Consul API on \(addresses.isEmpty ? "no address" : addresses)"
             + (servers.isEmpty ? "" : ", forwarding to \(servers)")
-        if plan.log.isJSON { log.info(announcement) } else { print(announcement) }
-        fflush(nil)
+        if plan.log.isJSON { log.info(announcement) } else { writeAll(announcement + "\n", to: 1) }
         return listeners
     }
 

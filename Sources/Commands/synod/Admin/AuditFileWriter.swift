@@ -6,7 +6,7 @@ import NIOPosix
 import Runtime
 import Synchronization
 
-/// Feeds the file of `--audit-log`. A file that cannot be written never stops the member; the server log reports it.
+/// Feeds the file of `--audit-log`. A file that is blocked or cannot be written never stops the member; the server log reports it.
 final class AuditFileWriter: Sendable {
     private static let period: Duration = .milliseconds(200)
 
@@ -18,11 +18,11 @@ final class AuditFileWriter: Sendable {
 
     init(path: String, log: Reporter) throws { (file, self.log) = (try AuditFile(path: path), log) }
 
-    func write(_ entry: AuditLog.Entry, isDenial: Bool) {
-        attempt { try file.write(entry, isDenial: isDenial) }
-    }
+    var usesStandardOutput: Bool { file.usesStandardOutput }
 
-    func reopen() { attempt(file.reopen) }
+    func write(_ entry: AuditLog.Entry, isDenial: Bool) { file.write(entry, isDenial: isDenial) }
+
+    func reopen() { file.reopen() }
 
     /// Follows the change history of a member that is ready.
     func start(_ running: Server) {
@@ -39,7 +39,7 @@ final class AuditFileWriter: Sendable {
         }
     }
 
-    /// Writes the remaining changes. Call it before the member stops.
+    /// Writes the remaining changes, unless the output is blocked. Call it before the member stops.
     func stop() { server.withLock { _ = writeChanges(of: $0.take()) } }
 
     /// Returns false if there is no member.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandSupport
+import FileAccess
 import Glibc
 import NIOCore
 
@@ -39,22 +40,24 @@ struct Cluster: ParsableCommand {
         if mkdir(dataDir, 0o700) != 0, errno != EEXIST {
             throw ValidationError("cannot create directory \(dataDir): \(String(cString: strerror(errno))).")
         }
+        StandardStreams.useQueues()
         var children: [(name: String, pid: pid_t)] = []
         let outputs = PrefixedOutputs()
         for member in 0..<size {
             let name = "s\(member + 1)"
             children.append((name, try spawn(arguments(of: member, name: name), name: name, outputs)))
             let client = clientURL(member)
-            print("\(name): clients \(client), peers \(peerURL(member)), pid \(children[member].pid)")
+            say("\(name): clients \(client), peers \(peerURL(member)), pid \(children[member].pid)")
         }
         let endpoints = (0..<size).map { clientURL($0).dropFirst("http://".count) }.joined(separator: ",")
-        print("Try: etcdctl --endpoints=\(endpoints) endpoint status -w table")
-        fflush(nil)
+        say("Try: etcdctl --endpoints=\(endpoints) endpoint status -w table")
         outputs.start()
         let code = waitForAll(children, signals)
         outputs.finish()
         throw ExitCode(code)
     }
+
+    private func say(_ line: String) { writeAll(line + "\n", to: 1) }
 
     private func clientURL(_ member: Int) -> String { "http://127.0.0.1:\(Int(basePort) + 10 * member)" }
     private func peerURL(_ member: Int) -> String { "http://127.0.0.1:\(Int(basePort) + 10 * member + 1)" }
@@ -136,13 +139,12 @@ struct Cluster: ParsableCommand {
                 let result = killed == 0 ? (status >> 8) & 0xff : 128 + killed
                 if !stopping || result != 0 {
                     let how = killed == 0 ? "exited with code \(result)" : "was killed by signal \(killed)"
-                    print("\(child.name) \(how); \(running.count) of \(children.count) members are running")
-                    fflush(nil)
+                    say("\(child.name) \(how); \(running.count) of \(children.count) members are running")
                 }
                 if code == 0, killed == 0 { code = result }
                 guard !stopping, killed == 0, result != 0, ContinuousClock.now - start < Self.startingTime
                 else { continue }
-                print(
+                say(
                     "\(child.name) could not start; stopping the cluster. "
                         + "If a port is in use, change --base-port"
                 )

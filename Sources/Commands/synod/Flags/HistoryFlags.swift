@@ -16,14 +16,14 @@ let historyFlags: [ServerFlag] = [
     ServerFlag(
         name: "history-max-bytes", section: .history, kind: .unsigned, standard: "0",
         help: """
-            Size of the change history beyond which its oldest entries are removed early. It counts toward the storage quota. \
+            Size of the change history beyond which its oldest entries are removed early. It does not count toward the storage quota. \
             0 selects 1/16 of --quota-backend-bytes, or 128 MiB without a quota.
             """),
     ServerFlag(
         name: "audit-log", section: .history, kind: .text, standard: "",
         help: """
             Path to a file to which this member appends a JSON line for each change, administrative request and denied request. \
-            It holds no values or secrets. SIGHUP reopens the file.
+            It holds no values or secrets. SIGHUP reopens the file. The values stdout and stderr name those streams.
             """),
 ]
 

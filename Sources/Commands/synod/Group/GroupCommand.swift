@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandSupport
+import FileAccess
 import Glibc
 import GroupService
 import Hosting
@@ -57,6 +58,7 @@ struct GroupCommand: ParsableCommand {
         // Before the first thread, which would not have the mask.
         let signals = Signals([SIGTERM, SIGINT] + (exitOnEof ? [Self.endOfInput] : []))
         signal(SIGPIPE, SIG_IGN)
+        StandardStreams.useQueues()
         var options = GroupServer.Options()
         options.maxMessageBytes = maxMessageBytes
         options.notice = { writeAll("synod group: \(GroupStatus.printable($0))\n", to: 2) }
@@ -77,9 +79,8 @@ struct GroupCommand: ParsableCommand {
                 to: 2)
             throw ExitCode(1)
         }
-        print("Serving groups on \(server.address)")
-        if let metrics { print("Serving metrics on http://\(metrics)/metrics") }
-        fflush(nil)
+        writeAll("Serving groups on \(server.address)\n", to: 1)
+        if let metrics { writeAll("Serving metrics on http://\(metrics)/metrics\n", to: 1) }
         if exitOnEof { Self.terminateAtEndOfInput() }
         _ = signals.wait()
         // Who asks again does not want to wait for members that cannot leave.

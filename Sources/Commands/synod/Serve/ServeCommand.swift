@@ -1,4 +1,5 @@
 import CommandSupport
+import FileAccess
 import Glibc
 import Runtime
 import WriteAheadLog
@@ -52,6 +53,8 @@ struct ServeCommand: Sendable {
         var output = try Log(settings.logOutputs, form: settings.logForm)
         output.frontends = settings.frontends
         let log = Reporter(from: settings.server.logThreshold, log: output.write)
+        StandardStreams.useQueues()
+        OutputQueue.sendWarnings { log(.warning, LogLine($0)) }
         let process = ServerProcess(settings: settings, personality: personality, log: log, output: output)
         exit(process.run())
     }

@@ -1,4 +1,5 @@
 import CommandSupport
+import FileAccess
 import Glibc
 import Runtime
 
@@ -14,7 +15,7 @@ extension ServerProcess {
             log(.info, "stopping on signal \(signal, as: "signal")")
             return 1
         }
-        fflush(nil)
+        OutputQueue.flushAll()
         execv(Self.runningProgram, CommandLine.unsafeArgv)
         log(
             .fatal,

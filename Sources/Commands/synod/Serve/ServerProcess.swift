@@ -35,7 +35,7 @@ struct ServerProcess: Sendable {
             return 1
         }
         let signals = Signals([SIGTERM, SIGINT, failure]) { [log, output] in
-            for failure in output.reopenFiles() { log(.warning, LogLine(failure)) }
+            output.reopenFiles()
             auditFile?.reopen()
             guard reloads.isEmpty else {
                 log(.info, "received SIGHUP and reopened the log files; reloading the configuration")
@@ -189,7 +189,9 @@ struct ServerProcess: Sendable {
         if signal == nil {
             guard open(waitingForCluster: true) else { return 1 }
             logListeners(listeners())
-            announce(doors.welcomes + [console.welcome].compactMap(\.self))
+            announce(
+                doors.welcomes + [console.welcome].compactMap(\.self),
+                onStandardOutput: auditFile?.usesStandardOutput != true)
             signal = waitUntilPublished(server, signals, for: nil)
         }
         if signal == nil {
@@ -284,7 +286,7 @@ struct ServerProcess: Sendable {
         NIOSingletons.blockingPoolThreadCountSuggestion = max(4, System.coreCount)
     }
 
-    private func announce(_ welcomes: [Welcome]) {
+    private func announce(_ welcomes: [Welcome], onStandardOutput: Bool) {
         let peers: LogLine =
             "peers on \(settings.server.listenPeerURLs.joined(separator: ", "), as: "peer-urls")"
         if let unnamed = welcomes.first(where: \.isUnnamedInLog) {
@@ -296,13 +298,12 @@ struct ServerProcess: Sendable {
             log(.info, "serving \(welcome.clients, as: "clients") on \(welcome.address, as: "address")")
         }
         // Who starts an etcd reads its log and nothing else.
-        guard personality != .etcd else { return }
+        guard personality != .etcd, onStandardOutput else { return }
         for welcome in welcomes {
-            print(
+            writeAll(
                 "Synod \(Versions.synod) serves \(welcome.clients) on \(welcome.address); data in "
-                    + settings.server.dataDirectory)
-            if let example = welcome.example { print("Try: \(example)") }
+                    + settings.server.dataDirectory + "\n", to: 1)
+            if let example = welcome.example { writeAll("Try: \(example)\n", to: 1) }
         }
-        fflush(nil)
     }
 }

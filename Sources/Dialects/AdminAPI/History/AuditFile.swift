@@ -1,47 +1,72 @@
 import Coordination
 import Endpoints
+import FileAccess
 import Glibc
 import Synchronization
 
-/// The file of `--audit-log`: one JSON object per line, for each change, administrative request and denied request.
+/// The output of `--audit-log`: one JSON object per line, for each change, administrative request and denied request.
 ///
-/// Every line has the revision up to which changes have been written, so a restart continues after the last line.
+/// Every line has the revision up to which changes have been written, so a restart continues after a file's last line.
+/// No method waits long for the output. While it is blocked, requests are dropped once its queue is full, and changes
+/// stay in the member's history until it takes lines again.
 package final class AuditFile: Sendable {
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
     }
 
-    private struct State {
-        var descriptor: Int32
-        /// Nil until it is known where the changes start.
-        var revision: Int64?
+    /// How far the changes have been written.
+    private struct Position {
+        var revision: Int64
+        /// The entries of the next revision that are written too. One revision can have millions.
+        var furtherEntries: Int = 0
     }
+
+    private struct State {
+        /// Nil until it is known where the changes start.
+        var position: Position?
+        var isBatchQueued: Bool = false
+        /// Why the last batch was not written.
+        var failure: FileFailure?
+    }
+
+    /// Ends a pass over the history that has used up its time.
+    private struct OutOfTime: Error {}
 
     /// More than the longest line, which has a key of 1 KiB in escapes.
     private static let tailBytes: Int = 64 << 10
     private static let maxKeyBytes: Int = 1024
+    private static let batchBytes: Int = 256 << 10
+    /// How long `writeChanges` keeps a view, which holds on to old data of the store.
+    private static let passTime: Duration = .seconds(1)
 
-    private let path: String
+    private let output: OutputQueue
     private let state: Mutex<State>
 
+    /// - Parameter path: a file, `stdout` or `stderr`.
     package init(path: String) throws(Failure) {
-        self.path = path
-        let descriptor: Int32 = try Self.open(path)
-        state = Mutex(State(descriptor: descriptor, revision: Self.lastRevision(in: descriptor)))
+        do { output = try OutputQueue.open(path, mode: 0o600, removesPartialWrites: true) } catch {
+            throw Failure(description: "cannot open the audit log \(path): \(error.reason)")
+        }
+        let tail: [UInt8] = ["stdout", "stderr"].contains(path) ? [] : try Self.tail(of: path)
+        state = Mutex(State(position: Self.lastRevision(in: tail).map { Position(revision: $0) }))
+        // A crash may have cut the last line short.
+        if let last: UInt8 = tail.last, last != UInt8(ascii: "\n") { output.add([UInt8(ascii: "\n")]) }
+        output.whenResumed { [weak self] (lines: Int) in self?.append(type: "dropped", ["lines": lines]) }
     }
 
+    package var usesStandardOutput: Bool { output === OutputQueue.standardOutput }
+
     /// Continues under the path, for tools that rotate logs by renaming them.
-    package func reopen() throws {
-        let descriptor: Int32 = try Self.open(path)
-        state.withLock { _ = close(exchange(&$0.descriptor, with: descriptor)) }
-        try append(type: "start", [:])
+    package func reopen() {
+        output.reopen()
+        append(type: "start", [:])
     }
 
     /// - Parameter isDenial: false for administrative requests and logins.
-    package func write(_ entry: AuditLog.Entry, isDenial: Bool) throws {
+    package func write(_ entry: AuditLog.Entry, isDenial: Bool) {
         let event: AuditEvent = entry.event
         let outcome: String = isDenial ? "denied" : entry.failure == nil ? "succeeded" : "failed"
-        try append(
+        append(
             type: "request",
             [
                 "api": event.api, "action": event.action, "outcome": outcome, "error": entry.failure,
@@ -54,90 +79,105 @@ package final class AuditFile: Sendable {
     /// Starts the changes at the view's revision, unless the file already tells an earlier one. The view must be current.
     package func begin(in view: any OrderedReader) throws {
         let current: Int64 = try LedgerReader(view).revision()
-        state.withLock { $0.revision = min($0.revision ?? current, current) }
-        try append(type: "start", [:])
+        state.withLock { $0.position = Position(revision: min($0.position?.revision ?? current, current)) }
+        append(type: "start", [:])
     }
 
-    /// Writes the changes that the file does not have yet. Only one thread may call it. After a failure, call it again.
+    /// Writes changes that the output does not have yet, for about `passTime` at most. Only one thread may call it.
+    /// Call it again for the rest, also after a failure.
     package func writeChanges(from view: any OrderedReader) throws {
+        let deadline: ContinuousClock.Instant = .now + Self.passTime
+        guard try waitForBatch(until: deadline) else {
+            throw Failure(description: "\(output.name) is blocked")
+        }
         let current: Int64 = try LedgerReader(view).revision()
-        guard let start: Int64 = state.withLock({ $0.revision }), start < current else { return }
+        guard let start: Position = state.withLock({ $0.position }), start.revision < current else { return }
         let cell: [UInt8] = try DataAPI.chubby.root(in: view).dropLast()
         var lines: String = ""
-        try JournalReader(view).visit(after: start) { (gap: ClosedRange<Int64>) in
-            let line: AdminJSON = [
-                "type": "gap", "time": utcTime(ClientTraffic.unixMilliseconds),
-                "revision": Int(gap.upperBound),
-                "firstRevision": Int(gap.lowerBound),
-            ]
-            lines += line.encoded + "\n"
-        } _: { (entry: JournalEntry) in
-            if lines.utf8.count >= 256 << 10 {
-                try append(exchange(&lines, with: ""), through: max(start, entry.revision - 1))
+        var visited = Position(revision: start.revision)
+        do {
+            try JournalReader(view).visit(after: start.revision) { (gap: ClosedRange<Int64>) in
+                let line: AdminJSON = [
+                    "type": "gap", "time": utcTime(ClientTraffic.unixMilliseconds),
+                    "revision": Int(gap.upperBound),
+                    "firstRevision": Int(gap.lowerBound),
+                ]
+                lines += line.encoded + "\n"
+            } _: { (entry: JournalEntry) in
+                if entry.revision - 1 > visited.revision { visited = Position(revision: entry.revision - 1) }
+                defer { visited.furtherEntries += 1 }
+                if visited.revision == start.revision, visited.furtherEntries < start.furtherEntries {
+                    return
+                }
+                if lines.utf8.count >= Self.batchBytes {
+                    try writeBatch(exchange(&lines, with: ""), through: visited, until: deadline)
+                }
+                guard let change = RecordedChange(entry, cell: cell, maxNameBytes: Self.maxKeyBytes) else {
+                    return
+                }
+                lines +=
+                    AdminJSON.object([AdminJSON.Field(name: "type", value: .text("change"))] + change.fields)
+                    .encoded + "\n"
             }
-            guard
-                let change: RecordedChange = RecordedChange(entry, cell: cell, maxNameBytes: Self.maxKeyBytes)
-            else { return }
-            lines +=
-                AdminJSON.object([AdminJSON.Field(name: "type", value: .text("change"))] + change.fields)
-                .encoded + "\n"
-        }
-        try append(lines, through: current)
+            try writeBatch(lines, through: Position(revision: current), until: deadline)
+        } catch is OutOfTime {}
     }
 
-    private func append(type: String, _ details: AdminJSON) throws {
-        try state.withLock { (state: inout State) in
+    private func writeBatch(
+        _ lines: String, through position: Position, until deadline: ContinuousClock.Instant
+    )
+        throws
+    {
+        guard !lines.isEmpty else { return state.withLock { $0.position = position } }
+        state.withLock { $0.isBatchQueued = true }
+        output.addBatch(Array(lines.utf8)) { [self] (failure: FileFailure?) in
+            state.withLock { (state: inout State) in
+                (state.isBatchQueued, state.failure) = (false, failure)
+                if failure == nil { state.position = position }
+            }
+        }
+        guard try waitForBatch(until: deadline), .now < deadline else { throw OutOfTime() }
+    }
+
+    /// Returns false if a batch is still queued at the deadline. Throws if the last batch could not be written.
+    private func waitForBatch(until deadline: ContinuousClock.Instant) throws -> Bool {
+        if state.withLock({ $0.isBatchQueued }) { output.flush(until: deadline) }
+        let (isQueued, failure): (Bool, FileFailure?) = state.withLock {
+            ($0.isBatchQueued, $0.failure.take())
+        }
+        if let failure {
+            throw Failure(description: "cannot write to the audit log \(output.name): \(failure.reason)")
+        }
+        return !isQueued
+    }
+
+    private func append(type: String, _ details: AdminJSON) {
+        let time: String = utcTime(ClientTraffic.unixMilliseconds)
+        // The revision is read when the line is written, because a batch of changes may be queued before it.
+        output.add(bytes: details.encoded.utf8.count + 80) { [self] in
             let head: AdminJSON = [
-                "type": type, "time": utcTime(ClientTraffic.unixMilliseconds),
-                "revision": state.revision.map { Int($0) },
+                "type": type, "time": time,
+                "revision": state.withLock { $0.position }.map { Int($0.revision) },
             ]
-            try write(AdminJSON.object(head.fields + details.fields).encoded + "\n", to: state.descriptor)
+            return Array((AdminJSON.object(head.fields + details.fields).encoded + "\n").utf8)
         }
     }
 
-    private func append(_ lines: String, through revision: Int64) throws {
-        try state.withLock { (state: inout State) in
-            try write(lines, to: state.descriptor)
-            state.revision = revision
+    /// The end of a regular file. Other outputs cannot be read back.
+    private static func tail(of path: String) throws(Failure) -> [UInt8] {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return [] }
+        do throws(FileFailure) {
+            return try LocalFile.read(path, offset: max(0, status.st_size - tailBytes))
+        } catch {
+            throw Failure(description: "cannot read the audit log \(path): \(error.reason)")
         }
     }
 
-    private func write(_ text: String, to descriptor: Int32) throws(Failure) {
-        var rest: ArraySlice<UInt8> = Array(text.utf8)[...]
-        while !rest.isEmpty {
-            let count: Int = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else {
-                let failure: Failure = Self.failure("write to", path)
-                // A full disk must not leave half a line in front of the next one.
-                _ = ftruncate(descriptor, lseek(descriptor, 0, SEEK_END) - (text.utf8.count - rest.count))
-                throw failure
-            }
-            rest = rest.dropFirst(count)
-        }
-    }
-
-    private static func open(_ path: String) throws(Failure) -> Int32 {
-        let descriptor: Int32 = Glibc.open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw failure("open", path) }
-        return descriptor
-    }
-
-    /// Also ends a line that a crash has cut short.
-    private static func lastRevision(in descriptor: Int32) -> Int64? {
-        let size: Int = lseek(descriptor, 0, SEEK_END)
-        var tail: [UInt8] = [UInt8](repeating: 0, count: min(max(size, 0), tailBytes))
-        guard !tail.isEmpty,
-            pread(descriptor, &tail, min(size, tailBytes), size - min(size, tailBytes)) == tail.count
-        else { return nil }
-        if tail.last != UInt8(ascii: "\n") { _ = Glibc.write(descriptor, "\n", 1) }
-        return tail.split(separator: UInt8(ascii: "\n")).reversed().lazy
+    private static func lastRevision(in tail: [UInt8]) -> Int64? {
+        tail.split(separator: UInt8(ascii: "\n")).reversed().lazy
             .compactMap { AdminJSON(decoding: Array($0))?["revision"].integer }.first { $0 > 0 }.map {
                 Int64($0)
             }
-    }
-
-    private static func failure(_ verb: String, _ path: String) -> Failure {
-        Failure(description: "cannot \(verb) the audit log \(path): \(String(cString: strerror(errno)))")
     }
 }
