@@ -89,12 +89,13 @@ package struct CellOptions: ParsableArguments, Sendable {
         }
     }
 
-    /// SIGINT and SIGTERM cancel the work, and a second one ends the process. An error becomes a line and an exit code.
+    /// SIGINT, SIGTERM, SIGHUP and a SIGPIPE that is sent to the process cancel the work, and a further SIGINT or SIGTERM
+    /// ends the process. An error becomes a line and an exit code.
     package static func interruptible(_ command: String, _ work: @escaping @Sendable () async throws -> Void)
         throws
     {
         // Before the first thread, which would not have the mask.
-        let signals = Signals([SIGTERM, SIGINT, SIGUSR2])
+        let signals = Signals([SIGTERM, SIGINT, SIGUSR2, SIGPIPE] + (Signals.ignoresHangup ? [] : [SIGHUP]))
         signal(SIGPIPE, SIG_IGN)
         let task = Task {
             defer { kill(getpid(), SIGUSR2) }
@@ -103,7 +104,10 @@ package struct CellOptions: ParsableArguments, Sendable {
         let received = signals.wait()
         if received != SIGUSR2 {
             task.cancel()
-            if signals.wait() != SIGUSR2 { throw ExitCode(128 + received) }
+            // A terminal that closes causes several of these two, and the session must still be closed.
+            var next = signals.wait()
+            while next == SIGHUP || next == SIGPIPE { next = signals.wait() }
+            if next != SIGUSR2 { throw ExitCode(128 + received) }
         }
         do {
             try MultiThreadedEventLoopGroup.singleton.any().makeFutureWithTask { try await task.value }.wait()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChubbyProtocol
 import CommandSupport
+import FileAccess
 import Glibc
 import SynodClient
 
@@ -217,7 +218,7 @@ package struct ChubbyCommand: ParsableCommand {
             guard command.isEmpty else { return try ChubbyJobLock().run(self) }
             try options.run("chubby lock", for: path) { [self] cell in
                 try await withLock(in: cell) { sequencer in
-                    writeAll("\(sequencer)\n", to: 1)
+                    try ChubbyCommand.printLine("\(sequencer)")
                     while true { try await Task.sleep(for: .seconds(3600)) }
                 }
             }
@@ -259,9 +260,10 @@ package struct ChubbyCommand: ParsableCommand {
         func run() throws {
             try options.run("chubby watch", for: path) { [path] cell in
                 let node = try await cell.open(path, events: [.contentsModified, .children, .lockAcquired])
-                writeAll("watching \(node.path)\n", to: 1)
+                try ChubbyCommand.printLine("watching \(node.path)")
+                StandardStreams.whenOutputCloses { kill(getpid(), SIGPIPE) }
                 for await event in node.events {
-                    writeAll("\(Self.names[event.kind] ?? "event") \(event.path)\n", to: 1)
+                    try ChubbyCommand.printLine("\(Self.names[event.kind] ?? "event") \(event.path)")
                 }
                 // Says why the events have ended.
                 _ = try await node.stat()
@@ -284,6 +286,12 @@ package struct ChubbyCommand: ParsableCommand {
                 writeAll("session\tprincipal\tlease\thandles\tlocks\tcached\n" + rows.joined(), to: 1)
             }
         }
+    }
+
+    /// For a command that runs until it is stopped: it ends when its output fails.
+    private static func printLine(_ line: String) throws {
+        writeAll(line + "\n", to: 1)
+        if let code: Int32 = StandardStreams.failureExitCode { throw ExitCode(code) }
     }
 }
 

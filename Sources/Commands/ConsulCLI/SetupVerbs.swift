@@ -1,4 +1,5 @@
 import CommandSupport
+import FileAccess
 import Glibc
 import TLS
 import TextForms
@@ -101,10 +102,8 @@ enum SetupVerbs {
             ("\(stem).pem", issued.certificate, 0o644), ("\(stem)-key.pem", issued.key, 0o600),
         ]
         for (path, bytes, mode) in files {
-            let file: Int32 = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
-            defer { if file >= 0 { close(file) } }
-            guard file >= 0, write(file, bytes, bytes.count) == bytes.count, fsync(file) == 0 else {
-                throw UsageError(message: BackupFile.failure("write", path))
+            do { try LocalFile.write(bytes, to: path, mode: mode, mustBeNew: true) } catch {
+                throw UsageError(message: "cannot write \(path): \(error.reason)")
             }
             writeAll("==> Saved \(path)\n", to: 1)
         }

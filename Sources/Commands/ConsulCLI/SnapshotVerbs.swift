@@ -1,7 +1,6 @@
 import CommandSupport
 import ConsulDialect
-import Glibc
-import WriteAheadLog
+import FileAccess
 
 /// `consul snapshot`.
 enum SnapshotVerbs {
@@ -62,22 +61,9 @@ enum SnapshotVerbs {
         let path = try path(line)
         let reply = try caller.ask("snapshot", doing: "Error saving snapshot")
         let index = try verified(reply.body).string("Index")
-        let draft = "\(path).\(getpid()).tmp"
-        let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw UsageError(message: BackupFile.failure("create", draft)) }
-        var rest = reply.body[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { break }
-            rest = rest.dropFirst(count)
-        }
-        guard rest.isEmpty, fsync(descriptor) == 0, close(descriptor) == 0 else {
-            let failure = BackupFile.failure("write", draft)
-            unlink(draft)
-            throw UsageError(message: failure)
-        }
-        try SystemFiles.shared.rename(draft, to: path)
-        writeAll("Saved and verified snapshot to index \(index)\n", to: 1)
+        let file = try FileReplacement(path, mode: 0o600)
+        try file.write(reply.body)
+        try file.commit()
+        writeAll("Saved and verified snapshot to index \(index)\n", to: file.isStandardOutput ? 2 : 1)
     }
 }

@@ -1,5 +1,6 @@
 import CommandSupport
 import ConsulDialect
+import FileAccess
 import Glibc
 
 /// `consul watch`: prints what there is, or runs a program with it now and after each change.
@@ -52,6 +53,8 @@ enum WatchVerb {
         try follow(line, from: first, caller, warn: { writeAll("\($0)\n", to: 2) }) { result in
             if let failure: String = try run(line, result) {
                 writeAll("Error executing handler: \(failure)\n", to: 2)
+                // The handler shares this output, so it would fail again after each change.
+                if StandardStreams.isOutputClosed { throw UsageError(message: "", exitCode: 128 + SIGPIPE) }
             }
         }
     }

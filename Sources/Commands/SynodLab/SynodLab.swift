@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 import StudyCommands
 
@@ -5,6 +6,7 @@ import StudyCommands
 /// seconds.
 @main enum SynodLab {
     static func main() {
+        StandardStreams.checkAtExit()
         let arguments = CommandLine.arguments.dropFirst()
         guard let name = arguments.first, !["--help", "-h", "help"].contains(name) else {
             puts(StudyCommand.help(program: "synod-lab"))

@@ -8,6 +8,7 @@ import ConsulAgent
 import ConsulCLI
 import ConsulDialect
 import EtcdDialect
+import FileAccess
 import Glibc
 import Runtime
 import StudyCommands
@@ -20,6 +21,7 @@ import ZooKeeperDialect
 @main
 enum Synod {
     static func main() {
+        StandardStreams.checkAtExit()
         guard !CommandLine.arguments.isEmpty else {
             writeAll(
                 "synod: cannot read its command line, as /proc is not mounted: mount -t proc proc /proc\n",

@@ -1,67 +1,38 @@
-import Automata
 import Coordination
+import FileAccess
 import Glibc
-import WriteAheadLog
 
-/// Where a backup goes. Under its name there is a whole and durable one or what was there before.
+/// Where a backup goes. A regular file is a whole and durable backup or what was there before (`FileReplacement`).
 package final class BackupFile {
     private let path: String
-    /// Of the standard output there is none.
-    private let draft: String?
-    private var descriptor: Int32
+    private let file: FileReplacement
     private var stream = CheckpointStream()
     private var bytes = 0
 
+    /// - Parameter path: `-` is standard output.
     package init(_ path: String) throws {
         self.path = path
-        guard path != "-" else {
-            draft = nil
-            descriptor = 1
-            return
-        }
-        let draft = "\(path).\(getpid()).tmp"
-        descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw UsageError(message: Self.failure("create", draft)) }
-        self.draft = draft
+        file = try Self.attempt { try FileReplacement(path == "-" ? "/dev/stdout" : path, mode: 0o600) }
     }
 
     /// What comes is verified on its way, so that a backup that is not whole is found when it is taken.
     package func write(_ piece: [UInt8]) throws {
-        try piece.withUnsafeBytes { piece in
-            try stream.verify(piece)
-            // Every member of a cluster has applied an entry, even if no client has written anything.
-            guard stream.contents.head?.slot != 0 else {
-                throw UsageError(
-                    message:
-                        "the member has no data to back up: it has not joined a cluster, or has not received "
-                        + "the cluster's data yet. Take the backup from another member")
-            }
-            var rest = piece[...]
-            while !rest.isEmpty {
-                let count = Glibc.write(
-                    descriptor, UnsafeRawBufferPointer(rebasing: rest).baseAddress, rest.count)
-                if count < 0, errno == EINTR { continue }
-                guard count > 0 else {
-                    throw UsageError(message: Self.failure("write", draft ?? "to standard output"))
-                }
-                rest = rest.dropFirst(count)
-            }
+        try piece.withUnsafeBytes { try stream.verify($0) }
+        // Every member of a cluster has applied an entry, even if no client has written anything.
+        guard stream.contents.head?.slot != 0 else {
+            throw UsageError(
+                message:
+                    "the member has no data to back up: it has not joined a cluster, or has not received "
+                    + "the cluster's data yet. Take the backup from another member")
         }
+        try Self.attempt { try file.write(piece) }
         bytes += piece.count
     }
 
     /// Makes the backup durable under its name.
     package func commit() throws {
         try stream.expectEnd()
-        if let draft {
-            guard fsync(descriptor) == 0, close(exchange(&descriptor, with: -1)) == 0 else {
-                throw UsageError(message: Self.failure("fsync", draft))
-            }
-            try SystemFiles.shared.rename(draft, to: path)
-            let slash = path.lastIndex(of: "/")
-            let folder = slash.map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
-            try SystemFiles.shared.synchronizeDirectory(folder)
-        }
+        try Self.attempt { try file.commit() }
     }
 
     /// Commits the backup and prints what it holds.
@@ -69,15 +40,16 @@ package final class BackupFile {
         try commit()
         let head = stream.contents.head
         let line =
-            "\(draft == nil ? "the backup" : path) holds revision \(head?.revision ?? 0), as applied at slot "
+            "\(file.isStandardOutput ? "the backup" : path) holds revision \(head?.revision ?? 0), as applied at slot "
             + "\(head?.slot ?? 0): \(stream.contents.rows) entries, \(bytes) bytes\n"
-        writeAll(line, to: draft == nil ? 2 : 1)
+        writeAll(line, to: file.isStandardOutput ? 2 : 1)
     }
 
-    package func discard() {
-        guard let draft else { return }
-        unlink(draft)
-        if descriptor >= 0 { close(exchange(&descriptor, with: -1)) }
+    package func discard() { file.discard() }
+
+    /// Gives a `FileFailure` the form in which commands report errors.
+    package static func attempt<Result>(_ body: () throws -> Result) throws(UsageError) -> Result {
+        do { return try body() } catch { throw UsageError(message: "\(error)") }
     }
 
     package static func failure(_ verb: String, _ path: String) -> String {

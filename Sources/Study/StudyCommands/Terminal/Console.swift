@@ -1,4 +1,4 @@
-import Glibc
+import FileAccess
 
 /// Writes a line at once, so that a long run shows how far it is.
 enum Console {
@@ -7,11 +7,6 @@ enum Console {
     @Sendable static func complain(_ line: String) { put(line, to: 2) }
 
     private static func put(_ line: String, to descriptor: Int32) {
-        var bytes = Array((line + "\n").utf8)[...]
-        while !bytes.isEmpty {
-            let written = bytes.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-            guard written > 0 else { return }
-            bytes = bytes.dropFirst(written)
-        }
+        StandardStreams.write(Array((line + "\n").utf8), to: descriptor)
     }
 }

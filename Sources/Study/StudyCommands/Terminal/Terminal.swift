@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 
 /// Standard error, where progress and complaints go, so that standard output is the result alone.
@@ -9,12 +10,5 @@ enum Terminal {
     /// Takes the place of the line before.
     static func replaceLine(_ text: String) { put("\r\u{1B}[K" + text) }
 
-    private static func put(_ text: String) {
-        var bytes = Array(text.utf8)[...]
-        while !bytes.isEmpty {
-            let written = bytes.withUnsafeBytes { write(2, $0.baseAddress, $0.count) }
-            guard written > 0 else { return }
-            bytes = bytes.dropFirst(written)
-        }
-    }
+    private static func put(_ text: String) { StandardStreams.write(Array(text.utf8), to: 2) }
 }
