@@ -1,6 +1,6 @@
 import Automata
 import CommandSupport
-import Glibc
+import FileAccess
 import WriteAheadLog
 
 /// Where scheduled backups are kept. All calls block.
@@ -38,28 +38,7 @@ package struct DirectoryDestination: BackupDestination {
     }
 
     package func store(_ name: String, _ bytes: [UInt8]) throws {
-        let draft: String = "\(path)/\(name).\(getpid()).tmp"
-        let descriptor: Int32 = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw UsageError(message: BackupFile.failure("create", draft)) }
-        defer { close(descriptor) }
-        do {
-            var rest: ArraySlice<UInt8> = bytes[...]
-            while !rest.isEmpty {
-                let count: Int = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-                guard count > 0 || errno == EINTR else {
-                    throw UsageError(message: BackupFile.failure("write", draft))
-                }
-                rest = rest.dropFirst(max(count, 0))
-            }
-            guard fsync(descriptor) == 0 else {
-                throw UsageError(message: BackupFile.failure("fsync", draft))
-            }
-            try SystemFiles.shared.rename(draft, to: "\(path)/\(name)")
-        } catch {
-            unlink(draft)
-            throw error
-        }
-        try SystemFiles.shared.synchronizeDirectory(path)
+        try BackupFile.attempt { try LocalFile.replace("\(path)/\(name)", with: bytes, mode: 0o600) }
     }
 
     package func read(_ name: String, into receive: @escaping ([UInt8]) throws -> Void) throws {

@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 import Hosting
 import NIOCore
@@ -25,10 +26,10 @@ final class CertifiedLinks: LinkEncryption {
         let key: [UInt8]
         let authority: [UInt8]
 
-        init(_ paths: Paths) throws(SystemFile.Failure) {
-            certificate = try SystemFile.read(paths.certificate)
-            key = try SystemFile.read(paths.key)
-            authority = try SystemFile.read(paths.authority)
+        init(_ paths: Paths) throws(FileFailure) {
+            certificate = try LocalFile.read(paths.certificate)
+            key = try LocalFile.read(paths.key)
+            authority = try LocalFile.read(paths.authority)
         }
     }
 
@@ -49,7 +50,7 @@ final class CertifiedLinks: LinkEncryption {
     ) throws {
         paths = Paths(certificate: certificate, key: key, authority: authority)
         self.notice = notice
-        do { files = try Files(paths) } catch { throw HostError.unusableFile(error.description) }
+        do { files = try Files(paths) } catch { throw HostError.unusableFile(error.callAndReason) }
         context = try Self.context(files, paths)
     }
 

@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 import NIOSSL
 
@@ -38,10 +39,8 @@ struct SelfSigned: Sendable {
         for slash in path.indices.dropFirst() where path[slash] == "/" {
             mkdir(String(path[..<slash]), 0o700)
         }
-        let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
-        defer { if file >= 0 { close(file) } }
-        guard file >= 0, Glibc.write(file, bytes, bytes.count) == bytes.count, fsync(file) == 0 else {
-            throw TLSFailure(description: "cannot write \(path): \(String(cString: strerror(errno)))")
+        do { try LocalFile.write(bytes, to: path, mode: mode) } catch {
+            throw TLSFailure(description: "cannot write \(path): \(error.reason)")
         }
     }
 

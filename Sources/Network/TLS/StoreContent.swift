@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 import NIOSSL
 
@@ -81,18 +82,8 @@ struct StoreContent {
     }
 
     static func bytes(of path: String) throws(TLSFailure) -> [UInt8] {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else {
-            throw TLSFailure(description: "cannot read \(path): \(String(cString: strerror(errno)))")
+        do { return try LocalFile.read(path) } catch {
+            throw TLSFailure(description: "cannot read \(path): \(error.reason)")
         }
-        defer { close(file) }
-        var (content, part) = ([UInt8](), [UInt8](repeating: 0, count: 16_384))
-        while case let count = read(file, &part, part.count), count != 0 {
-            guard count > 0 else {
-                throw TLSFailure(description: "cannot read \(path): \(String(cString: strerror(errno)))")
-            }
-            content += part[..<count]
-        }
-        return content
     }
 }

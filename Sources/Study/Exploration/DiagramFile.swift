@@ -1,4 +1,4 @@
-import Glibc
+import FileAccess
 import SpaceTime
 
 /// A file for a run, whose name says in which form.
@@ -20,13 +20,8 @@ struct DiagramFile {
     }
 
     func write(_ run: SpaceTimeRun) throws(ExplorationError) {
-        let bytes = Array(form.text(of: run).utf8)
-        guard let file = fopen(path, "w") else { throw fault }
-        let isWritten = fwrite(bytes, 1, bytes.count, file) == bytes.count
-        guard fclose(file) == 0, isWritten else { throw fault }
-    }
-
-    private var fault: ExplorationError {
-        ExplorationError("\(path) cannot be written: \(String(cString: strerror(errno)))")
+        do { try LocalFile.write(Array(form.text(of: run).utf8), to: path, mode: 0o666) } catch {
+            throw ExplorationError("\(path) cannot be written: \(error.reason)")
+        }
     }
 }

@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 
 /// The text of a file, as it is named on a command line.
@@ -12,22 +13,11 @@ public struct FileText {
     public init(_ path: String) throws(Fault) { try self.init(path, bytesLimit: .max) }
 
     package init(_ path: String, bytesLimit: Int) throws(Fault) {
-        func fault() -> Fault { Fault(description: "\(path): \(String(cString: strerror(errno)))") }
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { throw fault() }
-        defer { close(file) }
-        var bytes: [UInt8] = []
-        var buffer = [UInt8](repeating: 0, count: 1 << 16)
-        while true {
-            let count = read(file, &buffer, buffer.count)
-            guard count >= 0 else { throw fault() }
-            if count == 0 { break }
-            bytes += buffer[..<count]
-            guard bytes.count <= bytesLimit else {
-                throw Fault(description: "\(path) is larger than the limit of \(bytesLimit) bytes")
-            }
+        do { text = Self.decoded(try LocalFile.read(path, maxBytes: bytesLimit)) } catch {
+            throw Fault(
+                description: error.code == EFBIG
+                    ? "\(path) is larger than the limit of \(bytesLimit) bytes" : "\(path): \(error.reason)")
         }
-        text = Self.decoded(bytes)
     }
 
     /// UTF-8, unless a mark of the order of bytes says UTF-16, which Windows PowerShell writes for `>`. The

@@ -1,4 +1,5 @@
 import Coordination
+import FileAccess
 import Glibc
 import Synchronization
 import WriteAheadLog
@@ -177,14 +178,7 @@ private func folderNames(in path: String) -> [String] {
 }
 
 private func synchronizeFolder(_ path: String) throws {
-    let folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard folder >= 0 else {
-        throw ServerError(.failed, "cannot open \(path): \(String(cString: strerror(errno)))")
-    }
-    defer { close(folder) }
-    guard fsync(folder) == 0 else {
-        throw ServerError(.failed, "cannot fsync \(path): \(String(cString: strerror(errno)))")
-    }
+    do { try LocalFile.synchronizeDirectory(path) } catch { throw ServerError(.failed, error.description) }
 }
 
 /// Stores are folders of plain files.

@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 
 /// Reads the environment variables of the process and the files that a command line names.
@@ -16,20 +17,9 @@ package enum ProcessInput {
     }
 
     package static func contents(_ path: String) throws(UsageError) -> String {
-        guard let file = fopen(path, "r") else {
-            throw UsageError(message: "cannot read \(path): \(String(cString: strerror(errno)))")
+        do { return text(of: try LocalFile.read(path)) } catch {
+            throw UsageError(message: "cannot read \(path): \(error.reason)")
         }
-        defer { fclose(file) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 65_536)
-        while case let count = fread(&chunk, 1, chunk.count, file), count > 0 {
-            bytes += chunk[..<count]
-        }
-        // A directory opens like a file, and must not count as an empty configuration.
-        guard ferror(file) == 0 else {
-            throw UsageError(message: "cannot read \(path): \(String(cString: strerror(errno)))")
-        }
-        return text(of: bytes)
     }
 
     /// Editors on Windows put a mark in front, which may say that the rest is UTF-16.
@@ -46,19 +36,10 @@ package enum ProcessInput {
     }
 
     package static func bytes(of path: String) throws(UsageError) -> [UInt8] {
-        let descriptor = path == "/dev/stdin" ? dup(0) : open(path, O_RDONLY | O_CLOEXEC)
-        func failure() -> UsageError {
-            UsageError(message: "open \(path): \(String(cString: strerror(errno)).lowercased())")
-        }
-        guard descriptor >= 0 else { throw failure() }
-        defer { close(descriptor) }
-        var (bytes, chunk): ([UInt8], [UInt8]) = ([], [UInt8](repeating: 0, count: 1 << 16))
-        while true {
-            let count = read(descriptor, &chunk, chunk.count)
-            if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { throw failure() }
-            guard count > 0 else { return bytes }
-            bytes += chunk[..<count]
+        do {
+            return try path == "/dev/stdin" ? LocalFile.read(from: 0, named: path) : LocalFile.read(path)
+        } catch {
+            throw UsageError(message: "open \(path): \(error.reason.lowercased())")
         }
     }
 }

@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 import Synchronization
 
@@ -19,24 +20,25 @@ final class JournalFile: Sendable {
     /// Throws `HostError.unusableFile`.
     init(_ path: String) throws {
         self.path = path
-        do { state = Mutex(try Self.open(path)) } catch { throw HostError.unusableFile(error.description) }
+        do { state = Mutex(try Self.open(path)) } catch { throw HostError.unusableFile(error.callAndReason) }
     }
 
-    private static func open(_ path: String) throws(SystemFile.Failure) -> State {
+    private static func open(_ path: String) throws(FileFailure) -> State {
         let file = Glibc.open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
-        guard file >= 0 else { throw SystemFile.Failure("open", path) }
+        guard file >= 0 else { throw FileFailure("open", path) }
         let state = State(file: file, size: Int(lseek(file, 0, SEEK_END)))
         // Who was killed may have left half a line.
-        if state.size > 0 { try SystemFile.write([0x0A], to: file, path) }
+        if state.size > 0 { try LocalFile.write([0x0A], to: file, named: path) }
         return state
     }
 
     func append(_ bytes: [UInt8]) throws {
         try state.withLock { state in
-            try SystemFile.write(bytes, to: state.file, path)
+            try LocalFile.write(bytes, to: state.file, named: path)
             state.size += bytes.count
-            guard state.size >= Self.limit else { return }
-            guard rename(path, path + ".old") == 0 else { throw SystemFile.Failure("rename", path) }
+            // A device or a pipe must keep its name, and so must a symlink.
+            guard state.size >= Self.limit, case .regular(let file) = try FileTarget(path) else { return }
+            guard rename(file, file + ".old") == 0 else { throw FileFailure("rename", file) }
             state = try Self.open(path)
         }
     }

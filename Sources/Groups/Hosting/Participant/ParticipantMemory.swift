@@ -1,4 +1,5 @@
 import Automata
+import FileAccess
 import NIOCore
 import NIOPosix
 
@@ -59,7 +60,7 @@ final class ParticipantFile {
                     SystemFile.unlock(lock)
                     throw error
                 }
-            } catch let error as SystemFile.Failure { throw HostError.unusableFile(error.description) }
+            } catch let error as FileFailure { throw HostError.unusableFile(error.callAndReason) }
         }.assumeIsolated().map { [self] lock, memory in
             self.lock = lock
             return memory
@@ -70,7 +71,7 @@ final class ParticipantFile {
 
     private static func read(_ path: String) throws -> ParticipantMemory? {
         guard SystemFile.exists(path) else { return nil }
-        let bytes = try SystemFile.read(path)
+        let bytes = try LocalFile.read(path)
         let check = CRC32C.check(Array(bytes.dropLast(8)))
         guard bytes.count > 8, bytes.suffix(8).reduce(0, { $0 << 8 | UInt64($1) }) == UInt64(check),
             let memory = Payload(bytes).read({ try ParticipantMemory(from: &$0) })
@@ -85,7 +86,7 @@ final class ParticipantFile {
         memory.append(to: &form)
         let bytes = form.bytes
         work = NIOThreadPool.singleton.runIfActive(eventLoop: host.loop) { [path] in
-            try SystemFile.replace(path, by: bytes)
+            try LocalFile.replace(path, with: bytes, mode: 0o644, temporarySuffix: ".new")
         }
         work.assumeIsolated().whenComplete { [self] result in
             guard case .failure(let error) = result, !host.hasStopped else { return done() }

@@ -1,4 +1,5 @@
 import Automata
+import FileAccess
 import Glibc
 
 /// A snapshot as a directory:
@@ -40,7 +41,9 @@ extension ProgramSnapshot {
             guard rename(directory, old) == 0 else { throw Self.failure("rename", directory) }
         }
         guard rename(new, directory) == 0 else { throw Self.failure("rename", new) }
-        do { try SystemFile.synchronizeDirectory(of: directory) } catch { throw ProgramError(error) }
+        do { try LocalFile.synchronizeDirectory(LocalFile.parent(of: directory)) } catch {
+            throw ProgramError(error)
+        }
         Self.remove(old)
     }
 
@@ -86,7 +89,7 @@ extension ProgramSnapshot {
     }
 
     private static func failure(_ call: String, _ path: String) -> ProgramError {
-        ProgramError(SystemFile.Failure(call, path))
+        ProgramError(FileFailure(call, path))
     }
 
     private static func names(in directory: String) throws(ProgramError) -> [String] {
@@ -108,18 +111,18 @@ extension ProgramSnapshot {
     }
 
     private static func write(_ bytes: [UInt8], to path: String) throws(ProgramError) {
-        do { try SystemFile.write(bytes, to: path) } catch { throw ProgramError(error) }
+        do { try LocalFile.write(bytes, to: path, mode: 0o644) } catch { throw ProgramError(error) }
     }
 
     private static func synchronize(_ directory: String) throws(ProgramError) {
-        do { try SystemFile.synchronize(directory) } catch { throw ProgramError(error) }
+        do { try LocalFile.synchronizeDirectory(directory) } catch { throw ProgramError(error) }
     }
 
     private static func read(_ path: String) throws(ProgramError) -> [UInt8] {
-        do { return try SystemFile.read(path) } catch { throw ProgramError(error) }
+        do { return try LocalFile.read(path) } catch { throw ProgramError(error) }
     }
 }
 
 extension ProgramError {
-    fileprivate init(_ failure: SystemFile.Failure) { self.init(.unreadable, failure.description) }
+    fileprivate init(_ failure: FileFailure) { self.init(.unreadable, failure.callAndReason) }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import FileAccess
 import SpaceTime
 import TextForms
 
@@ -29,13 +29,9 @@ struct RunOutput {
             // `say` ends the line itself.
             return say(text.hasSuffix("\n") ? String(text.dropLast()) : text)
         }
-        guard let file = fopen(path, "w") else { throw Self.fault(path) }
-        let isWritten = fputs(text, file) >= 0
-        guard fclose(file) == 0, isWritten else { throw Self.fault(path) }
+        do { try LocalFile.write(Array(text.utf8), to: path, mode: 0o666) } catch {
+            throw OptionError("\(path) cannot be written: \(error.reason)")
+        }
         summary.forEach(say)
-    }
-
-    private static func fault(_ path: String) -> OptionError {
-        OptionError("\(path) cannot be written: \(String(cString: strerror(errno)))")
     }
 }

@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 import Linearizability
 import TextForms
@@ -113,19 +114,9 @@ struct LinearizableProgram {
     }
 
     private func contents(of path: String) throws -> String {
-        guard let file = fopen(path == "-" ? "/dev/stdin" : path, "r") else {
-            throw HistoryError(line: nil, "cannot be read: \(String(cString: strerror(errno)))")
-        }
-        defer { fclose(file) }
-        var bytes: [UInt8] = []
-        var piece = [UInt8](repeating: 0, count: 1 << 16)
-        while true {
-            let count = fread(&piece, 1, piece.count, file)
-            if count == 0 { break }
-            bytes += piece[..<count]
-        }
-        guard ferror(file) == 0 else {
-            throw HistoryError(line: nil, "cannot be read: \(String(cString: strerror(errno)))")
+        let bytes: [UInt8]
+        do { bytes = try LocalFile.read(path == "-" ? "/dev/stdin" : path) } catch {
+            throw HistoryError(line: nil, "cannot be read: \(error.reason)")
         }
         guard !bytes.starts(with: [0xFF, 0xFE]), !bytes.starts(with: [0xFE, 0xFF]) else {
             throw HistoryError(line: 1, "this is UTF-16; save it as UTF-8")
@@ -134,12 +125,8 @@ struct LinearizableProgram {
     }
 
     private func write(_ text: String, to path: String) throws {
-        guard let file = fopen(path, "w") else {
-            throw HistoryError(line: nil, "\(path) cannot be written: \(String(cString: strerror(errno)))")
-        }
-        let isWritten = fputs(text, file) >= 0
-        guard fclose(file) == 0, isWritten else {
-            throw HistoryError(line: nil, "\(path) cannot be written: \(String(cString: strerror(errno)))")
+        do { try LocalFile.write(Array(text.utf8), to: path, mode: 0o666) } catch {
+            throw HistoryError(line: nil, "\(path) cannot be written: \(error.reason)")
         }
     }
 }

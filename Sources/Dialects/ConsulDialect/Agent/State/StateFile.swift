@@ -1,4 +1,5 @@
 import Automata
+import FileAccess
 import Glibc
 
 /// An agent's state on disk: an append-only file with one JSON record on each line, behind its CRC-32C. Only its owner
@@ -56,26 +57,20 @@ struct StateFile {
 
     /// Nil if the file does not exist.
     static func contents(of path: String) throws(Failure) -> [UInt8]? {
-        let file: Int32 = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else {
-            if errno == ENOENT { return nil }
-            throw failure("read", path)
-        }
-        defer { Glibc.close(file) }
-        var (bytes, chunk): ([UInt8], [UInt8]) = ([], [UInt8](repeating: 0, count: 1 << 16))
-        while true {
-            let count: Int = read(file, &chunk, chunk.count)
-            if count == 0 { return bytes }
-            guard count > 0 || errno == EINTR else { throw failure("read", path) }
-            bytes += chunk[..<max(0, count)]
+        do { return try LocalFile.read(path) } catch {
+            if error.code == ENOENT { return nil }
+            throw Failure(message: "cannot read \(path): \(error.reason)")
         }
     }
 
     mutating func append(_ lines: [UInt8], isDurable: Bool) throws(Failure) {
-        guard let descriptor, Self.write(lines, to: descriptor), !isDurable || fdatasync(descriptor) == 0
-        else {
-            defer { close() }
-            throw Self.failure("write", path)
+        do throws(FileFailure) {
+            guard let descriptor else { throw FileFailure("write", path, code: EBADF) }
+            try LocalFile.write(lines, to: descriptor, named: path)
+            guard !isDurable || fdatasync(descriptor) == 0 else { throw FileFailure("write", path) }
+        } catch {
+            close()
+            throw Failure(message: error.description)
         }
         appendedBytes += lines.count
     }
@@ -83,39 +78,16 @@ struct StateFile {
     /// Replaces the file atomically and durably.
     mutating func rewrite(_ lines: [UInt8]) throws(Failure) {
         close()
-        let draft: String = path + ".new"
-        let file: Int32 = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard file >= 0 else { throw Self.failure("write", draft) }
-        guard Self.write(lines, to: file), fsync(file) == 0, rename(draft, path) == 0 else {
-            let failure: Failure = Self.failure("write", path)
-            Glibc.close(file)
-            unlink(draft)
-            throw failure
-        }
-        let parent: Int32 = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        if parent >= 0 {
-            fsync(parent)
-            Glibc.close(parent)
-        }
-        (descriptor, appendedBytes, rewrittenBytes) = (file, 0, lines.count)
+        do throws(FileFailure) {
+            try LocalFile.replace(path, with: lines, mode: 0o600, temporarySuffix: ".new")
+            let file: Int32 = open(path, O_WRONLY | O_APPEND | O_CLOEXEC)
+            guard file >= 0 else { throw FileFailure("open", path) }
+            (descriptor, appendedBytes, rewrittenBytes) = (file, 0, lines.count)
+        } catch { throw Failure(message: "cannot write \(path): \(error.reason)") }
     }
 
     private mutating func close() {
         if let descriptor { Glibc.close(descriptor) }
         descriptor = nil
-    }
-
-    private static func write(_ bytes: [UInt8], to file: Int32) -> Bool {
-        var rest: ArraySlice<UInt8> = bytes[...]
-        while !rest.isEmpty {
-            let count: Int = rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
-            guard count > 0 || count < 0 && errno == EINTR else { return false }
-            rest = rest.dropFirst(max(0, count))
-        }
-        return true
-    }
-
-    private static func failure(_ verb: String, _ path: String) -> Failure {
-        Failure(message: "cannot \(verb) \(path): \(String(cString: strerror(errno)))")
     }
 }
