@@ -25,18 +25,21 @@ class Cluster:
         initial = ",".join(f"{name}=http://{host.address}:{PEER_PORT}" for name, host in hosts.items())
         # Releases before 0.4 have no scrub, and can still be tested for comparison.
         if "--scrub-interval" in subprocess.run([binary, "serve", "--help"], capture_output=True, text=True).stdout:
-            flags = [*flags, "--scrub-interval=5s"]
+            flags = ["--scrub-interval=5s", *flags]
         self.members: list[Member] = []
+        # Whether it began as a single server, which the others have joined.
+        self.is_grown = False
+        self._initial_cluster = f"--initial-cluster={initial}"
         for name, host in hosts.items():
             disk, address = Disk(folder / name, has_tmpfs), host.address
             command = [
-                binary, "serve", f"--name={name}", f"--data-dir={disk.data}", f"--initial-cluster={initial}",
+                binary, "serve", f"--name={name}", f"--data-dir={disk.data}",
                 f"--listen-peer-urls=http://{address}:{PEER_PORT}",
                 f"--initial-advertise-peer-urls=http://{address}:{PEER_PORT}",
                 f"--listen-client-urls=http://{address}:{ETCD_PORT}",
                 f"--advertise-client-urls=http://{address}:{ETCD_PORT}",
                 f"--listen-zookeeper={address}:{ZOOKEEPER_PORT}", f"--listen-consul={address}:{CONSUL_PORT}",
-                f"--listen-chubby={address}:{CHUBBY_PORT}", *FLAGS, *flags]
+                f"--listen-chubby={address}:{CHUBBY_PORT}", *FLAGS, *flags, self._initial_cluster]
             clock = Clock(folder / f"{name}.clock") if has_clocks else None
             self.members.append(Member(name, host, disk, clock, folder / f"{name}.log", command))
 
@@ -47,6 +50,19 @@ class Cluster:
     def start(self) -> None:
         for member in self.members:
             member.start()
+
+    def erase(self, is_grown: bool) -> None:
+        """Stops the members and prepares them to form a new cluster."""
+        self.stop()
+        self.is_grown, first = is_grown, self.members[0]
+        for member in self.members:
+            if member.disk.data.exists():
+                member.disk.wipe()
+            member.command = [word for word in member.command if not word.startswith(("--initial-cluster=", "--join="))]
+            if not is_grown:
+                member.command.append(self._initial_cluster)
+            elif member is not first:
+                member.command.append(f"--join={first.host.address}")
 
     def stop(self) -> None:
         for member in self.members:

@@ -1,5 +1,6 @@
-"""A member's disk: a directory that can be wiped, and optionally a tmpfs that can be made full."""
+"""A member's disk: a directory that can be wiped or rolled back, and optionally a tmpfs that can be made full."""
 
+import filecmp
 import shutil
 from pathlib import Path
 
@@ -17,6 +18,22 @@ class Disk:
 
     def wipe(self) -> None:
         shutil.rmtree(self.data)
+
+    def copy(self, destination: Path) -> None:
+        system("cp", "--archive", "--sparse=always", str(self.data), str(destination))
+
+    def take_snapshot(self) -> None:
+        self.copy(self.path / "snapshot")
+
+    def roll_back(self, is_block_level: bool) -> None:
+        """Restoring a copy creates every file again. After a block-level rollback, an unchanged file keeps its inode."""
+        snapshot = self.path / "snapshot"
+        for file in list(self.data.rglob("*")) if is_block_level else []:
+            copy = snapshot / file.relative_to(self.data)
+            if file.is_file() and copy.is_file() and filecmp.cmp(file, copy, shallow=False):
+                file.replace(copy)
+        self.wipe()
+        snapshot.rename(self.data)
 
     def fill(self) -> None:
         """Shrinks the file system to the space in use. The kernel refuses if the member has written more meanwhile."""

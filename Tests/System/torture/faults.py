@@ -1,4 +1,4 @@
-"""The kinds of fault. Each is a context manager that injects the fault, yields a description, and then removes the cause."""
+"""The short faults. Each is a context manager that injects the fault, yields a description, and then removes the cause."""
 
 import contextlib
 import random
@@ -77,6 +77,9 @@ def full_disk(cluster: Cluster, member: Member, chance: random.Random) -> Iterat
 
 @contextlib.contextmanager
 def wipe(cluster: Cluster, member: Member, chance: random.Random) -> Iterator[str]:
+    # A first member that has no list of peers and cannot be reached is a new single server. `wipe-first` covers that member.
+    if cluster.is_grown and member is cluster.members[0]:
+        member = chance.choice(cluster.others(member))
     member.stop()
     member.disk.wipe()
     member.start()

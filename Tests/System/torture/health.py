@@ -1,5 +1,6 @@
 """Decides whether the cluster has three healthy voters with equal data. It only reads, and gives no operator command."""
 
+import contextlib
 import hashlib
 import http.client
 import re
@@ -16,7 +17,7 @@ from .member import ETCD_PORT, Member
 HEALTHY_METRICS = {"synod_healthy_voters": 3, "synod_failure_tolerance": 1, "synod_wal_repair_pending": 0}
 
 
-def wait_for(seconds: float, problem: Callable[[], str | None]) -> str | None:
+def wait_for(seconds: float, problem: Callable[[], str | None], pause_seconds: float = 0.1) -> str | None:
     """Waits until there is no problem. Returns the one that remains at the deadline."""
     deadline = time.monotonic() + seconds
     while True:
@@ -26,7 +27,7 @@ def wait_for(seconds: float, problem: Callable[[], str | None]) -> str | None:
             found = repr(error)
         if found is None or time.monotonic() > deadline:
             return found
-        time.sleep(0.1)
+        time.sleep(pause_seconds)
 
 
 def member_problem(member: Member) -> str | None:
@@ -51,6 +52,16 @@ def member_problem(member: Member) -> str | None:
 
 def voter_problem(cluster: Cluster) -> str | None:
     return next(filter(None, map(member_problem, cluster.members)), None)
+
+
+def corrupt_alarm(cluster: Cluster) -> str | None:
+    """The name of a member that lists the CORRUPT alarm."""
+    for member in cluster.members:
+        with contextlib.suppress(*FAILURES), gateway(member.host.address) as client:
+            alarms = client.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms", [])
+            if any(alarm.get("alarm") == "CORRUPT" for alarm in alarms):
+                return member.name
+    return None
 
 
 def unequal(hashes: dict[str, str]) -> str | None:

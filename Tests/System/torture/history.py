@@ -1,6 +1,7 @@
 """What the clients observed. All times are seconds on this machine's monotonic clock."""
 
 import json
+from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Literal
@@ -21,12 +22,47 @@ class Operation:
 
 @dataclass(frozen=True, slots=True)
 class LockHold:
-    """From the response that granted the lock until the client began to release it or its session could have expired."""
+    """A hold by the run's own clients, which never renew a session.
+
+    It lasts from the response that granted the lock until the client began to release it or its session could have expired.
+    """
 
     api: str
     client: int
     start: float
     end: float
+
+
+@dataclass(frozen=True, slots=True)
+class Stall:
+    """Between `start` and `end`, a process was unable to run for `seconds`."""
+
+    start: float
+    end: float
+    seconds: float
+
+
+@dataclass(frozen=True, slots=True)
+class Belief:
+    """A hold by a real client library: from its grant until its notice that the lock may be lost, or until the release."""
+
+    library: str
+    lock: str
+    holder: str
+    start: float
+    end: float
+    is_ended_by_notice: bool = False
+    # A fault began during the hold, and hit the holder's member or its network.
+    is_struck: bool = False
+    knows_one_member: bool = False
+    # A rival got the lock although the first holder had not released it.
+    is_takeover: bool = False
+    stalls: tuple[Stall, ...] = ()
+
+
+def append_records(file: Path, records: Iterable[Operation | LockHold | Belief]) -> None:
+    with file.open("a") as output:
+        output.writelines(json.dumps(asdict(record)) + "\n" for record in records)
 
 
 @dataclass
@@ -35,6 +71,5 @@ class History:
     holds: list[LockHold] = field(default_factory=list)
 
     def save(self, folder: Path) -> None:
-        for name, records in (("operations", self.operations), ("locks", self.holds)):
-            with (folder / f"{name}.jsonl").open("w") as file:
-                file.writelines(json.dumps(asdict(record)) + "\n" for record in records)
+        append_records(folder / "operations.jsonl", self.operations)
+        append_records(folder / "locks.jsonl", self.holds)

@@ -1,10 +1,12 @@
 """One server process under a supervisor, which records every exit that the run did not cause and restarts the process."""
 
+import contextlib
 import os
 import signal
 import subprocess
 import threading
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -29,6 +31,7 @@ class Member:
     def __init__(self, name: str, host: Host, disk: Disk, clock: Clock | None, log: Path, command: list[str]) -> None:
         self.name, self.host, self.disk, self.clock, self.log, self.command = name, host, disk, clock, log, command
         self.exits: list[Exit] = []
+        self.is_paused = False
         # None while the run wants the member to be down.
         self._process: subprocess.Popen[bytes] | None = None
         self._lock = threading.RLock()
@@ -40,7 +43,7 @@ class Member:
             environment.update(self.clock.environment)
         with self._lock, self.log.open("ab") as log:
             assert self._process is None, f"{self.name} is already running"
-            start = self.log_size()
+            start, self.is_paused = self.log_size(), False
             self._process = subprocess.Popen(
                 [*self.host.enter, *self.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 env=environment, start_new_session=True)
@@ -65,6 +68,20 @@ class Member:
         with self._lock:
             if self._process:
                 self._process.send_signal(number)
+                self.is_paused = number == signal.SIGSTOP
+
+    @contextlib.contextmanager
+    def frozen(self) -> Iterator[None]:
+        """Runs the block when all threads have stopped, so that the files do not change."""
+        with self._lock:
+            self.send_signal(signal.SIGSTOP)
+            if self._process:
+                with contextlib.suppress(ChildProcessError):
+                    os.waitid(os.P_PID, self._process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+            try:
+                yield
+            finally:
+                self.send_signal(signal.SIGCONT)
 
     def stop(self, number: signal.Signals = signal.SIGKILL) -> None:
         """Ends the process and keeps it down. A crash or a hang during a graceful shutdown is recorded as an exit."""

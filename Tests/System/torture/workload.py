@@ -13,7 +13,6 @@ from .history import History, LockHold, Operation
 
 CLIENTS_PER_API = 3
 LOCK_CLIENTS_PER_API = 2
-MEAN_PAUSE_SECONDS = 0.1
 # Fresh registers keep each search for a linearization short, and leave old values behind that must survive.
 REGISTERS, REGISTER_SECONDS = 3, 10
 
@@ -54,8 +53,9 @@ def read_back(history: History, api: str, client: Client, keys: list[str], secon
 
 
 class Workload:
-    def __init__(self, addresses: list[str], seed: int) -> None:
-        self.history, self.addresses, self.seed = History(), addresses, seed
+    def __init__(self, addresses: list[str], seed: str, pause_seconds: float) -> None:
+        """`pause_seconds` is the mean time between two requests of a client."""
+        self.history, self.addresses, self.seed, self.pause_seconds = History(), addresses, seed, pause_seconds
         self.errors: list[str] = []
         self._stopping, self._start = threading.Event(), time.monotonic()
         jobs = [self._use_keys] * CLIENTS_PER_API + [self._use_lock] * LOCK_CLIENTS_PER_API
@@ -70,7 +70,8 @@ class Workload:
     def stop(self) -> None:
         self._stopping.set()
         for thread in self._threads:
-            thread.join()
+            if thread.is_alive():
+                thread.join()
 
     def progress_problem(self, since: float) -> str | None:
         """Names the APIs that have not acknowledged a write that started after that moment."""
@@ -91,7 +92,7 @@ class Workload:
     def _use_keys(self, api: str, client: Client, number: int, chance: random.Random) -> None:
         written_once: list[str] = []
         for count in itertools.count():
-            if self._stopping.wait(chance.uniform(0, 2 * MEAN_PAUSE_SECONDS)):
+            if self._stopping.wait(chance.uniform(0, 2 * self.pause_seconds)):
                 return
             generation = int((time.monotonic() - self._start) / REGISTER_SECONDS)
             register, draw = f"register-{generation}-{chance.randrange(REGISTERS)}", chance.random()
@@ -111,7 +112,7 @@ class Workload:
                 client.switch_member()
 
     def _use_lock(self, api: str, client: Client, number: int, chance: random.Random) -> None:
-        while not self._stopping.wait(chance.uniform(0.05, 0.3)):
+        while not self._stopping.wait(chance.uniform(0.5, 3) * self.pause_seconds):
             expiry = time.monotonic() + client.session_seconds
             try:
                 client.open_session()
@@ -132,14 +133,14 @@ class Workload:
 
     def _acquire(self, client: Client, deadline: float) -> bool:
         while not client.try_lock():
-            if self._stopping.wait(0.15) or time.monotonic() > deadline:
+            if self._stopping.wait(1.5 * self.pause_seconds) or time.monotonic() > deadline:
                 return False
         return True
 
     def _hold(self, api: str, number: int, expiry: float, chance: random.Random) -> bool:
         """Returns False if the client abandons its session, which must then keep the lock until it may expire."""
         start, abandons = time.monotonic(), chance.random() < 0.03
-        self._stopping.wait(expiry - start if abandons else chance.uniform(0.1, 0.6))
+        self._stopping.wait(expiry - start if abandons else chance.uniform(1, 6) * self.pause_seconds)
         if start < expiry:
             self.history.holds.append(LockHold(api, number, start, min(time.monotonic(), expiry)))
         return not abandons
