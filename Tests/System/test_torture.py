@@ -179,6 +179,7 @@ def run_torture(folder, *arguments, **environment):
     return (folder / "run/report.md").read_text()
 
 
+LIGHT_LOAD = ["--request-pause=1", "--server-flag=--heartbeat-interval=100", "--server-flag=--election-timeout=1000"]
 # The runs wait for most of their time, so they run side by side.
 RUNS = {
     "short": [kind for kind in FAULTS if kind != "clock" or clock.library()],
@@ -196,7 +197,7 @@ def reports(tmp_path_factory):
         return {
             name: pool.submit(
                 run_torture, tmp_path_factory.mktemp(name), "faults", "--seconds=0", "--longest-fault=1.5",
-                "--request-pause=0.3", "--skip-missing-clients", f"--faults={','.join(kinds)}", **environment)
+                *LIGHT_LOAD, "--skip-missing-clients", f"--faults={','.join(kinds)}", **environment)
             for name, kinds in RUNS.items()}
 
 

@@ -128,7 +128,7 @@ class FaultRun:
     def _run_round(self, workload: Workload, kinds: list[str], chance: random.Random) -> bool:
         cluster, settings, scenario = self.cluster, self.settings, SCENARIOS.get(kinds[0])
         name, leader, checked = f"round-{len(self.rounds) + 1}", cluster.leader(), len(workload.history.operations)
-        member = cluster.members[0] if kinds[0] == GROWN_ONLY else self._choose_member(leader, chance)
+        member = self._choose_member(kinds[0], leader, chance)
         layouts = scenario.layouts if scenario else ("pinned", chance.choice(["roaming", "bystander"]))
         contest = Contest(self.launcher, name, layouts, member, cluster.others(member), member is leader)
         markers = Markers(workload.history, name)
@@ -163,16 +163,22 @@ class FaultRun:
         self.report.add_violations(context, this.problems + violations)
         return not is_stopped and not violations
 
-    def _choose_member(self, leader: Member | None, chance: random.Random) -> Member:
-        member = chance.choice(self.cluster.members)
-        return leader if chance.random() < 0.3 and leader else member
+    def _choose_member(self, kind: str, leader: Member | None, chance: random.Random) -> Member:
+        members = self.cluster.members
+        if kind == GROWN_ONLY:
+            members = members[:1]
+        elif kind == "wipe" and self.cluster.is_grown:
+            # A second fault could hide the peers from the first member, whose flags name none. It then has to start alone.
+            members = members[1:]
+        member = chance.choice(members)
+        return leader if chance.random() < 0.3 and leader and leader in members else member
 
     def _inject_faults(self, this: Round, kinds: list[str], leader: Member | None) -> str:
         chance, descriptions = this.chance, []
         this.contest.note_fault()
         with contextlib.ExitStack() as stack:
             for kind in kinds:
-                member = self._choose_member(leader, chance) if descriptions else this.member
+                member = self._choose_member(kind, leader, chance) if descriptions else this.member
                 descriptions.append(f"{kind} {stack.enter_context(FAULTS[kind](self.cluster, member, chance))}")
             # A clock step takes up to a second to reach the member.
             time.sleep(chance.uniform(1.2 if "clock" in kinds else 0.3, max(1.2, self.settings.longest_fault_seconds)))

@@ -77,9 +77,6 @@ def full_disk(cluster: Cluster, member: Member, chance: random.Random) -> Iterat
 
 @contextlib.contextmanager
 def wipe(cluster: Cluster, member: Member, chance: random.Random) -> Iterator[str]:
-    # A first member that has no list of peers and cannot be reached is a new single server. `wipe-first` covers that member.
-    if cluster.is_grown and member is cluster.members[0]:
-        member = chance.choice(cluster.others(member))
     member.stop()
     member.disk.wipe()
     member.start()

@@ -10,7 +10,7 @@
 
 import math
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from ..health import wait_for
@@ -53,7 +53,7 @@ class ContestedLock:
 
 class Contest:
     def __init__(
-        self, launcher: Launcher, name: str, layouts: Iterable[str], target: Member, others: list[Member], is_leader: bool
+        self, launcher: Launcher, name: str, layouts: Sequence[str], target: Member, others: list[Member], is_leader: bool
     ) -> None:
         self._launcher, self._is_leader = launcher, is_leader
         self._fault_start = math.inf
