@@ -16,6 +16,7 @@ package struct AdminClient {
     }
 
     private static let responseBytesLimit: Int = 256 << 20
+    private static let valueEncoding = PercentEncoding(lowercase: true) { _ in false }
 
     private let target: Target
     private var headers: [(String, String)] = []
@@ -119,7 +120,7 @@ package struct AdminClient {
         var call: MemberCall = try makeCall()
         call.patienceSeconds = patienceSeconds
         let query: [String] = parameters.compactMapValues(\.self).sorted { $0.key < $1.key }.map {
-            "\($0.key)=\(Self.escaped($0.value))"
+            "\($0.key)=\(Self.valueEncoding.encode($0.value))"
         }
         let path: String = "/admin/v1/" + route + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
         do {
@@ -168,9 +169,5 @@ package struct AdminClient {
                     "no member of release 0.4 or later is running in \(path), or it has not found its cluster yet"
             )
         }
-    }
-
-    private static func escaped(_ text: String) -> String {
-        text.utf8.map { ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }.joined()
     }
 }

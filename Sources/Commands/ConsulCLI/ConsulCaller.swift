@@ -177,18 +177,6 @@ package struct ConsulCaller: Sendable {
 
     /// A part of a path or of a query, with whatever could mean something else as percent signs.
     package static func escaped(_ text: String, keeping kept: String = "/") -> String {
-        var escaped = ""
-        for byte in text.utf8 {
-            let scalar = UnicodeScalar(byte)
-            if scalar.isASCII,
-                scalar.properties.isAlphabetic || (0x30...0x39).contains(byte)
-                    || ("-_.~" + kept).unicodeScalars.contains(scalar)
-            {
-                escaped.unicodeScalars.append(scalar)
-            } else {
-                escaped += (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-            }
-        }
-        return escaped
+        PercentEncoding(alphanumericsAnd: "-._~" + kept).encode(text)
     }
 }

@@ -1,5 +1,6 @@
 import CCrypto
 import Endpoints
+import TextForms
 
 /// Signs S3 requests with AWS Signature Version 4.
 ///
@@ -28,9 +29,9 @@ package struct S3Signer: Sendable {
             + (sessionToken.map { [("x-amz-security-token", $0)] } ?? [])
         let signed: [(String, String)] = [("host", host)] + headers
         let names: String = signed.map(\.0).joined(separator: ";")
-        let encodedPath: String = Self.encoded(path, keeping: "/")
+        let encodedPath: String = PercentEncoding.path.encode(path)
         let encodedQuery: String = query.sorted { $0.key < $1.key }.map {
-            "\($0.key)=\(Self.encoded($0.value))"
+            "\($0.key)=\(PercentEncoding.component.encode($0.value))"
         }
         .joined(separator: "&")
         let request: [String] = [
@@ -49,16 +50,6 @@ package struct S3Signer: Sendable {
             encodedPath + (query.isEmpty ? "" : "?" + encodedQuery),
             headers + [("Authorization", authorization)]
         )
-    }
-
-    private static func encoded(_ text: String, keeping extra: String = "") -> String {
-        text.utf8.map { (byte: UInt8) -> String in
-            let character: Character = Character(UnicodeScalar(byte))
-            let isPlain: Bool =
-                byte < 0x80
-                && (character.isLetter || character.isNumber || ("-._~" + extra).contains(character))
-            return isPlain ? String(character) : "%" + hexadecimal([byte]).uppercased()
-        }.joined()
     }
 
     private static func sha256(_ bytes: [UInt8]) -> String {

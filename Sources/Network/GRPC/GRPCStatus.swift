@@ -1,3 +1,5 @@
+import TextForms
+
 /// How a call ended. Thrown by what answers a call as a function.
 public struct GRPCStatus: Error, Hashable, Sendable {
     public enum Code: Int, Sendable {
@@ -21,21 +23,9 @@ public struct GRPCStatus: Error, Hashable, Sendable {
 extension GRPCStatus {
     /// The message as it stands in the `grpc-message` header: every byte outside printable ASCII, and the
     /// percent sign, as `%XX` (gRPC over HTTP/2, "Percent-Encoded").
-    var encodedMessage: [UInt8] {
-        var encoded: [UInt8] = []
-        encoded.reserveCapacity(message.utf8.count)
-        let digits = Array("0123456789ABCDEF".utf8)
-        for byte in message.utf8 {
-            if byte >= 0x20, byte <= 0x7E, byte != UInt8(ascii: "%") {
-                encoded.append(byte)
-            } else {
-                encoded.append(UInt8(ascii: "%"))
-                encoded.append(digits[Int(byte >> 4)])
-                encoded.append(digits[Int(byte & 15)])
-            }
-        }
-        return encoded
-    }
+    var encodedMessage: [UInt8] { Self.messageEncoding.encode(Array(message.utf8)) }
+
+    private static let messageEncoding = PercentEncoding(printableExcept: "%")
 
     /// The texts that clients match on are grpc-go's.
     static func messageTooLarge(_ bytes: Int, limit: Int) -> GRPCStatus {

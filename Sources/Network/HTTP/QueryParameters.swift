@@ -1,5 +1,9 @@
+import TextForms
+
 /// The parameters behind a path's question mark. A name may stand several times.
 package struct QueryParameters: Equatable, Sendable {
+    private static let encoding = PercentEncoding(alphanumericsAnd: "-._~ ")
+
     package let pairs: [(name: String, value: String)]
 
     /// `uri` is a path with or without a query.
@@ -17,20 +21,7 @@ package struct QueryParameters: Equatable, Sendable {
     /// Sorted by name, as it could stand behind a path.
     package var sortedText: String {
         func escaped(_ text: String) -> String {
-            var bytes: [UInt8] = []
-            for byte in text.utf8 {
-                switch byte {
-                case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                    UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"),
-                    UInt8(ascii: "."), UInt8(ascii: "~"):
-                    bytes.append(byte)
-                case UInt8(ascii: " "): bytes.append(UInt8(ascii: "+"))
-                default:
-                    let digits = String(byte, radix: 16, uppercase: true)
-                    bytes += Array(("%" + (digits.count == 1 ? "0" : "") + digits).utf8)
-                }
-            }
-            return String(decoding: bytes, as: UTF8.self)
+            Self.encoding.encode(text).replacing(" ", with: "+")
         }
         return pairs.sorted { $0.name < $1.name }.map { "\(escaped($0.name))=\(escaped($0.value))" }
             .joined(separator: "&")
@@ -44,20 +35,6 @@ package struct QueryParameters: Equatable, Sendable {
     }
 
     private static func decoded(_ text: Substring) -> String {
-        var bytes: [UInt8] = []
-        var rest = text.utf8[...]
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "+") {
-                bytes.append(UInt8(ascii: " "))
-            } else if byte == UInt8(ascii: "%"), rest.count >= 2,
-                let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
-            {
-                bytes.append(value)
-                rest.removeFirst(2)
-            } else {
-                bytes.append(byte)
-            }
-        }
-        return String(decoding: bytes, as: UTF8.self)
+        PercentEncoding.decode(text, plusIsSpace: true)
     }
 }

@@ -1,4 +1,5 @@
 import NIOHTTP1
+import TextForms
 
 /// What the first line of an HTTP/1.1 request is about (RFC 9112, 3.2), as Go's server reads it.
 package enum RequestTarget: Equatable, Sendable {
@@ -75,22 +76,8 @@ package enum RequestTarget: Equatable, Sendable {
 
     /// Nil where a percent sign is not followed by two digits.
     private static func decoded(_ text: Substring) -> [UInt8]? {
-        guard text.utf8.contains(UInt8(ascii: "%")) else { return Array(text.utf8) }
-        var bytes: [UInt8] = []
-        var rest = text.utf8[...]
-        while let byte = rest.popFirst() {
-            guard byte == UInt8(ascii: "%") else {
-                bytes.append(byte)
-                continue
-            }
-            let digits = rest.prefix(2)
-            guard digits.count == 2, digits.allSatisfy({ Character(UnicodeScalar($0)).isHexDigit }),
-                let value = UInt8(String(decoding: digits, as: UTF8.self), radix: 16)
-            else { return nil }
-            bytes.append(value)
-            rest.removeFirst(2)
-        }
-        return bytes
+        let (bytes, isValid): ([UInt8], Bool) = PercentEncoding.decodeBytes(text)
+        return isValid ? bytes : nil
     }
 
     /// Without empty, `.` and `..` segments; a slash at the end stays.
@@ -105,21 +92,9 @@ package enum RequestTarget: Equatable, Sendable {
         return path.last == slash && !segments.isEmpty ? clean + [slash] : clean
     }
 
+    private static let pathEncoding = PercentEncoding(alphanumericsAnd: "-._~/$&+,:;=@")
+
     private static func encoded(_ path: [UInt8]) -> String {
-        var text = ""
-        for byte in path {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "/"), UInt8(ascii: "-"),
-                UInt8(ascii: "_"),
-                UInt8(ascii: "."), UInt8(ascii: "~"), UInt8(ascii: "$"), UInt8(ascii: "&"), UInt8(ascii: "+"),
-                UInt8(ascii: ","), UInt8(ascii: ":"), UInt8(ascii: ";"), UInt8(ascii: "="), UInt8(ascii: "@"):
-                text.unicodeScalars.append(UnicodeScalar(byte))
-            default:
-                let digits = String(byte, radix: 16, uppercase: true)
-                text += "%" + (digits.count == 1 ? "0" : "") + digits
-            }
-        }
-        return text
+        String(decoding: pathEncoding.encode(path), as: UTF8.self)
     }
 }

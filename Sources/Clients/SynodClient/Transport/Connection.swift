@@ -1,6 +1,7 @@
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
+import TextForms
 
 /// gRPC on one connection: calls as frames of HTTP/2, and a ping where the server is silent for too long.
 ///
@@ -195,7 +196,7 @@ final class Connection: ChannelInboundHandler {
         let code = payload.headers.first(name: "grpc-status").flatMap { Int($0) }
         var failure: AttemptFailure?
         if code != 0 {
-            let message = Self.decoded(payload.headers.first(name: "grpc-message") ?? "")
+            let message = PercentEncoding.decode(Substring(payload.headers.first(name: "grpc-message") ?? ""))
             failure = .status(
                 CallStatus(code: code.flatMap(CallStatus.Code.init) ?? .unknown, message: message))
         }
@@ -235,23 +236,6 @@ final class Connection: ChannelInboundHandler {
         guard unacknowledgedBytes >= Self.connectionWindowBytes / 4 else { return }
         write(.windowUpdate(windowSizeIncrement: unacknowledgedBytes), on: .rootStream)
         unacknowledgedBytes = 0
-    }
-
-    /// gRPC writes what is not printable ASCII in a status message as `%XX`.
-    static func decoded(_ message: String) -> String {
-        var rest = Array(message.utf8)[...]
-        var bytes: [UInt8] = []
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), rest.count >= 2,
-                let escaped = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
-            {
-                bytes.append(escaped)
-                rest.removeFirst(2)
-            } else {
-                bytes.append(byte)
-            }
-        }
-        return String(decoding: bytes, as: UTF8.self)
     }
 
     // MARK: Silence and the end

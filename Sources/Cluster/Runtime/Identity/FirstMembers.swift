@@ -1,4 +1,5 @@
 import Automata
+import TextForms
 import WriteAheadLog
 
 /// What a member was told about its cluster when its data directory was made. From then on this counts and not what
@@ -21,7 +22,7 @@ struct FirstMembers: Hashable, Sendable {
         for member in members {
             let words = [member.name] + member.peerURLs
             text += "\(member.isLearner ? "learner" : "member") \(hex(member.id.rawValue)) "
-            text += words.map(Self.escaped).joined(separator: " ") + "\n"
+            text += words.map { Self.wordEncoding.encode($0) }.joined(separator: " ") + "\n"
         }
         return Array("\(text)check \(hex(UInt64(CRC32C.check(Array(text.utf8)))))\n".utf8)
     }
@@ -37,8 +38,9 @@ struct FirstMembers: Hashable, Sendable {
             guard words.count >= 3, let id = UInt64(words[1], radix: 16) else { continue }
             members.append(
                 .init(
-                    id: ProcessID(id), name: Self.unescaped(words[2]),
-                    peerURLs: words.dropFirst(3).map(Self.unescaped), isLearner: words[0] == "learner"))
+                    id: ProcessID(id), name: PercentEncoding.decode(words[2]),
+                    peerURLs: words.dropFirst(3).map { PercentEncoding.decode($0) },
+                    isLearner: words[0] == "learner"))
         }
         guard bytes == encoded() else {
             throw DataDirectoryError(
@@ -57,31 +59,5 @@ struct FirstMembers: Hashable, Sendable {
         self.origin = origin
     }
 
-    private static func escaped(_ text: String) -> String {
-        var escaped = ""
-        for byte in text.utf8 {
-            if byte > 0x20, byte < 0x7f, byte != UInt8(ascii: "%") {
-                escaped.unicodeScalars.append(Unicode.Scalar(byte))
-            } else {
-                escaped += "%" + (byte < 16 ? "0" : "") + hex(UInt64(byte))
-            }
-        }
-        return escaped
-    }
-
-    private static func unescaped(_ text: some StringProtocol) -> String {
-        var bytes: [UInt8] = []
-        var rest = Array(text.utf8)[...]
-        while let byte = rest.popFirst() {
-            guard byte == UInt8(ascii: "%"), rest.count >= 2,
-                let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
-            else {
-                bytes.append(byte)
-                continue
-            }
-            rest = rest.dropFirst(2)
-            bytes.append(value)
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
+    private static let wordEncoding = PercentEncoding(printableExcept: " %", lowercase: true)
 }

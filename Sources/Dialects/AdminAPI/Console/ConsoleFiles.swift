@@ -1,5 +1,6 @@
 import CConsoleFiles
 import Endpoints
+import TextForms
 
 /// The files of the folder `Console`, which the binary embeds.
 enum ConsoleFiles {
@@ -38,10 +39,7 @@ enum ConsoleFiles {
     /// The view for an address of Consul's own UI, such as `kv/app/color/edit` or `services/web`, after its datacenter.
     private static func view(ofBookmark parts: ArraySlice<Substring>) -> String {
         func escaped(_ parts: ArraySlice<Substring>) -> String {
-            parts.joined(separator: "/").utf8.map { (byte: UInt8) in
-                (0x2D...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
-                    ? String(UnicodeScalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16)
-            }.joined()
+            PercentEncoding(alphanumericsAnd: "-./", lowercase: true).encode(parts.joined(separator: "/"))
         }
         let rest: ArraySlice<Substring> = parts.dropFirst()
         return switch parts.first {

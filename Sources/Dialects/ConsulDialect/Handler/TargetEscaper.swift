@@ -1,4 +1,5 @@
 import NIOCore
+import TextForms
 
 /// Percent-encodes bytes above 127 in a request line, which NIO's decoder would refuse. curl sends them
 /// unescaped in a query.
@@ -9,6 +10,8 @@ import NIOCore
 final class TargetEscaper: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
+
+    private static let encoding = PercentEncoding(keeping: \.isASCII)
 
     private let requests: HalfCloseHandler
     private var isInRequestLine: Bool = true
@@ -29,14 +32,7 @@ final class TargetEscaper: ChannelInboundHandler {
         }
         isInRequestLine = length == input.readableBytes
         guard !isASCII else { return input }
-        var output: ByteBuffer = ByteBuffer()
-        for byte: UInt8 in input.readableBytesView.prefix(length) {
-            if byte < 0x80 {
-                output.writeInteger(byte)
-            } else {
-                output.writeString("%" + String(byte, radix: 16, uppercase: true))
-            }
-        }
+        var output = ByteBuffer(bytes: Self.encoding.encode(Array(input.readableBytesView.prefix(length))))
         output.writeBytes(input.readableBytesView.dropFirst(length))
         return output
     }

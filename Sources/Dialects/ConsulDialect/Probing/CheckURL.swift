@@ -19,7 +19,7 @@ struct CheckURL: Sendable {
         guard isEncrypted || scheme.hasPrefix("http://") else { return nil }
         let rest: Substring = url.dropFirst(isEncrypted ? 8 : 7).prefix { $0 != "#" }
         let authority: Substring = rest.prefix { $0 != "/" && $0 != "?" }
-        let target: String = Self.encoded(rest[authority.endIndex...])
+        let target: String = Self.targetEncoding.encode(String(rest[authority.endIndex...]))
         path = target.hasPrefix("/") ? target : "/" + target
         let at: String.Index? = authority.lastIndex(of: "@")
         authorization = at.map { Self.basicAuthorization(authority[..<$0]) }
@@ -36,26 +36,12 @@ struct CheckURL: Sendable {
         self.port = port
     }
 
-    private static func encoded(_ text: Substring) -> String {
-        text.utf8.map { (byte: UInt8) -> String in
-            guard !(0x21..<0x7F).contains(byte) || "\"<>\\^`{|}".utf8.contains(byte) else {
-                return String(Unicode.Scalar(byte))
-            }
-            return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
-    }
+    private static let targetEncoding = PercentEncoding(printableExcept: " \"<>\\^`{|}")
 
     private static func basicAuthorization(_ userInfo: Substring) -> String {
-        var rest: ArraySlice<UInt8> = ArraySlice((userInfo.contains(":") ? userInfo : userInfo + ":").utf8)
-        var credentials: [UInt8] = []
-        while var byte: UInt8 = rest.popFirst() {
-            if byte == UInt8(ascii: "%"),
-                let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
-            {
-                (byte, rest) = (code, rest.dropFirst(2))
-            }
-            credentials.append(byte)
-        }
+        let credentials: [UInt8] = PercentEncoding.decodeBytes(
+            userInfo.contains(":") ? userInfo : userInfo + ":"
+        ).bytes
         var header: [UInt8] = Array("Basic ".utf8)
         Base64.encode(credentials, into: &header)
         return String(decoding: header, as: UTF8.self)

@@ -1,4 +1,5 @@
 import SpaceTime
+import TextForms
 
 /// The address that a browser asks for, decoded.
 package struct PageRequest: Sendable {
@@ -19,11 +20,11 @@ package struct PageRequest: Sendable {
         let halves = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         var query: [String: String] = [:]
         for pair in halves.dropFirst().joined().split(separator: "&") {
-            let parts = pair.map { $0 == "+" ? " " : $0 }
-                .split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            query[Self.decoded(String(parts[0]))] = Self.decoded(String(parts.dropFirst().joined()))
+            let parts: [String] = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+                .map { PercentEncoding.decode($0, plusIsSpace: true) }
+            query[parts[0]] = parts.dropFirst().joined()
         }
-        self.init(path: Self.decoded(String(halves[0])), query: query, isInterrupted: isInterrupted)
+        self.init(path: PercentEncoding.decode(halves[0]), query: query, isInterrupted: isInterrupted)
     }
 
     package var parts: [String] { path.split(separator: "/").map(String.init) }
@@ -37,20 +38,5 @@ package struct PageRequest: Sendable {
             }
             return form
         }
-    }
-
-    /// A `%` that no two hexadecimal digits follow stands for itself.
-    private static func decoded(_ text: String) -> String {
-        var (rest, bytes) = (Array(text.utf8)[...], [UInt8]())
-        while let byte = rest.popFirst() {
-            let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
-            guard byte == UInt8(ascii: "%"), digits.count == 2 else {
-                bytes.append(byte)
-                continue
-            }
-            bytes.append(UInt8(digits[0] * 16 + digits[1]))
-            rest = rest.dropFirst(2)
-        }
-        return String(decoding: bytes, as: UTF8.self)
     }
 }

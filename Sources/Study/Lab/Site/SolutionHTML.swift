@@ -19,25 +19,13 @@ package enum SolutionHTML {
           figure img, figure img.wide { max-width: 100% } }
         """
 
-    static func percentEncoded(_ text: String) -> String {
-        let digits = [UInt8]("0123456789ABCDEF".utf8)
-        var bytes: [UInt8] = []
-        for byte in text.utf8 {
-            let isPlain: Bool = byte | 0x20 >= 0x61 && byte | 0x20 <= 0x7A || byte >= 0x2C && byte <= 0x3A
-            if isPlain {
-                bytes.append(byte)
-            } else {
-                bytes += [0x25, digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-            }
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
+    private static let dataURLEncoding = PercentEncoding(alphanumericsAnd: ",-./:")
 
     /// The diagram is an image inside the page, so its style sheet cannot affect the page and a saved page keeps it.
     static func figure(_ run: SpaceTimeRun, file: String, description: String? = nil, links: String = "")
         -> String
     {
-        let address: String = "data:image/svg+xml," + percentEncoded(run.figure)
+        let address: String = "data:image/svg+xml," + dataURLEncoding.encode(run.figure)
         return """
             <figure><div tabindex="0"><img\(run.events.count > 40 ? " class=\"wide\"" : "") src="\(address)" \
             alt="\(XMLText.escaped(description ?? "Space-time diagram: \(run.title)"))"></div>

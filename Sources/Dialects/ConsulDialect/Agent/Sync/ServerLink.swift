@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHTTP1
+import TextForms
 
 /// A request that an agent sends to a server on its own behalf.
 package struct ServerRequest: Sendable {
@@ -17,13 +18,9 @@ package struct ServerRequest: Sendable {
     }
 
     /// A name as one segment of a path, or as the value of a query parameter.
-    static func escaped(_ name: String) -> String {
-        name.utf8.map { (byte: UInt8) -> String in
-            let character: Character = Character(Unicode.Scalar(byte))
-            let isPlain: Bool = character.isASCII && (character.isLetter || character.isNumber)
-            return isPlain ? String(character) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16)
-        }.joined()
-    }
+    static func escaped(_ name: String) -> String { encoding.encode(name) }
+
+    private static let encoding = PercentEncoding(alphanumericsAnd: "", lowercase: true)
 }
 
 /// Why a `ServerRequest` has not succeeded.
