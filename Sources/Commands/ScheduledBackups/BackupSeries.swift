@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// The scheduled backups of one member. They are named `MEMBER-CLUSTER-TIME-rREVISION.backup`, so members and clusters
 /// can share a destination without deleting each other's files.
@@ -34,7 +35,7 @@ package struct BackupSeries: Sendable {
         let parts: [Substring] = name.dropFirst(prefix.count).dropLast(Self.suffix.count).split(
             separator: "-r")
         guard name.hasSuffix(Self.suffix), parts.count == 2,
-            let time: Int = CompactTime.unixSeconds(parts[0]),
+            let time: Int = UTCTime.unixSeconds(compact: parts[0]),
             let revision: Int64 = Int64(parts[1])
         else { return nil }
         return Entry(name: name, unixSeconds: time, revision: revision)
@@ -55,7 +56,7 @@ package struct BackupSeries: Sendable {
         let higher: Set<Int> = Set(try entries().filter { $0.revision > revision }.map(\.unixSeconds))
         var unixSeconds: Int = unixSeconds
         while higher.contains(unixSeconds) { unixSeconds += 1 }
-        let name: String = "\(prefix)\(CompactTime.text(unixSeconds))-r\(revision)\(Self.suffix)"
+        let name: String = "\(prefix)\(UTCTime(unixSeconds: unixSeconds).compact)-r\(revision)\(Self.suffix)"
         var writer: CheckpointWriter = try CheckpointWriter(of: view)
         try destination.store(name) {
             try checkCancellation()

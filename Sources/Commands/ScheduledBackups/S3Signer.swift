@@ -21,7 +21,7 @@ package struct S3Signer: Sendable {
         _ method: String, host: String, path: String, query: [String: String], body: [UInt8],
         at unixSeconds: Int
     ) -> (target: String, headers: [(String, String)]) {
-        let time: String = CompactTime.text(unixSeconds)
+        let time: String = UTCTime(unixSeconds: unixSeconds).compact
         let scope: [String] = [String(time.prefix(8)), region, "s3", "aws4_request"]
         let bodyHash: String = Self.sha256(body)
         let headers: [(String, String)] =

@@ -3,6 +3,7 @@ import CommandSupport
 import Coordination
 import Synchronization
 import Testing
+import TextForms
 
 @testable import ScheduledBackups
 
@@ -46,7 +47,7 @@ import Testing
         }
         for member in members {
             let series = BackupSeries(files, member: member, clusterID: 0xFF, keep: 1)
-            files.store("\(member)-ff-\(CompactTime.text(Self.start))-r1.backup", [])
+            files.store("\(member)-ff-\(UTCTime(unixSeconds: Self.start).compact)-r1.backup", [])
             for first in stride(from: 0, to: 16, by: 4) {
                 let part = AppliedCommands(
                     slots: UInt64(first + 1)...UInt64(first + 4), items: Array(items[first..<first + 4]))

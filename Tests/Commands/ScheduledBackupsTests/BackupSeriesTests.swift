@@ -1,6 +1,7 @@
 import Coordination
 import Synchronization
 import Testing
+import TextForms
 
 @testable import ScheduledBackups
 
@@ -68,10 +69,10 @@ import Testing
 
     @Test("times are read back exactly, and other text is not a time")
     func times() {
-        #expect(CompactTime.text(1_369_353_600) == "20130524T000000Z")
-        #expect(CompactTime.unixSeconds("20130524T000000Z") == 1_369_353_600)
+        #expect(UTCTime(unixSeconds: 1_369_353_600).compact == "20130524T000000Z")
+        #expect(UTCTime.unixSeconds(compact: "20130524T000000Z") == 1_369_353_600)
         for text in ["", "20131324T000000Z", "2013052xT000000Z"] {
-            #expect(CompactTime.unixSeconds(text) == nil)
+            #expect(UTCTime.unixSeconds(compact: text) == nil)
         }
     }
 

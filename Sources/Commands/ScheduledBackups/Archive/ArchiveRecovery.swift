@@ -1,6 +1,7 @@
 import Automata
 import CommandSupport
 import Coordination
+import TextForms
 
 /// Point-in-time recovery: chooses a backup at a destination, and replays the archived commands that follow it.
 ///
@@ -146,7 +147,7 @@ package struct ArchiveRecovery {
     private static func advice(_ replay: ArchiveReplay) -> String {
         let result: Result = replay.result
         return
-            "The latest state before that is of \(CompactTime.text(Int(result.unixMilliseconds / 1000))); to restore it, use "
+            "The latest state before that is of \(UTCTime(unixSeconds: Int(result.unixMilliseconds / 1000)).compact); to restore it, use "
             + "--to=\(result.revision)"
     }
 }

@@ -1,3 +1,5 @@
+import TextForms
+
 /// A backup or an archive segment at a destination, by what its name says.
 ///
 ///     MEMBER-CLUSTER-TIME-rREVISION.backup
@@ -27,7 +29,7 @@ package struct StoredFile: Equatable, Sendable {
             : name.dropLast(".backup".count)
         let parts: [Substring] = stem.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count >= 4, let clusterID: UInt64 = UInt64(parts[parts.count - 3], radix: 16),
-            let unixSeconds: Int = CompactTime.unixSeconds(parts[parts.count - 2])
+            let unixSeconds: Int = UTCTime.unixSeconds(compact: parts[parts.count - 2])
         else { return nil }
         let position: Substring = parts[parts.count - 1]
         let numbers: [Int64] = position.dropFirst().split(separator: "_").compactMap { Int64($0) }
@@ -43,7 +45,7 @@ package struct StoredFile: Equatable, Sendable {
     }
 
     static func name(ofSegment slots: ClosedRange<UInt64>, in series: String, at unixSeconds: Int) -> String {
-        "\(segmentPrefix)\(series)\(CompactTime.text(unixSeconds))-s\(slots.lowerBound)_\(slots.upperBound).archive"
+        "\(segmentPrefix)\(series)\(UTCTime(unixSeconds: unixSeconds).compact)-s\(slots.lowerBound)_\(slots.upperBound).archive"
     }
 
     package var revision: Int64? { if case .backup(let revision) = contents { revision } else { nil } }

@@ -31,16 +31,7 @@ enum LogForm: String, Sendable {
 
     /// `2026-01-31T23:59:59.123456Z`.
     private static func text(of time: timespec) -> String {
-        var (time, calendar) = (time, tm())
-        gmtime_r(&time.tv_sec, &calendar)
-        return "\(calendar.tm_year + 1900)-\(padded(calendar.tm_mon + 1, 2))-\(padded(calendar.tm_mday, 2))T"
-            + "\(padded(calendar.tm_hour, 2)):\(padded(calendar.tm_min, 2)):\(padded(calendar.tm_sec, 2))"
-            + ".\(padded(Int32(time.tv_nsec / 1_000), 6))Z"
-    }
-
-    private static func padded(_ number: Int32, _ width: Int) -> String {
-        let digits = String(number)
-        return String(repeating: "0", count: max(0, width - digits.count)) + digits
+        UTCTime(unixSeconds: time.tv_sec).rfc3339(fraction: time.tv_nsec / 1_000, digits: 6)
     }
 }
 

@@ -1,5 +1,5 @@
 import Coordination
-import Glibc
+import TextForms
 
 /// A change in the journal, under the name that its API's clients use.
 struct RecordedChange: Sendable {
@@ -40,11 +40,6 @@ struct RecordedChange: Sendable {
 
 /// RFC 3339 in UTC, with milliseconds.
 package func utcTime(_ unixMilliseconds: Int64) -> String {
-    let time: Int64 = min(max(unixMilliseconds, 0), 253_402_300_799_999)
-    var (seconds, calendar): (time_t, tm) = (time_t(time / 1000), tm())
-    gmtime_r(&seconds, &calendar)
-    var buffer: [CChar] = [CChar](repeating: 0, count: 32)
-    let count: Int = strftime(&buffer, 32, "%Y-%m-%dT%H:%M:%S", &calendar)
-    return String(decoding: buffer[..<count].map(UInt8.init(bitPattern:)), as: UTF8.self)
-        + ".\("\(1000 + time % 1000)".dropFirst())Z"
+    let time = Int(min(max(unixMilliseconds, 0), 253_402_300_799_999))
+    return UTCTime(unixSeconds: time / 1000).rfc3339(fraction: time % 1000, digits: 3)
 }

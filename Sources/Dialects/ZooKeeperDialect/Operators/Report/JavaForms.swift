@@ -1,5 +1,5 @@
 import Coordination
-import Glibc
+import TextForms
 
 /// Numbers and times as Java writes them, since those who read the answers were made for it.
 enum JavaForms {
@@ -11,14 +11,5 @@ enum JavaForms {
     static func hex(_ session: SessionID) -> String { hex(session.rawValue) }
 
     /// `Fri Dec 18 21:46:59 UTC 2026`; milliseconds since 1970.
-    static func date(_ milliseconds: Int64) -> String {
-        let days = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"]
-        let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-        var seconds = time_t(milliseconds / 1000)
-        var calendar = tm()
-        gmtime_r(&seconds, &calendar)
-        func two(_ number: Int32) -> String { number < 10 ? "0\(number)" : "\(number)" }
-        return "\(days[Int(calendar.tm_wday)]) \(months[Int(calendar.tm_mon)]) \(two(calendar.tm_mday)) "
-            + "\(two(calendar.tm_hour)):\(two(calendar.tm_min)):\(two(calendar.tm_sec)) UTC \(1900 + calendar.tm_year)"
-    }
+    static func date(_ milliseconds: Int64) -> String { UTCTime(unixSeconds: Int(milliseconds / 1000)).java }
 }
