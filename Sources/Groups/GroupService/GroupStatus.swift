@@ -3,6 +3,7 @@ import GroupProtobuf
 import Hosting
 import NIOCore
 import NIOPosix
+import TextForms
 
 /// The client and the text of `synod group status`.
 package enum GroupStatus {
@@ -41,12 +42,8 @@ package enum GroupStatus {
         let rows =
             [["MEMBER", "LAG", "STATUS"]]
             + status.members.map { [printable($0.name), "\($0.lag)", self.condition(of: $0)] }
-        let widths = (0..<2).map { column in rows.map { $0[column].count }.max() ?? 0 }
-        let table = rows.map { row in
-            zip(row, widths).map { $0 + String(repeating: " ", count: $1 + 2 - $0.count) }.joined() + row[2]
-        }
         let title = "Group \(status.group), seen by \(status.members.first?.name ?? ""): \(summary)"
-        return ([title] + table).map(printable).joined(separator: "\n")
+        return ([title] + TextTable.lines(rows)).map(printable).joined(separator: "\n")
     }
 
     private static func condition(of member: WireMemberStatus) -> String {

@@ -1,6 +1,7 @@
 import CommandSupport
 import NIOCore
 import Runtime
+import TextForms
 
 /// One open port, as the table in the startup log shows it.
 struct ListenerSummary: Sendable {
@@ -53,14 +54,10 @@ struct ListenerTable {
                 $0.authentication.isEmpty ? "none" : $0.authentication.joined(separator: ", "),
             ]
         }
-        let widths = heading.indices.map { column in ([heading] + cells).map { $0[column].count }.max() ?? 0 }
-        func aligned(_ row: [String]) -> LogLine {
-            let padded = zip(row.dropLast(), widths).map { $0 + String(repeating: " ", count: $1 - $0.count) }
-            return LogLine((padded + row.suffix(1)).joined(separator: "  "))
-        }
-        return [aligned(heading)]
-            + cells.map { row in
-                zip(heading, row).reduce(aligned(row)) { $0.with($1.0.lowercased(), .text($1.1)) }
+        let aligned: [LogLine] = TextTable.lines([heading] + cells).map { LogLine($0) }
+        return [aligned[0]]
+            + zip(aligned.dropFirst(), cells).map { line, row in
+                zip(heading, row).reduce(line) { $0.with($1.0.lowercased(), .text($1.1)) }
             }
     }
 
