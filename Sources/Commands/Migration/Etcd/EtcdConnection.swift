@@ -1,30 +1,17 @@
 import CommandSupport
 import Coordination
+import EtcdProtobuf
+import FoundationEssentials
 import NIOCore
-import ProtobufWire
+import SwiftProtobuf
 import SynodClient
 import TLS
 
-/// A decoded message whose fields are looked up by number.
-struct ProtobufFields {
-    private var fields: [ProtobufReader.Field] = []
-
-    init(_ bytes: ArraySlice<UInt8>) throws {
-        var reader: ProtobufReader = ProtobufReader(bytes)
-        while let field: ProtobufReader.Field = try reader.next() { fields.append(field) }
-    }
-
-    func number(_ field: Int) -> Int64 { fields.last { $0.number == field }?.signed ?? 0 }
-    func bytes(_ field: Int) -> ArraySlice<UInt8> { fields.last { $0.number == field }?.contents ?? [] }
-    func list(_ field: Int) -> [ArraySlice<UInt8>] { fields.filter { $0.number == field }.map(\.contents) }
-    func message(_ field: Int) throws -> ProtobufFields { try ProtobufFields(bytes(field)) }
-    func messages(_ field: Int) throws -> [ProtobufFields] { try list(field).map(ProtobufFields.init) }
-
-    /// As `mvccpb.KeyValue`.
+extension MvccKeyValue {
     var keyValue: KeyValue {
         KeyValue(
-            key: Array(bytes(1)), value: Array(bytes(5)), createRevision: number(2), modRevision: number(3),
-            version: number(4), lease: number(6))
+            key: Array(key), value: Array(value), createRevision: createRevision, modRevision: modRevision,
+            version: version, lease: lease)
     }
 }
 
@@ -63,43 +50,46 @@ final class EtcdConnection: Sendable {
         String, String
     )] {
         guard !source.user.isEmpty else { return [] }
-        let password: String = try source.password()
-        let request: [UInt8] = ProtobufWriter.message {
-            $0.write(source.user, as: 1)
-            $0.write(password, as: 2)
+        let request = try EtcdAuthenticateRequest.with {
+            ($0.name, $0.password) = (source.user, try source.password())
         }
         do {
-            let response: [UInt8] = try blocking {
+            let response: EtcdAuthenticateResponse = try blocking {
                 try await call("Auth/Authenticate", request, [], transport, seconds: 3)
             }
-            return [("token", String(decoding: try ProtobufFields(response[...]).bytes(2), as: UTF8.self))]
+            return [("token", response.token)]
         } catch let failure as Failure where failure.description.contains("authentication is not enabled") {
             return []
         }
     }
 
-    private static func call(
-        _ method: String, _ request: [UInt8], _ metadata: [(name: String, value: String)],
-        _ transport: any CallTransport,
-        seconds: Int64
-    ) async throws -> [UInt8] {
-        do {
-            let head: CallHead = CallHead(once: "/etcdserverpb." + method, metadata: metadata)
-            return try await transport.attempt(head, request, until: .now() + .seconds(seconds))
-        } catch { throw Failure(error) }
+    private static func call<Response: SwiftProtobuf.Message>(
+        _ method: String, _ request: some SwiftProtobuf.Message, _ metadata: [(name: String, value: String)],
+        _ transport: any CallTransport, seconds: Int64
+    ) async throws -> Response {
+        let head = CallHead(once: "/etcdserverpb." + method, metadata: metadata)
+        var bytes: [UInt8] = try request.serializedBytes()
+        do { bytes = try await transport.attempt(head, bytes, until: .now() + .seconds(seconds)) } catch {
+            throw Failure(error)
+        }
+        return try Response(serializedBytes: bytes)
     }
 
-    func call(_ method: String, seconds: Int64 = 3, _ write: (inout ProtobufWriter) -> Void = { _ in }) throws
-        -> ProtobufFields
+    func call<Response: SwiftProtobuf.Message>(
+        _ method: String, _ request: some SwiftProtobuf.Message, seconds: Int64 = 3
+    ) throws
+        -> Response
     {
-        try call(method, all: [ProtobufWriter.message(write)], seconds: seconds)[0]
+        try call(method, all: [request], seconds: seconds)[0]
     }
 
     /// Makes the calls concurrently. The responses come in any order.
-    func call(_ method: String, all requests: [[UInt8]], seconds: Int64) throws -> [ProtobufFields] {
+    func call<Response: SwiftProtobuf.Message>(
+        _ method: String, all requests: [some SwiftProtobuf.Message], seconds: Int64
+    ) throws -> [Response] {
         try blocking { [self] in
-            try await withThrowingTaskGroup(of: [UInt8].self) {
-                (group: inout ThrowingTaskGroup<[UInt8], any Error>) in
+            try await withThrowingTaskGroup(of: Response.self) {
+                (group: inout ThrowingTaskGroup<Response, any Error>) in
                 for request in requests {
                     group.addTask {
                         try await Self.call(method, request, self.metadata, self.transport, seconds: seconds)
@@ -107,15 +97,15 @@ final class EtcdConnection: Sendable {
                 }
                 return try await group.reduce(into: []) { $0.append($1) }
             }
-        }.map { try ProtobufFields($0[...]) }
+        }
     }
 
-    func stream(_ method: String, hasOneRequest: Bool = false, _ write: (inout ProtobufWriter) -> Void)
+    func stream(_ method: String, _ request: some SwiftProtobuf.Message, hasOneRequest: Bool = false) throws
         -> TimedReader<[[UInt8]]>
     {
-        var head: CallHead = CallHead(once: "/etcdserverpb." + method, metadata: metadata)
+        var head = CallHead(once: "/etcdserverpb." + method, metadata: metadata)
         head.hasOneRequest = hasOneRequest
-        let stream: any CallStream = transport.openStream(head, first: ProtobufWriter.message(write))
+        let stream: any CallStream = transport.openStream(head, first: try request.serializedBytes())
         return TimedReader(cancel: stream.cancel) {
             do throws(AttemptFailure) { return try await stream.next() } catch { throw Failure(error) }
         }

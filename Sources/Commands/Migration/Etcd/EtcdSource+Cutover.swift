@@ -1,5 +1,7 @@
 import Coordination
-import ProtobufWire
+import EtcdProtobuf
+import FoundationEssentials
+import SwiftProtobuf
 
 extension EtcdSource {
     private static let pageBytes: Int = 8 << 20
@@ -13,14 +15,12 @@ extension EtcdSource {
         var (differences, count): (Differences, Int) = (Differences(), 0)
         var (start, limit): ([UInt8]?, Int) = ([0], 32)
         while let key: [UInt8] = start {
-            let page: ProtobufFields = try connection.call("KV/Range", seconds: 30) {
-                $0.write(key, as: 1)
-                $0.write([0], as: 2)
-                $0.write(Int64(limit), as: 3)
-                $0.write(revision, as: 4)
+            let request = EtcdRangeRequest.with {
+                ($0.key, $0.rangeEnd, $0.limit, $0.revision) = (Data(key), Data([0]), Int64(limit), revision)
             }
-            let theirs: [KeyValue] = try page.messages(2).map(\.keyValue)
-            start = page.number(3) != 0 ? theirs.last.map { $0.key + [0] } : nil
+            let page: EtcdRangeResponse = try connection.call("KV/Range", request, seconds: 30)
+            let theirs: [KeyValue] = page.kvs.map(\.keyValue)
+            start = page.more ? theirs.last.map { $0.key + [0] } : nil
             var query: RangeQuery = RangeQuery(range: KeyRange(key: key, end: start ?? []))
             query.revision = revision
             let ours: [KeyValue] = try target.scan { try KeyValueReader($0).range(query).keyValues }
@@ -54,11 +54,10 @@ extension EtcdSource {
     private func alarmMember(_ attempt: UInt64) -> UInt64 { target.record.id & ~0xFFFF | attempt }
 
     private func setAlarm(of member: UInt64, isRaised: Bool) throws {
-        _ = try connection.call("Maintenance/Alarm") {
-            $0.write(UInt64(isRaised ? 1 : 2), as: 1)
-            $0.write(member, as: 2)
-            $0.write(UInt64(2), as: 3)
+        let request = EtcdAlarmRequest.with {
+            ($0.action, $0.memberID, $0.alarm) = (isRaised ? .activate : .deactivate, member, .corrupt)
         }
+        let _: EtcdAlarmResponse = try connection.call("Maintenance/Alarm", request)
     }
 
     func fence(attempt: UInt64) throws -> String? {
@@ -67,18 +66,15 @@ extension EtcdSource {
         try checkNoOtherAlarm()
         do {
             // The range is empty, so the request changes nothing if it is accepted.
-            _ = try connection.call("KV/DeleteRange") {
-                $0.write([1], as: 1)
-                $0.write([1], as: 2)
-            }
+            let request = EtcdDeleteRangeRequest.with { ($0.key, $0.rangeEnd) = (Data([1]), Data([1])) }
+            let _: EtcdDeleteRangeResponse = try connection.call("KV/DeleteRange", request)
         } catch let failure as EtcdConnection.Failure where failure.code == .dataLoss { return nil }
         throw MigrationFailure("the source still accepts writes although its CORRUPT alarm is raised")
     }
 
     private func alarmedMembers() throws -> [UInt64] {
-        try connection.call("Maintenance/Alarm").messages(2).filter { $0.number(2) == 2 }.map {
-            UInt64(bitPattern: $0.number(1))
-        }
+        let response: EtcdAlarmResponse = try connection.call("Maintenance/Alarm", EtcdAlarmRequest())
+        return response.alarms.filter { $0.alarm == .corrupt }.map(\.memberID)
     }
 
     private func checkNoOtherAlarm() throws {
@@ -98,17 +94,16 @@ extension EtcdSource {
         try catchUp()
         let access: (text: String, isExact: Bool) = try accessVersion()
         if !access.isExact || access.text != target.record.accessVersion { try loadSnapshot() }
-        let ids: [Int64] = try connection.call("Lease/LeaseLeases", seconds: 10).messages(2).map {
-            $0.number(1)
-        }
+        let listed: EtcdLeaseLeasesResponse = try connection.call(
+            "Lease/LeaseLeases", EtcdLeaseLeasesRequest(), seconds: 10)
+        let requests: [EtcdLeaseTimeToLiveRequest] = listed.leases.map { lease in .with { $0.id = lease.id } }
         var leases: [(id: LeaseID, seconds: Int64)] = []
-        for first in stride(from: 0, to: ids.count, by: Self.leasesPerRound) {
-            let requests: [[UInt8]] = ids[first...].prefix(Self.leasesPerRound).map { (id: Int64) in
-                ProtobufWriter.message { $0.write(id, as: 1) }
-            }
-            for lease in try connection.call("Lease/LeaseTimeToLive", all: requests, seconds: 10)
-            where lease.number(4) > 0 {
-                leases.append((LeaseID(lease.number(2)), lease.number(4)))
+        for first in stride(from: 0, to: requests.count, by: Self.leasesPerRound) {
+            let responses: [EtcdLeaseTimeToLiveResponse] = try connection.call(
+                "Lease/LeaseTimeToLive", all: Array(requests[first...].prefix(Self.leasesPerRound)),
+                seconds: 10)
+            for lease in responses where lease.grantedTtl > 0 {
+                leases.append((LeaseID(lease.id), lease.grantedTtl))
             }
         }
         return Self.closing(leases: leases)

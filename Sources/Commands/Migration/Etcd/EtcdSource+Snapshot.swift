@@ -1,7 +1,10 @@
 import Coordination
 import EtcdDialect
+import EtcdProtobuf
+import FoundationEssentials
 import Glibc
 import NIOCore
+import SwiftProtobuf
 
 extension EtcdSource {
     /// Copies what a snapshot has beyond the target's revision, and replaces the users. Only a snapshot has password hashes.
@@ -69,16 +72,15 @@ extension EtcdSource {
         guard let file: UnsafeMutablePointer<FILE> = fopen(path, "w+e") else { throw failure() }
         defer { fclose(file) }
         unlink(path)
-        let stream: TimedReader<[[UInt8]]> = connection.stream("Maintenance/Snapshot", hasOneRequest: true) {
-            _ in
-        }
+        let stream: TimedReader<[[UInt8]]> = try connection.stream(
+            "Maintenance/Snapshot", EtcdSnapshotRequest(), hasOneRequest: true)
         do {
             while true {
                 guard let messages: [[UInt8]] = try stream.next(within: .seconds(15)) else {
                     throw MigrationFailure("the source has stopped sending its snapshot")
                 }
                 for message in messages {
-                    let blob: ArraySlice<UInt8> = try ProtobufFields(message[...]).bytes(3)
+                    let blob: Data = try EtcdSnapshotResponse(serializedBytes: message).blob
                     guard
                         blob.isEmpty
                             || blob.withUnsafeBytes({ fwrite($0.baseAddress, $0.count, 1, file) }) == 1

@@ -1,6 +1,8 @@
 import Coordination
+import EtcdProtobuf
+import FoundationEssentials
 import NIOCore
-import ProtobufWire
+import SwiftProtobuf
 
 /// Follows an etcd cluster: a snapshot first, then a watch on all keys.
 ///
@@ -32,11 +34,12 @@ final class EtcdSource: SourceConnection {
         clusterID: UInt64, revision: Int64
     ) {
         let position: Int64 = target.position
-        let header: ProtobufFields = try connection.call("KV/Range") { $0.write([0], as: 1) }.message(1)
-        let (clusterID, revision): (UInt64, Int64) = (UInt64(bitPattern: header.number(1)), header.number(3))
+        let response: EtcdRangeResponse = try connection.call(
+            "KV/Range", EtcdRangeRequest.with { $0.key = Data([0]) })
+        let (clusterID, revision): (UInt64, Int64) = (response.header.clusterID, response.header.revision)
         let known: UInt64 = target.record.sourceClusterID
         // The target reports the source's cluster ID, so only the member ID tells them apart.
-        guard !target.server.status.members.contains(where: { $0.id == UInt64(bitPattern: header.number(2)) })
+        guard !target.server.status.members.contains(where: { $0.id == response.header.memberID })
         else {
             throw MigrationFailure("this address belongs to this cluster itself")
         }
@@ -92,17 +95,14 @@ final class EtcdSource: SourceConnection {
         }
         var batches: EventBatches = EventBatches(target)
         responses: for message in messages {
-            let response: ProtobufFields = try ProtobufFields(message[...])
-            if response.number(4) != 0 {
-                needsSnapshot = response.number(5) != 0
+            let response = try EtcdWatchResponse(serializedBytes: message)
+            if response.canceled {
+                needsSnapshot = response.compactRevision != 0
                 guard !needsSnapshot else { break }
-                throw MigrationFailure(
-                    "the source has canceled the watch: \(String(decoding: response.bytes(6), as: UTF8.self))"
-                )
+                throw MigrationFailure("the source has canceled the watch: \(response.cancelReason)")
             }
-            for event in try response.messages(11) {
-                let change: Change = Change(
-                    kind: event.number(1) == 0 ? .put : .delete, keyValue: try event.message(2).keyValue)
+            for event in response.events {
+                let change = Change(kind: event.type == .put ? .put : .delete, keyValue: event.kv.keyValue)
                 guard change.revision > target.position else {
                     try checkKnown(change)
                     continue
@@ -129,15 +129,12 @@ final class EtcdSource: SourceConnection {
 
     /// It begins at the target's own revision. Some releases of etcd omit the deletions at the compacted revision, so a
     /// compaction at the next one must cancel the watch.
-    private func startWatch() -> TimedReader<[[UInt8]]> {
-        let started: TimedReader<[[UInt8]]> = connection.stream("Watch/Watch") {
-            [target] (request: inout ProtobufWriter) in
-            request.nest(as: 1) {
-                $0.write([0], as: 1)
-                $0.write([0], as: 2)
-                $0.write(target.position, as: 3)
-            }
+    private func startWatch() throws -> TimedReader<[[UInt8]]> {
+        var request = EtcdWatchRequest()
+        request.createRequest = .with {
+            ($0.key, $0.rangeEnd, $0.startRevision) = (Data([0]), Data([0]), target.position)
         }
+        let started: TimedReader<[[UInt8]]> = try connection.stream("Watch/Watch", request)
         (watch, lastEvent) = (started, .now())
         return started
     }
@@ -146,11 +143,10 @@ final class EtcdSource: SourceConnection {
     private func followCompaction() throws {
         func isReadable(_ revision: Int64) throws -> Bool {
             do {
-                _ = try connection.call("KV/Range") {
-                    $0.write([0], as: 1)
-                    $0.write(revision, as: 4)
-                    $0.write(true, as: 7)
+                let request = EtcdRangeRequest.with {
+                    ($0.key, $0.revision, $0.serializable) = (Data([0]), revision, true)
                 }
+                let _: EtcdRangeResponse = try connection.call("KV/Range", request)
                 return true
             } catch let failure as EtcdConnection.Failure
                 where failure.description.contains("has been compacted")
@@ -174,12 +170,15 @@ final class EtcdSource: SourceConnection {
     /// etcd 3.4 has no auth revision to ask for. The names of its users and roles do not show every change.
     func accessVersion() throws -> (text: String, isExact: Bool) {
         do {
-            let status: ProtobufFields = try connection.call("Auth/AuthStatus")
-            return ("\(status.number(2)) \(status.number(3))", true)
+            let status: EtcdAuthStatusResponse = try connection.call(
+                "Auth/AuthStatus", EtcdAuthStatusRequest())
+            return ("\(status.enabled ? 1 : 0) \(status.authRevision)", true)
         } catch let failure as EtcdConnection.Failure where failure.code == .unimplemented {
-            let counts: [Int] = try ["Auth/UserList", "Auth/RoleList"].map {
-                try connection.call($0).list(2).count
-            }
+            let users: EtcdAuthUserListResponse = try connection.call(
+                "Auth/UserList", EtcdAuthUserListRequest())
+            let roles: EtcdAuthRoleListResponse = try connection.call(
+                "Auth/RoleList", EtcdAuthRoleListRequest())
+            let counts: [Int] = [users.users.count, roles.roles.count]
             return ("\(counts)", counts == [0, 0])
         }
     }
