@@ -6,6 +6,16 @@ import Runtime
 import TLS
 import TextForms
 
+/// A response of the admin API, which has the properties of its body.
+@dynamicMemberLookup
+package struct AdminResponse<Body: AdminMessage> {
+    /// For `--json`, which also prints the fields of a later release.
+    let json: AdminJSON
+    let body: Body
+
+    package subscript<Value>(dynamicMember path: KeyPath<Body, Value>) -> Value { body[keyPath: path] }
+}
+
 /// Sends requests to the admin API of one member.
 package struct AdminClient {
     private enum Target {
@@ -81,18 +91,24 @@ package struct AdminClient {
         }
         guard sockets.count > 1 else { return .socket(first) }
         let directories: [String] = sockets.prefix(9).compactMap { (socket: String) -> String? in
-            guard
-                let status: AdminJSON = try? AdminClient(.socket(socket)).send(
-                    .GET, "status", patienceSeconds: 5)
-            else {
-                return nil
-            }
-            return status["members"].list.first { $0["name"] == status["member"] }?["dataDirectory"].text
+            let status: AdminResponse<AdminStatus>? = try? AdminClient(.socket(socket)).request(
+                .GET, "status", patienceSeconds: 5)
+            return status?.members.first { $0.name == status?.member }?.dataDirectory
         }
         throw UsageError(
             message: "\(sockets.count) members are running on this machine; choose one with --data-dir"
                 + directories.sorted().map { "\n  --data-dir=" + printable($0) }.joined())
     }
+
+    package func request<Body: AdminMessage>(
+        _ method: HTTPMethod, _ route: String, _ parameters: [String: String?] = [:],
+        patienceSeconds: Int64 = 30
+    ) throws -> AdminResponse<Body> {
+        let json: AdminJSON = try send(method, route, parameters, patienceSeconds: patienceSeconds)
+        return AdminResponse(json: json, body: try Body(json: json))
+    }
+
+    func status() throws -> AdminResponse<AdminStatus> { try request(.GET, "status") }
 
     package func send(
         _ method: HTTPMethod, _ route: String, _ parameters: [String: String?] = [:],

@@ -6,8 +6,8 @@ import Coordination
 extension AdminInvocation {
     /// Changes one member, and says what has become of it.
     func change(_ route: String, _ parameters: [String: String?], done: String) throws -> Int32 {
-        let response: AdminJSON = try client.send(.POST, route, parameters)
-        show(response) { print("\(printable(response["member"].cell)) \(done)") }
+        let response: AdminResponse<ChangedMember> = try client.request(.POST, route, parameters)
+        show(response.json) { print("\(printable(response.member)) \(done)") }
         return 0
     }
 
@@ -18,32 +18,32 @@ extension AdminInvocation {
                 message: "a member's name cannot be empty, or contain a space, a comma or an equals sign",
                 exitCode: 2)
         }
-        guard try !client.send(.GET, "status")["members"].list.contains(where: { $0["name"].text == name })
+        guard try !client.status().members.contains(where: { $0.name == name })
         else {
             throw UsageError(
                 message:
                     "the cluster already has a member named \(name); remove it first, or choose another name")
         }
-        let response: AdminJSON = try client.send(
+        let response: AdminResponse<AddedMember> = try client.request(
             .POST, "members/add", ["peer-urls": operands[1], "learner": "\(isSet("learner"))"])
-        show(response) {
-            let others: [String] = response["otherMembers"].list.flatMap { (member: AdminJSON) in
-                member["peerURLs"].list.map { "\(member["name"].cell)=\($0.cell)" }
+        show(response.json) {
+            let others: [String] = response.otherMembers.flatMap { (member: AddedMember.Other) in
+                member.peerURLs.map { "\(member.name)=\($0)" }
             }
-            let cluster: [String] = others + response["peerURLs"].list.map { "\(name)=\($0.cell)" }
+            let cluster: [String] = others + response.peerURLs.map { "\(name)=\($0)" }
             print(
-                "added member \(response["id"].cell). Start it with an empty data directory and these flags:")
+                "added member \(response.id). Start it with an empty data directory and these flags:")
             print("  --name=\(name)\n  --initial-cluster-state=existing")
-            print("  --initial-advertise-peer-urls=\(response["peerURLs"].listCell)")
+            print("  --initial-advertise-peer-urls=\(response.peerURLs.listCell)")
             print("  --initial-cluster=\(printable(cluster.joined(separator: ",")))")
         }
         return 0
     }
 
     func transferLeadership() throws -> Int32 {
-        let response: AdminJSON = try client.send(
+        let response: AdminResponse<TransferredLeadership> = try client.request(
             .POST, "leader/transfer", ["member": operand(0)], patienceSeconds: 40)
-        show(response) { print("\(printable(response["leader"].cell)) is the leader") }
+        show(response.json) { print("\(printable(response.leader)) is the leader") }
         return 0
     }
 
@@ -52,15 +52,16 @@ extension AdminInvocation {
             try confirm(
                 "Members may hold different data, and will serve it once the alarm is cleared. Clear it?")
         }
-        let response: AdminJSON = try client.send(.POST, "alarms/clear", ["alarm": operands[0]])
-        show(response) {
-            let alarm: String = response["alarm"].cell
+        let response: AdminResponse<ClearedAlarms> = try client.request(
+            .POST, "alarms/clear", ["alarm": operands[0]])
+        show(response.json) {
+            let alarm: String = response.alarm
             print(
-                response["cleared"].integer == 0
+                response.cleared == 0
                     ? "no \(alarm) alarm is raised" : "cleared the \(alarm) alarm")
-            for member in response["membersOverQuota"].list {
+            for member in response.membersOverQuota {
                 print(
-                    "warning: \(printable(member.cell)) is still over its quota, so the alarm may return; delete data and "
+                    "warning: \(printable(member)) is still over its quota, so the alarm may return; delete data and "
                         + "run synod admin defrag")
             }
         }
@@ -70,9 +71,10 @@ extension AdminInvocation {
     func compact() throws -> Int32 {
         let revision: String = operand(0).map { "revision \($0)" } ?? "the current revision"
         try confirm("Discard etcd's history before \(revision)? Clients can then no longer read or watch it.")
-        let response: AdminJSON = try sendLong("compact", ["revision": operand(0)], isChange: true)
-        show(response) {
-            print("the history is compacted up to revision \(response["compactRevision"].cell)")
+        let response: AdminResponse<CompactedHistory> = try requestLong(
+            "compact", ["revision": operand(0)], isChange: true)
+        show(response.json) {
+            print("the history is compacted up to revision \(response.compactRevision)")
         }
         return 0
     }
@@ -80,42 +82,41 @@ extension AdminInvocation {
     func defragment() throws -> Int32 {
         try forMembers(named: operand(0)) { (member: String, label: String) in
             progress("defragmenting \(label)")
-            return try client.send(
+            return try client.request(
                 .POST, "defrag", ["member": member], patienceSeconds: Self.longPatienceSeconds)
-        } describe: {
-            "the store file went from \($0["storeBytesBefore"].sizeCell) to \($0["storeBytes"].sizeCell)"
+        } describe: { (store: DefragmentedStore) in
+            "the store file went from \(byteSize(store.storeBytesBefore)) to \(byteSize(store.storeBytes))"
         }
     }
 
     func setLogLevel() throws -> Int32 {
         try forMembers(named: operand(1)) { (member: String, _: String) in
-            try client.send(.POST, "log-level", ["member": member, "level": operands[0]])
-        } describe: {
-            "the log level is \($0["level"].cell)"
+            try client.request(.POST, "log-level", ["member": member, "level": operands[0]])
+        } describe: { (changed: ChangedLogLevel) in
+            "the log level is \(changed.level)"
         }
     }
 
     /// Runs `body` for one member or for each in turn. A member that fails does not stop the others.
-    private func forMembers(
-        named name: String?, _ body: (_ member: String, _ label: String) throws -> AdminJSON,
-        describe: (AdminJSON) -> String
+    private func forMembers<Body: AdminMessage>(
+        named name: String?, _ body: (_ member: String, _ label: String) throws -> AdminResponse<Body>,
+        describe: (Body) -> String
     ) throws -> Int32 {
-        let all: [(String, String)] = try client.send(.GET, "status")["members"].list.map {
-            ($0["id"].cell, $0.memberLabel)
-        }
-        var results: [AdminJSON] = []
+        let all: [(String, String)] = try client.status().members.map { ($0.id, $0.label) }
+        var (results, exitCode): ([AdminJSON], Int32) = ([], 0)
         for (member, label) in name.map({ [($0, $0)] }) ?? all {
             do {
-                let result: AdminJSON = try body(member, label)
-                results.append(["member": label, "result": result])
-                if !wantsJSON { writeAll(printable("\(label): \(describe(result))") + "\n", to: 1) }
+                let result: AdminResponse<Body> = try body(member, label)
+                results.append(["member": label, "result": result.json])
+                if !wantsJSON { writeAll(printable("\(label): \(describe(result.body))") + "\n", to: 1) }
             } catch let failure as AdminFailure {
                 results.append(["member": label, "error": failure.message])
                 progress("synod admin: \(failure.message)")
+                exitCode = 1
             }
         }
         show(["members": results]) {}
-        return results.contains { $0["error"].text != nil } ? 1 : 0
+        return exitCode
     }
 
     func backup() throws -> Int32 {

@@ -9,14 +9,14 @@ extension AdminInvocation {
                 message: "usage: synod admin history KEY, or synod admin history --prefix=PREFIX", exitCode: 2
             )
         }
-        let response: AdminJSON = try sendLong(
+        let response: AdminResponse<AdminHistory> = try requestLong(
             "history",
             [
                 "key": operand(0), "prefix": flags["prefix"], "api": flags["api"], "limit": flags["limit"],
                 "before": flags["before"],
             ])
-        show(response) {
-            let changes: [AdminJSON] = response["changes"].list
+        show(response.json) {
+            let changes: [AdminHistory.Change] = response.changes
             if changes.isEmpty {
                 print(
                     operand(0) == nil
@@ -27,26 +27,28 @@ extension AdminInvocation {
                     ["TIME", "REVISION", "API", "PRINCIPAL", "ADDRESS", "ACTION", "KEY"],
                     changes.map(Self.row(ofChange:)))
             }
-            if response["truncated"].isTrue {
+            if response.truncated {
                 print(
-                    "For earlier changes, add --before=\(changes.last?["revision"].cell ?? "") or raise --limit."
+                    "For earlier changes, add --before=\(changes.last?.revision.description ?? "") or raise --limit."
                 )
-            } else if response["completeAfterRevision"].integer ?? 0 > 1 {
-                let since: String = response["completeSince"].text.map { " (\($0))" } ?? ""
+            } else if response.completeAfterRevision > 1 {
+                let since: String = response.completeSince.map { " (\($0))" } ?? ""
                 print(
-                    "This member's history is complete after revision \(response["completeAfterRevision"].cell)\(since)."
+                    "This member's history is complete after revision \(response.completeAfterRevision)\(since)."
                 )
             }
-            for note in response["notes"].list { print(printable(note.cell)) }
+            for note in response.notes { print(printable(note)) }
         }
         return 0
     }
 
-    private static func row(ofChange change: AdminJSON) -> [String] {
-        let others: Int = (change["count"].integer ?? 1) - 1
-        let kind: String = change["kind"].cell == "key" ? "" : change["kind"].cell + " "
-        return ["time", "revision", "api", "principal", "address", "action"].map { change[$0].cell }
-            + [kind + change["key"].cell + (others > 0 ? " and \(others) more" : "")]
+    private static func row(ofChange change: AdminHistory.Change) -> [String] {
+        let kind: String = change.kind == "key" ? "" : change.kind + " "
+        let others: String = change.count > 1 ? " and \(change.count - 1) more" : ""
+        return [
+            change.time, "\(change.revision)", change.api, change.principal.cell, change.address.cell,
+            change.action, kind + change.key + others,
+        ]
     }
 
     func undo() throws -> Int32 {
@@ -63,72 +65,75 @@ extension AdminInvocation {
         case .revision(let revision): parameters["revision"] = "\(revision)"
         case .time(let time): parameters["time"] = "\(time)"
         }
-        let preview: AdminJSON = try sendLong("undo/preview", parameters)
-        let revision: String = preview["revision"].cell
-        let pending: [AdminJSON] = preview["apis"].list.filter { !$0["changes"].list.isEmpty }
-        let failures: [AdminJSON] = preview["apis"].list.filter { $0["error"].text != nil }
-        if !wantsJSON { Self.printPreview(preview, isEmpty: pending.isEmpty) }
+        let preview: AdminResponse<AdminUndoPreview> = try requestLong("undo/preview", parameters)
+        var (pending, untouched, exitCode): ([AdminUndo], [AdminJSON], Int32) = ([], [], 0)
+        for (api, json) in zip(preview.apis, preview.json["apis"].list) {
+            if case .refused = api { exitCode = 1 }
+            if case .planned(let plan) = api, !plan.changes.isEmpty {
+                pending.append(plan)
+            } else {
+                untouched.append(json)
+            }
+        }
+        if !wantsJSON { Self.printPreview(preview.body, isEmpty: pending.isEmpty) }
         guard !isSet("dry-run"), !pending.isEmpty else {
-            show(preview) {}
-            return failures.isEmpty ? 0 : 1
+            show(preview.json) {}
+            return exitCode
         }
         try confirm("Write these changes?")
         let wayBack: String =
-            "To take this undo back, run it again with --to=\(preview["previewed"].cell)"
+            "To take this undo back, run it again with --to=\(preview.previewed)"
             + (isSet("deleted-only") ? " and without --deleted-only." : ".")
         // It comes first, because the command may be interrupted.
         if !wantsJSON { writeAll(wayBack + "\n", to: 1) }
-        let results: [AdminJSON] = try pending.map { (planned: AdminJSON) in
-            let api: String = planned["api"].cell
-            progress("undoing the changes in \(api)")
-            let result: AdminJSON = try client.send(
-                .POST, "undo",
-                common.merging(["api": api, "revision": revision, "previewed": preview["previewed"].cell]) {
-                    $1
-                },
-                patienceSeconds: Self.longPatienceSeconds)
-            guard !wantsJSON else { return result }
-            if result["skip"] != planned["skip"] { Self.printSkipped(result) }
+        let revisions: [String: String?] = [
+            "revision": "\(preview.revision)", "previewed": "\(preview.previewed)",
+        ]
+        let results: [AdminJSON] = try pending.map { (planned: AdminUndo) in
+            progress("undoing the changes in \(planned.api)")
+            var parameters: [String: String?] = common.merging(revisions) { $1 }
+            parameters["api"] = planned.api
+            let result: AdminResponse<AdminUndo> = try client.request(
+                .POST, "undo", parameters, patienceSeconds: Self.longPatienceSeconds)
+            guard !wantsJSON else { return result.json }
+            if result.skip != planned.skip { Self.printSkipped(result.body) }
             writeAll(
-                "\(api): \(result["create"].cell) created, \(result["update"].cell) updated, \(result["delete"].cell) deleted, "
-                    + "\(result["skip"].cell) skipped\n", to: 1)
-            return result
+                "\(planned.api): \(result.create) created, \(result.update) updated, \(result.delete) deleted, \(result.skip) skipped\n",
+                to: 1)
+            return result.json
         }
-        let untouched: [AdminJSON] = preview["apis"].list.filter { $0["changes"].list.isEmpty }
-        show([
-            "revision": preview["revision"], "previewed": preview["previewed"], "apis": results + untouched,
-        ]) {}
-        return failures.isEmpty ? 0 : 1
+        show(["revision": preview.revision, "previewed": preview.previewed, "apis": results + untouched]) {}
+        return exitCode
     }
 
     /// It writes unbuffered, so that it precedes the question and the progress on standard error.
-    private static func printPreview(_ preview: AdminJSON, isEmpty: Bool) {
+    private static func printPreview(_ preview: AdminUndoPreview, isEmpty: Bool) {
         func say(_ line: String) { writeAll(printable(line) + "\n", to: 1) }
-        for api in preview["apis"].list {
-            if let error: String = api["error"].text { say("\(api["api"].cell): cannot be undone: \(error)") }
-            let total: Int = ["create", "update", "delete"].reduce(0) { $0 + (api[$1].integer ?? 0) }
-            guard total > 0 || api["skip"].integer ?? 0 > 0 else { continue }
-            say(
-                "\(api["api"].cell): back to revision \(preview["revision"].cell): \(api["create"].cell) to create, "
-                    + "\(api["update"].cell) to update, \(api["delete"].cell) to delete, \(api["skip"].cell) to skip"
-            )
-            for change in api["changes"].list { say("  \(change["action"].cell) \(change["key"].cell)") }
-            if total > api["changes"].list.count { say("  and \(total - api["changes"].list.count) more") }
-            printSkipped(api)
-            for warning in api["warnings"].list { say("  warning: \(warning.cell)") }
-        }
-        let isBlocked: Bool = preview["apis"].list.contains {
-            $0["error"].text != nil || $0["skip"].integer ?? 0 > 0
+        var isBlocked: Bool = false
+        for api in preview.apis {
+            switch api {
+            case .refused(let refusal):
+                say("\(refusal.api): cannot be undone: \(refusal.error)")
+                isBlocked = true
+            case .planned(let plan):
+                let total: Int = plan.create + plan.update + plan.delete
+                guard total > 0 || plan.skip > 0 else { continue }
+                say(
+                    "\(plan.api): back to revision \(preview.revision): \(plan.create) to create, "
+                        + "\(plan.update) to update, \(plan.delete) to delete, \(plan.skip) to skip")
+                for change in plan.changes { say("  \(change.action) \(change.key)") }
+                if total > plan.changes.count { say("  and \(total - plan.changes.count) more") }
+                printSkipped(plan)
+                for warning in plan.warnings { say("  warning: \(warning)") }
+                if plan.skip > 0 { isBlocked = true }
+            }
         }
         if isEmpty { say(isBlocked ? "nothing can be undone" : "nothing to undo") }
     }
 
-    private static func printSkipped(_ api: AdminJSON) {
-        let listed: [AdminJSON] = api["skipped"].list
-        for key in listed {
-            writeAll(printable("  skip \(key["key"].cell): \(key["reason"].cell)") + "\n", to: 1)
-        }
-        let others: Int = (api["skip"].integer ?? 0) - listed.count
+    private static func printSkipped(_ undo: AdminUndo) {
+        for key in undo.skipped { writeAll(printable("  skip \(key.key): \(key.reason)") + "\n", to: 1) }
+        let others: Int = undo.skip - undo.skipped.count
         if others > 0 { writeAll("  and skip \(others) more; raise --limit to list them\n", to: 1) }
     }
 
@@ -138,34 +143,34 @@ extension AdminInvocation {
             throw UsageError(message: "--seconds must be a number from 1 to 300")
         }
         if !wantsJSON { progress("counting requests for \(period) s") }
-        let response: AdminJSON = try client.send(
+        let response: AdminResponse<AdminTop> = try client.request(
             .GET, "top", ["seconds": flags["seconds"], "limit": flags["limit"]], patienceSeconds: period + 30)
-        let seconds: Int = max(1, response["seconds"].integer ?? 1)
-        func rates(_ row: AdminJSON) -> [String] {
-            ["reads", "writes", "refused"].map { (name: String) -> String in
-                let tenths: Int = ((row[name].integer ?? 0) * 10 + seconds / 2) / seconds
+        let seconds: Int = max(1, response.seconds)
+        func rates(_ row: some RequestCounts) -> [String] {
+            [row.reads, row.writes, row.refused].map { (count: Int) -> String in
+                let tenths: Int = (count * 10 + seconds / 2) / seconds
                 return tenths >= 100 || tenths == 0 ? "\(tenths / 10)" : "\(tenths / 10).\(tenths % 10)"
             }
         }
-        show(response) {
+        show(response.json) {
             let headings: [String] = ["API", "READS/S", "WRITES/S", "REFUSED/S"]
-            if response["clients"].list.isEmpty {
+            if response.clients.isEmpty {
                 print("no requests")
             } else {
                 printTable(
                     headings + ["ADDRESS", "PRINCIPAL"],
-                    response["clients"].list.map {
-                        [$0["api"].cell] + rates($0) + [$0["address"].cell, $0["principal"].cell]
+                    response.clients.map {
+                        [$0.api] + rates($0) + [$0.address, $0.principal.cell]
                     })
                 print("")
                 printTable(
                     headings + ["KEY"],
-                    response["keys"].list.map { [$0["api"].cell] + rates($0) + [$0["key"].cell] })
+                    response.keys.map { [$0.api] + rates($0) + [$0.key] })
             }
-            if !response["exact"].isTrue {
+            if !response.exact {
                 print("There were too many clients or keys to count all, so the rates are lower bounds.")
             }
-            for note in response["notes"].list { print(printable(note.cell)) }
+            for note in response.notes { print(printable(note)) }
         }
         return 0
     }

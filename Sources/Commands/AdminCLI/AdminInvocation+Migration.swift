@@ -6,6 +6,8 @@ import TextForms
 
 // The commands of `synod migrate`.
 extension AdminInvocation {
+    private typealias Status = AdminResponse<AdminMigration>
+
     /// How long the member may be unreachable while a command waits for a result.
     private static let outageSeconds: Int = 30
     /// How long `start` and `abort` wait to hear from the source.
@@ -14,19 +16,19 @@ extension AdminInvocation {
     func startMigration() throws -> Int32 {
         _ = try client.send(
             .POST, "migration/start", flags.filter { MigrationSource.parameters.contains($0.key) })
-        let status: AdminJSON = try poll(seconds: Self.contactSeconds) {
-            $0["problem"].text != nil || $0["position"].integer != 0 && $0["lagSeconds"].integer != nil
+        let status: Status = try poll(seconds: Self.contactSeconds) {
+            $0?.problem != nil || $0?.position != 0 && $0?.lagSeconds != nil
         }
-        show(status) { Self.printMigration(status) }
-        guard status["migration"]["problem"].text != nil else { return 0 }
+        showMigration(status)
+        guard status.migration?.problem != nil else { return 0 }
         progress("The cluster keeps trying. Run start again with other flags, or synod migrate abort.")
         return 1
     }
 
     func migrationStatus() throws -> Int32 {
-        let status: AdminJSON = try client.send(.GET, "migration")
-        show(status) { Self.printMigration(status) }
-        return status["migration"]["problem"].text == nil && status["standby"]["state"].text != "lost" ? 0 : 1
+        let status: Status = try client.request(.GET, "migration")
+        showMigration(status)
+        return status.migration?.problem == nil && status.standby?.state != "lost" ? 0 : 1
     }
 
     func requestOfMigration(isCutover: Bool) throws -> Int32 {
@@ -39,64 +41,61 @@ extension AdminInvocation {
         let parameters: [String: String?] = [
             "timeout": flags["timeout"], "force": isSet("force") ? "true" : nil,
         ]
-        let request: Int =
-            try client.send(.POST, isCutover ? "migration/cutover" : "migration/verify", parameters)[
-                "request"
-            ].integer ?? 0
+        let accepted: AdminResponse<AcceptedMigrationRequest> = try client.request(
+            .POST, isCutover ? "migration/cutover" : "migration/verify", parameters)
         var shown: String = ""
-        let status: AdminJSON = try poll(seconds: .max) { (migration: AdminJSON) in
-            if migration == .null || migration["result"]["request"].integer ?? 0 >= request { return true }
-            let line: String = migration["phase"].cell + (migration["problem"].text.map { ": " + $0 } ?? "")
+        let status: Status = try poll(seconds: .max) { (migration: AdminMigration.Progress?) in
+            guard let migration, migration.result?.request ?? 0 < accepted.request else { return true }
+            let line: String = migration.phase + (migration.problem.map { ": " + $0 } ?? "")
             if line != shown { progress(line) }
             shown = line
             return false
         }
-        let (migration, result): (AdminJSON, AdminJSON) = (status["migration"], status["migration"]["result"])
-        let isFinished: Bool = migration["phase"].text == "finished"
-        show(status) {
-            for line in [result["summary"]] + result["details"].list { print(printable(line.cell)) }
-            if !result["success"].isTrue, !result["details"].list.isEmpty {
+        let result: AdminMigration.Outcome? = status.migration?.result
+        let isFinished: Bool = status.migration?.phase == "finished"
+        show(status.json) {
+            for line in [(result?.summary).cell] + (result?.details ?? []) { print(printable(line)) }
+            if let result, !result.success, !result.details.isEmpty {
                 print("If the differences persist, start again with a new, empty target.")
             }
             guard isCutover else { return }
-            let revision: Int = status["revision"].integer ?? 0
             let place: String =
-                migration["from"].text == "zookeeper"
-                ? "zxid 0x\(String(revision, radix: 16))" : "revision \(revision)"
+                status.migration?.from == "zookeeper"
+                ? "zxid 0x\(String(status.revision, radix: 16))" : "revision \(status.revision)"
             print(
                 isFinished
                     ? "this cluster accepts writes after \(place)"
                     : "no cutover: this cluster stays read-only")
         }
-        return (isCutover ? isFinished : result["success"].isTrue) ? 0 : 1
+        return (isCutover ? isFinished : result?.success == true) ? 0 : 1
     }
 
     func abortMigration() throws -> Int32 {
-        let standby: AdminJSON = try client.send(.GET, "migration")["standby"]
+        let before: Status = try client.request(.GET, "migration")
         try confirm(
-            standby == .null
+            before.standby == nil
                 ? "This cluster will stop following its source. Continue?"
-                : standby["state"].text == "fenced"
+                : before.standby?.state == "fenced"
                     ? "This cluster will accept writes again, although its standby may have taken over. Continue?"
                     : "The standby will be detached, and cannot resume. Continue?")
         _ = try client.send(.POST, "migration/abort")
-        let status: AdminJSON = try poll(seconds: Self.contactSeconds) {
-            $0["phase"].text != "aborted" || $0["sourceReleased"].isTrue
+        func isReleased(_ migration: AdminMigration.Progress?) -> Bool {
+            migration?.phase != "aborted" || migration?.sourceReleased == true
         }
-        show(status) { Self.printMigration(status) }
-        return status["migration"]["phase"].text != "aborted" || status["migration"]["sourceReleased"].isTrue
-            ? 0 : 1
+        let status: Status = try poll(seconds: Self.contactSeconds, until: isReleased)
+        showMigration(status)
+        return isReleased(status.migration) ? 0 : 1
     }
 
     /// Returns the first status whose migration meets the condition, or the last one within the time.
-    private func poll(seconds: Int, until condition: (AdminJSON) -> Bool) throws -> AdminJSON {
+    private func poll(seconds: Int, until condition: (AdminMigration.Progress?) -> Bool) throws -> Status {
         let start: Int = time(nil)
         var lastContact: Int = start
         while true {
             do {
-                let status: AdminJSON = try client.send(.GET, "migration", patienceSeconds: 5)
+                let status: Status = try client.request(.GET, "migration", patienceSeconds: 5)
                 lastContact = time(nil)
-                if condition(status["migration"]) || lastContact - start > seconds { return status }
+                if condition(status.migration) || lastContact - start > seconds { return status }
             } catch let error as UsageError {
                 guard time(nil) - lastContact < Self.outageSeconds else {
                     throw UsageError(
@@ -107,49 +106,51 @@ extension AdminInvocation {
         }
     }
 
-    private static func printMigration(_ status: AdminJSON) {
-        let lines: [String] = migrationLines(status)
-        print(lines.isEmpty ? "no migration and no standby" : lines.joined(separator: "\n"))
+    private func showMigration(_ status: Status) {
+        let lines: [String] = Self.migrationLines(status.migration, status.standby)
+        show(status.json) {
+            print(lines.isEmpty ? "no migration and no standby" : lines.joined(separator: "\n"))
+        }
     }
 
-    static func migrationLines(_ status: AdminJSON) -> [String] {
-        let (migration, standby): (AdminJSON, AdminJSON) = (status["migration"], status["standby"])
-        var lines: [String] = []
-        if migration != .null { lines += describe(migration) }
-        switch standby["state"].text {
-        case nil: break
-        case "fenced"?:
+    static func migrationLines(_ migration: AdminMigration.Progress?, _ standby: AdminMigration.Standby?)
+        -> [String]
+    {
+        var lines: [String] = migration.map(describe) ?? []
+        guard let standby else { return lines.map(printable) }
+        switch standby.state {
+        case "fenced":
             lines.append("fenced: the standby is taking over or has done so. If it has, stop this cluster")
-        case "lost"?:
+        case "lost":
             lines.append(
-                "standby lost: it fell more than \(standby["limitBytes"].sizeCell) behind. Run synod migrate abort, and "
+                "standby lost: it fell more than \(byteSize(standby.limitBytes)) behind. Run synod migrate abort, and "
                     + "create the standby again")
         default:
             lines.append(
-                "standby attached: \(standby["backlogBytes"].sizeCell) of at most \(standby["limitBytes"].sizeCell) wait for it"
+                "standby attached: \(byteSize(standby.backlogBytes)) of at most \(byteSize(standby.limitBytes)) wait for it"
             )
         }
         return lines.map(printable)
     }
 
-    private static func describe(_ migration: AdminJSON) -> [String] {
-        let position: Int = migration["position"].integer ?? 0
+    private static func describe(_ migration: AdminMigration.Progress) -> [String] {
+        let position: Int = migration.position
         let place: String =
-            switch SourceKind(rawValue: migration["from"].cell) {
+            switch SourceKind(rawValue: migration.from) {
             case .etcd?: "revision \(position)"
             case .zookeeper?: "zxid 0x\(String(position, radix: 16))"
             case .consul?: "index \(position)"
             case .synod?, nil: "log entry \(position)"
             }
-        let lag: String = migration["lagSeconds"].integer.map { ", lag \($0) s" } ?? ""
+        let lag: String = migration.lagSeconds.map { ", lag \($0) s" } ?? ""
         var lines: [String] = [
-            "\(migration["phase"].cell): \(migration["from"].cell) at \(migration["source"].cell), \(place)\(lag)"
+            "\(migration.phase): \(migration.from) at \(migration.source), \(place)\(lag)"
         ]
-        if migration["phase"].text == "aborted", !migration["sourceReleased"].isTrue {
+        if migration.phase == "aborted", !migration.sourceReleased {
             lines.append("the source has not confirmed that it is unfenced; the cluster keeps trying")
         }
-        if let problem: String = migration["problem"].text { lines.append("problem: " + problem) }
-        if let summary: String = migration["result"]["summary"].text {
+        if let problem: String = migration.problem { lines.append("problem: " + problem) }
+        if let summary: String = migration.result?.summary {
             lines.append("last result: " + summary)
         }
         return lines

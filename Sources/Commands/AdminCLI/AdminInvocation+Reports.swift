@@ -5,37 +5,37 @@ import TextForms
 // The commands that change nothing.
 extension AdminInvocation {
     func status() throws -> Int32 {
-        let status: AdminJSON = try client.send(.GET, "status")
-        show(status) {
-            guard !status["members"].list.isEmpty else {
+        let status: AdminResponse<AdminStatus> = try client.status()
+        show(status.json) {
+            guard !status.members.isEmpty else {
                 return print(
                     "unavailable: the member waits for the other initial members, which its log names")
             }
-            let leader: String = status["leader"].text.map { "leader \(printable($0))" } ?? "no leader"
+            let leader: String = status.leader.map { "leader \(printable($0))" } ?? "no leader"
             print(
-                "\(status["health"].cell): \(leader), \(status["healthyVoters"].cell) of \(status["voters"].cell) voters healthy, "
-                    + "failure tolerance \(status["failureTolerance"].cell), revision \(status["revision"].cell)"
+                "\(status.health): \(leader), \(status.healthyVoters) of \(status.voters) voters healthy, "
+                    + "failure tolerance \(status.failureTolerance), revision \(status.revision)"
             )
-            for alarm in status["alarms"].list {
-                print("alarm: \(alarm["alarm"].cell) on \(printable(alarm["member"].cell))")
+            for alarm in status.alarms {
+                print("alarm: \(alarm.alarm) on \(printable(alarm.member))")
             }
-            if status["migration"]["phase"].text != "finished" || status["standby"] != .null {
-                for line in Self.migrationLines(status) { print(line) }
+            if status.migration?.phase != "finished" || status.standby != nil {
+                for line in Self.migrationLines(status.migration, status.standby) { print(line) }
             }
             print("")
             printTable(
                 ["MEMBER", "ROLE", "STATE", "LAG", "RELEASE", "IN USE", "FILE", "QUOTA", "LAST BACKUP"],
-                status["members"].list.map { (member: AdminJSON) -> [String] in
+                status.members.map { (member: AdminStatus.Member) -> [String] in
                     [
-                        member.memberLabel, member["role"].cell,
-                        member["reachable"].isTrue ? "up" : "unreachable",
-                        member["lag"].cell, member["release"].cell, member["storeBytesInUse"].sizeCell,
-                        member["storeBytes"].sizeCell, member["quotaBytes"].sizeCell,
-                        Self.age(of: member["lastBackupUnixSeconds"].integer ?? 0),
+                        member.label, member.role,
+                        member.reachable ? "up" : "unreachable",
+                        member.lag.cell, member.release.cell, member.storeBytesInUse.map(byteSize).cell,
+                        member.storeBytes.map(byteSize).cell, member.quotaBytes.map(byteSize).cell,
+                        Self.age(of: member.lastBackupUnixSeconds ?? 0),
                     ]
                 })
         }
-        return status["health"].text == "unavailable" ? 1 : 0
+        return status.health == "unavailable" ? 1 : 0
     }
 
     private static func age(of unixSeconds: Int) -> String {
@@ -47,28 +47,28 @@ extension AdminInvocation {
     }
 
     func doctor() throws -> Int32 {
-        let response: AdminJSON = try client.send(.GET, "doctor")
-        let findings: [AdminJSON] = response["findings"].list
-        show(response) {
+        let response: AdminResponse<AdminFindings> = try client.request(.GET, "doctor")
+        let findings: [Finding] = response.findings
+        show(response.json) {
             if findings.isEmpty { print("no problems found") }
             for finding in findings {
                 print(
-                    "\(finding["severity"].cell): \(printable(finding["problem"].cell))\n  \(printable(finding["remedy"].cell))"
+                    "\(finding.severity.rawValue): \(printable(finding.problem))\n  \(printable(finding.remedy))"
                 )
             }
         }
-        return findings.contains { $0["severity"].text == "error" } ? 1 : 0
+        return findings.contains { $0.severity == .error } ? 1 : 0
     }
 
     func listMembers() throws -> Int32 {
-        let members: [AdminJSON] = try client.send(.GET, "status")["members"].list
-        show(["members": members]) {
+        let status: AdminResponse<AdminStatus> = try client.status()
+        show(["members": status.json["members"]]) {
             printTable(
                 ["MEMBER", "ID", "ROLE", "PEER URLS", "CLIENT URLS"],
-                members.map {
+                status.members.map {
                     [
-                        $0.memberLabel, $0["id"].cell, $0["role"].cell, $0["peerURLs"].listCell,
-                        $0["clientURLs"].listCell,
+                        $0.label, $0.id, $0.role, $0.peerURLs.listCell,
+                        $0.clientURLs.listCell,
                     ]
                 })
         }
@@ -76,79 +76,76 @@ extension AdminInvocation {
     }
 
     func listAlarms() throws -> Int32 {
-        let alarms: [AdminJSON] = try client.send(.GET, "status")["alarms"].list
-        show(["alarms": alarms]) {
-            guard !alarms.isEmpty else { return print("no alarms") }
-            printTable(["ALARM", "MEMBER"], alarms.map { [$0["alarm"].cell, $0["member"].cell] })
+        let status: AdminResponse<AdminStatus> = try client.status()
+        show(["alarms": status.json["alarms"]]) {
+            guard !status.alarms.isEmpty else { return print("no alarms") }
+            printTable(["ALARM", "MEMBER"], status.alarms.map { [$0.alarm, $0.member] })
         }
         return 0
     }
 
     func usage() throws -> Int32 {
-        let response: AdminJSON = try sendLong(
+        let response: AdminResponse<AdminUsage> = try requestLong(
             "usage",
             ["api": operand(0), "prefix": operand(1), "depth": flags["depth"], "limit": flags["limit"]])
-        let apis: [AdminJSON] = response["apis"].list
-        func row(_ api: AdminJSON, _ amounts: AdminJSON, _ prefix: String) -> [String] {
-            let history: String = api["api"].text == "etcd" ? amounts["historyBytes"].sizeCell : "-"
-            return [api["api"].cell, amounts["keys"].cell, amounts["bytes"].sizeCell, history, prefix]
+        func rows(_ api: AdminUsage.API) -> [[String]] {
+            func row(_ keys: Int, _ bytes: Int, _ historyBytes: Int, _ prefix: String) -> [String] {
+                [
+                    api.api, "\(keys)", byteSize(bytes), api.api == "etcd" ? byteSize(historyBytes) : "-",
+                    prefix,
+                ]
+            }
+            return [row(api.keys, api.bytes, api.historyBytes, "(total)")]
+                + api.prefixes.map {
+                    row($0.keys, $0.bytes, $0.historyBytes, $0.prefix.isEmpty ? "(no prefix)" : $0.prefix)
+                }
         }
-        show(response) {
-            printTable(
-                ["API", "KEYS", "SIZE", "HISTORY", "PREFIX"],
-                apis.flatMap { (api: AdminJSON) -> [[String]] in
-                    [row(api, api, "(total)")]
-                        + api["prefixes"].list.map {
-                            row(api, $0, $0["prefix"].cell.isEmpty ? "(no prefix)" : $0["prefix"].cell)
-                        }
-                })
-            for api in apis where api["truncated"].isTrue {
-                let bound: String = api["exact"].isTrue ? "" : ", and their sizes are lower bounds"
-                print("Only the largest prefixes of \(api["api"].cell) are listed\(bound).")
+        show(response.json) {
+            printTable(["API", "KEYS", "SIZE", "HISTORY", "PREFIX"], response.apis.flatMap(rows))
+            for api in response.apis where api.truncated {
+                let bound: String = api.exact ? "" : ", and their sizes are lower bounds"
+                print("Only the largest prefixes of \(api.api) are listed\(bound).")
             }
         }
         return 0
     }
 
     func locks() throws -> Int32 {
-        let response: AdminJSON = try sendLong(
+        let response: AdminResponse<AdminLocks> = try requestLong(
             "locks", ["api": operand(0), "prefix": operand(1), "limit": flags["limit"]])
-        show(response) {
-            let rows: [[String]] = response["locks"].list.flatMap(Self.rows(ofLock:))
+        show(response.json) {
+            let rows: [[String]] = response.locks.flatMap(Self.rows(ofLock:))
             if rows.isEmpty {
                 print("no locks")
             } else {
                 printTable(["API", "LOCK", "STATE", "TOKEN", "OWNER"], rows)
             }
-            if response["truncated"].isTrue {
+            if response.truncated {
                 print("There are more locks. Name an API and a prefix, or raise --limit.")
             }
-            for blocker in response["chubbyBlockers"].list {
+            for blocker in response.chubbyBlockers {
                 let writes: String =
-                    blocker["path"].text.map { "a write to \($0)" } ?? "all writes after a fail-over"
+                    blocker.path.map { "a write to \($0)" } ?? "all writes after a fail-over"
                 print(
                     printable(
-                        "Chubby \(blocker["owner"].cell) has held up \(writes) for \(blocker["waitedMilliseconds"].cell) ms."
+                        "Chubby \(blocker.owner) has held up \(writes) for \(blocker.waitedMilliseconds) ms."
                     ))
             }
-            for note in response["notes"].list { print(printable(note.cell)) }
+            for note in response.notes { print(printable(note)) }
         }
         return 0
     }
 
-    private static func rows(ofLock lock: AdminJSON) -> [[String]] {
-        let name: [String] = [lock["api"].cell, lock["name"].cell]
-        return [("holder", "holds"), ("waiter", "waits")].flatMap {
-            (kind: String, state: String) -> [[String]] in
-            let listed: [AdminJSON] = lock[kind + "s"].list
-            let omitted: Int = (lock[kind + "Count"].integer ?? 0) - listed.count
+    private static func rows(ofLock lock: AdminLocks.Lock) -> [[String]] {
+        func rows(_ listed: [AdminLocks.Contender], of count: Int, _ state: String) -> [[String]] {
             let rows: [[String]] = listed.map {
-                name + [
-                    state + ($0["shared"].isTrue ? " (shared)" : ""), $0["fencingToken"].cell,
-                    $0["owner"].cell,
-                ]
+                [lock.api, lock.name, state + ($0.shared ? " (shared)" : ""), $0.fencingToken.cell, $0.owner]
             }
-            return rows + (omitted > 0 ? [name + [state, "-", "\(omitted) more"]] : [])
+            return rows
+                + (count > listed.count
+                    ? [[lock.api, lock.name, state, "-", "\(count - listed.count) more"]] : [])
         }
+        return rows(lock.holders, of: lock.holderCount, "holds")
+            + rows(lock.waiters, of: lock.waiterCount ?? 0, "waits")
     }
 }

@@ -26,11 +26,13 @@ struct AdminInvocation {
     func progress(_ text: String) { writeAll(printable(text) + "\n", to: 2) }
 
     /// Sends a request that may take long. A frozen member is noticed first, by a request that cannot.
-    func sendLong(_ route: String, _ parameters: [String: String?], isChange: Bool = false) throws
-        -> AdminJSON
+    func requestLong<Body: AdminMessage>(
+        _ route: String, _ parameters: [String: String?], isChange: Bool = false
+    ) throws
+        -> AdminResponse<Body>
     {
         _ = try client.send(.GET, "status")
-        return try client.send(
+        return try client.request(
             isChange ? .POST : .GET, route, parameters, patienceSeconds: Self.longPatienceSeconds)
     }
 
@@ -46,11 +48,15 @@ struct AdminInvocation {
     }
 }
 
-extension AdminJSON {
+extension Optional where Wrapped: CustomStringConvertible {
     /// For a cell of a table.
-    var cell: String { text ?? integer.map { "\($0)" } ?? "-" }
-    var sizeCell: String { integer.map(byteSize) ?? "-" }
-    var listCell: String { list.isEmpty ? "-" : list.map(\.cell).joined(separator: ",") }
-    /// Of a member in `status`.
-    var memberLabel: String { self["name"].cell.isEmpty ? self["id"].cell : self["name"].cell }
+    var cell: String { self?.description ?? "-" }
+}
+
+extension [String] {
+    var listCell: String { isEmpty ? "-" : joined(separator: ",") }
+}
+
+extension AdminStatus.Member {
+    var label: String { name.isEmpty ? id : name }
 }

@@ -28,11 +28,11 @@ final class PrimarySource: SourceConnection {
     /// Applies the next entries, up to `end`. Returns the number of the primary's last entry.
     @discardableResult
     private func copy(through end: Int64 = .max, waits: Bool) throws -> Int64 {
-        let response: AdminJSON = try client.send(
+        let response: AdminResponse<StandbyLog> = try client.request(
             .GET, "standby/log", ["after": "\(target.position)", "wait": "\(waits)"], patienceSeconds: 5)
-        let last: Int64 = Int64(response["last"].integer ?? 0)
+        let last = Int64(response.last)
         let items: [MigrationItem] = Array(
-            try MigrationBatch(decoding: Base64.decode(response["entries"].text ?? "")[...]).items
+            try MigrationBatch(decoding: Base64.decode(response.entries)[...]).items
                 .prefix(Int(end - target.position)))
         guard items.allSatisfy(\.isKnownCommand) else {
             throw MigrationFailure("the primary uses a command of a later release; upgrade the standby")

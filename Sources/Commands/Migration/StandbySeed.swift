@@ -21,14 +21,13 @@ package enum StandbySeed {
             _ = try client.send(.GET, "migration", patienceSeconds: 10)
             return (url, client)
         }
-        let attached: AdminJSON = try client.send(.POST, "standby/attach", ["limit-bytes": backlogBytes])
+        let attached: AdminResponse<AttachedStandby> = try client.request(
+            .POST, "standby/attach", ["limit-bytes": backlogBytes])
         var record: MigrationRecord = MigrationRecord()
         (record.source, record.phase, record.isSeed) = (source, .following, true)
         // The secret replaces the administrator's password.
-        (record.source.user, record.source.passwordFile, record.source.secret) = (
-            "", "", attached["secret"].text ?? ""
-        )
-        record.sourceClusterID = UInt64(attached["clusterID"].text ?? "", radix: 16) ?? 0
+        (record.source.user, record.source.passwordFile, record.source.secret) = ("", "", attached.secret)
+        record.sourceClusterID = UInt64(attached.clusterID, radix: 16) ?? 0
         do {
             return try Restoration.restore(options) {
                 try client.stream(.GET, "backup", patienceSeconds: 60, into: $0)

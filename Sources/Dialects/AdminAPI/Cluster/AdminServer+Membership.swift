@@ -32,10 +32,10 @@ extension AdminServer {
             .command(LedgerCommand.publishMember(id: id, name: "", peerURLs: urls, clientURLs: []).command))
         if !isLearner { try await call(.command(LedgerCommand.promiseVote(to: id).command)) }
         try await change(.add(ProcessID(id)), refusal: "the cluster is not healthy enough to add a member")
-        let others: [AdminJSON] = service.status.members.filter { $0.id != id }.map {
-            ["name": $0.name, "peerURLs": $0.peerURLs]
+        let others: [AddedMember.Other] = service.status.members.filter { $0.id != id }.map {
+            AddedMember.Other(name: $0.name, peerURLs: $0.peerURLs)
         }
-        return ["id": String(id, radix: 16), "peerURLs": urls, "otherMembers": others]
+        return AddedMember(id: String(id, radix: 16), peerURLs: urls, otherMembers: others).json
     }
 
     func updateMember(_ arguments: AdminArguments) async throws -> AdminJSON {
@@ -44,14 +44,14 @@ extension AdminServer {
         let command: LedgerCommand = .publishMember(
             id: member.id, name: member.name, peerURLs: urls, clientURLs: member.clientURLs)
         try await call(.command(command.command))
-        return ["member": member.label, "peerURLs": urls]
+        return ChangedMember(member: member.label).json.merging(["peerURLs": urls])
     }
 
     func promoteMember(_ arguments: AdminArguments) async throws -> AdminJSON {
         let member: ServiceMember = try await currentMember(arguments)
         guard member.isLearner else { throw AdminFailure.conflict("\(member.label) is already a voter") }
         try await change(.promote(ProcessID(member.id)), refusal: "\(member.label) has not caught up yet")
-        return ["member": member.label]
+        return ChangedMember(member: member.label).json
     }
 
     func removeMember(_ arguments: AdminArguments) async throws -> AdminJSON {
@@ -64,7 +64,7 @@ extension AdminServer {
             try await change(
                 .remove(ProcessID(member.id)), refusal: "the remaining members would have no quorum")
         }
-        return ["member": member.label]
+        return ChangedMember(member: member.label).json
     }
 
     func transferLeadership(_ arguments: AdminArguments) async throws -> AdminJSON {
@@ -91,7 +91,7 @@ extension AdminServer {
                     "\(target.label) did not take over in time; run synod admin status")
             }
         }
-        return ["previousLeader": leader.label, "leader": target.label]
+        return TransferredLeadership(previousLeader: leader.label, leader: target.label).json
     }
 
     /// A stale member list could resolve a name to a member that has been replaced.

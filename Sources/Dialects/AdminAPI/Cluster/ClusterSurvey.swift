@@ -4,8 +4,8 @@ import Coordination
 struct ClusterSurvey: Sendable {
     struct Member: Sendable {
         let member: ServiceMember
-        /// The `MemberReport`; null if the member did not send one.
-        var report: AdminJSON = .null
+        /// Nil if the member did not send one.
+        var report: MemberSummary?
         var release: String?
         var error: String?
         var isReachable: Bool = true
@@ -31,8 +31,8 @@ struct ClusterSurvey: Sendable {
     }
 
     private func lag(of member: Member) -> Int? {
-        let latest: Int = members.compactMap { $0.report["chosenSlot"].integer }.max() ?? 0
-        return member.report["appliedSlot"].integer.map { max(0, latest - max(0, $0)) }
+        let latest: Int = members.compactMap { $0.report?.chosenSlot }.max() ?? 0
+        return member.report.map { max(0, latest - max(0, $0.appliedSlot)) }
     }
 
     private func role(of member: ServiceMember) -> String {
@@ -49,46 +49,41 @@ struct ClusterSurvey: Sendable {
         let isDegraded: Bool =
             !status.alarms.isEmpty || health.healthyVoters < health.voters
             || members.contains { !$0.isReachable }
-        return [
-            "health": hasQuorum ? (isDegraded ? "degraded" : "healthy") : "unavailable",
-            "clusterID": String(status.clusterID, radix: 16),
-            "member": label(of: status.memberID),
-            "leader": status.leaderID == 0 ? nil : label(of: status.leaderID),
-            "voters": health.voters,
-            "healthyVoters": health.healthyVoters,
-            "failureTolerance": health.failureTolerance,
-            "revision": Int(status.revision),
-            "compactRevision": Int(max(0, status.compactRevision)),
-            "alarms": status.alarms.map {
-                ["alarm": $0.kind.adminName, "member": label(of: $0.member)] as AdminJSON
+        return AdminStatus(
+            health: hasQuorum ? (isDegraded ? "degraded" : "healthy") : "unavailable",
+            clusterID: String(status.clusterID, radix: 16), member: label(of: status.memberID),
+            leader: status.leaderID == 0 ? nil : label(of: status.leaderID),
+            voters: health.voters, healthyVoters: health.healthyVoters,
+            failureTolerance: health.failureTolerance,
+            revision: Int(status.revision), compactRevision: Int(max(0, status.compactRevision)),
+            alarms: status.alarms.map {
+                AdminStatus.Alarm(alarm: $0.kind.adminName, member: label(of: $0.member))
             },
-            "members": members.map(json(of:)),
-            "migration": migration?.json["migration"], "standby": migration?.json["standby"],
-        ]
+            members: members.map(row(of:)), migration: migration?.message.migration,
+            standby: migration?.message.standby
+        ).json
     }
 
-    private func json(of entry: Member) -> AdminJSON {
-        let (member, report): (ServiceMember, AdminJSON) = (entry.member, entry.report)
-        return [
-            "name": member.name, "id": member.hexadecimalID, "role": role(of: member),
-            "reachable": entry.isReachable, "error": entry.error, "release": entry.release,
-            "lag": lag(of: entry),
-            "storeBytes": report["storeBytes"], "storeBytesInUse": report["storeBytesInUse"],
-            "quotaBytes": report["quotaBytes"], "dataDirectory": report["dataDirectory"],
-            "lastBackupUnixSeconds": report["lastBackupUnixSeconds"],
-            "peerURLs": member.peerURLs, "clientURLs": member.clientURLs,
-        ]
+    private func row(of entry: Member) -> AdminStatus.Member {
+        let (member, report): (ServiceMember, MemberSummary?) = (entry.member, entry.report)
+        return AdminStatus.Member(
+            name: member.name, id: member.hexadecimalID, role: role(of: member), reachable: entry.isReachable,
+            error: entry.error, release: entry.release, lag: lag(of: entry), storeBytes: report?.storeBytes,
+            storeBytesInUse: report?.storeBytesInUse, quotaBytes: report?.quotaBytes,
+            dataDirectory: report?.dataDirectory,
+            lastBackupUnixSeconds: report?.lastBackupUnixSeconds, peerURLs: member.peerURLs,
+            clientURLs: member.clientURLs)
     }
 
     // MARK: Findings
 
     /// Errors come first.
-    var findings: [AdminJSON] {
+    var findings: [Finding] {
         let own: [Finding] =
             quorumFindings + alarmFindings + (migration?.findings ?? []) + members.flatMap(findings(about:))
             + setupFindings
-        let all: [AdminJSON] = own.map(\.json) + members.flatMap { $0.report["findings"].list }
-        return all.filter { $0["severity"].text == "error" } + all.filter { $0["severity"].text != "error" }
+        let all: [Finding] = own + members.flatMap { $0.report?.findings ?? [] }
+        return all.filter { $0.severity == .error } + all.filter { $0.severity != .error }
     }
 
     private var quorumFindings: [Finding] {
@@ -174,7 +169,7 @@ struct ClusterSurvey: Sendable {
                     "The members run different releases: \(releases.joined(separator: ", ")).",
                     remedy: "Finish the upgrade. See docs/operations/upgrading.md."))
         }
-        if !members.contains(where: { $0.report["backupIntervalSeconds"].integer ?? 0 > 0 }) {
+        if !members.contains(where: { $0.report?.backupIntervalSeconds ?? 0 > 0 }) {
             findings.append(
                 Finding(
                     .warning, "backup", "No member that responds takes scheduled backups.",
@@ -205,8 +200,8 @@ extension AdminServer {
         var entry: ClusterSurvey.Member = ClusterSurvey.Member(
             member: member, release: host.release(of: member.id))
         do {
-            entry.report = try await perform(.report, on: member)
-            entry.release = entry.report["release"].text
+            entry.report = try MemberSummary(json: await perform(.report, on: member))
+            entry.release = entry.report?.release
         } catch {
             entry.error = AdminFailure(error).message
             // A member of an earlier release cannot report, although it is healthy.

@@ -1,23 +1,19 @@
 /// One thing that `synod admin doctor` reports.
-struct Finding: Equatable, Sendable, AdminJSONConvertible {
-    enum Severity: String, Sendable {
+package struct Finding: Equatable, AdminMessage {
+    package enum Severity: String, Decodable, Sendable, AdminJSONConvertible {
         /// Requests fail now, or will soon.
         case error
         case warning
     }
 
-    let severity: Severity
+    package let severity: Severity
     /// A stable name for scripts.
-    let check: String
-    let problem: String
-    let remedy: String
+    package let check: String
+    package let problem: String
+    package let remedy: String
 
     init(_ severity: Severity, _ check: String, _ problem: String, remedy: String) {
         (self.severity, self.check, self.problem, self.remedy) = (severity, check, problem, remedy)
-    }
-
-    var json: AdminJSON {
-        ["severity": severity.rawValue, "check": check, "problem": problem, "remedy": remedy]
     }
 }
 

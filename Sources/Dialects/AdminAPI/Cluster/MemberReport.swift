@@ -9,19 +9,14 @@ struct MemberReport: Sendable {
 
     var name: String { status.members.first { $0.id == status.memberID }?.label ?? "this member" }
 
-    var json: AdminJSON {
-        [
-            "release": configuration.release,
-            "chosenSlot": Int(clamping: status.chosenSlot),
-            "appliedSlot": Int(clamping: status.appliedSlot),
-            "storeBytes": status.storeBytes,
-            "storeBytesInUse": status.storeBytesInUse,
-            "quotaBytes": quotaBytes > 0 ? quotaBytes : nil,
-            "dataDirectory": configuration.dataDirectory,
-            "backupIntervalSeconds": number("backup_interval_seconds"),
-            "lastBackupUnixSeconds": number("backup_last_success_timestamp_seconds"),
-            "findings": findings,
-        ]
+    var summary: MemberSummary {
+        MemberSummary(
+            release: configuration.release, chosenSlot: Int(clamping: status.chosenSlot),
+            appliedSlot: Int(clamping: status.appliedSlot), storeBytes: status.storeBytes,
+            storeBytesInUse: status.storeBytesInUse, quotaBytes: quotaBytes > 0 ? quotaBytes : nil,
+            dataDirectory: configuration.dataDirectory,
+            backupIntervalSeconds: number("backup_interval_seconds"),
+            lastBackupUnixSeconds: number("backup_last_success_timestamp_seconds"), findings: findings)
     }
 
     func readings(_ name: String) -> [(label: String, value: Double)] {

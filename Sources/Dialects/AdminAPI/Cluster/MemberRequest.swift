@@ -118,15 +118,15 @@ extension AdminServer {
 
     private func performHere(_ request: MemberRequest) async throws -> AdminJSON {
         switch request {
-        case .report: return MemberReport(service, host.configuration).json
-        case .cellWaits: return try await cellWaitsHere()
-        case .tally(let seconds, let limit): return try await tallyHere(seconds: seconds, limit: limit)
+        case .report: return MemberReport(service, host.configuration).summary.json
+        case .cellWaits: return try await cellWaitsHere().json
+        case .tally(let seconds, let limit): return try await tallyHere(seconds: seconds, limit: limit).json
         case .undo(let request): return try await undoHere(request)
         case .cellWrites(let writes): return try await writes.perform(on: host)
         case .defragment:
             let before: Int = service.status.storeBytes
             try await call(.defragment)
-            return ["storeBytesBefore": before, "storeBytes": service.status.storeBytes]
+            return DefragmentedStore(storeBytesBefore: before, storeBytes: service.status.storeBytes).json
         case .transferLeadership(let member):
             try await call(.moveLeader(to: ProcessID(member)))
             return [:]
@@ -134,7 +134,7 @@ extension AdminServer {
             guard host.setLogLevel(level) else {
                 throw AdminFailure.invalid("the log level must be debug, info, warn, error or fatal")
             }
-            return ["level": level]
+            return ChangedLogLevel(level: level).json
         }
     }
 }

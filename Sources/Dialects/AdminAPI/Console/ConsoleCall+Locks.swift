@@ -7,10 +7,10 @@ extension ConsoleCall {
     func locks() async throws -> AdminJSON {
         let apis: [DataAPI] = try DataAPI.selected(by: arguments).filter(viewer.mayUse)
         let prefix: [UInt8] = try bytes("prefix")
-        let waits: AdminJSON = apis.contains(.chubby) ? await cellWaits() : .null
+        let waits: LeaderWaits = apis.contains(.chubby) ? await cellWaits() : LeaderWaits()
         let found: (page: [LockTable.Lock], total: Int) = try await read { (view: any OrderedReader) in
             let locks: [LockTable.Lock] = try LockTable(
-                of: apis, prefix: prefix, chubbyWaiters: waits["waiters"].list, in: view
+                of: apis, prefix: prefix, chubbyWaiters: waits.waiters, in: view
             ).ranked.filter {
                 let name: [UInt8] = try $0.name.api.storedPrefix($0.name.path, in: view) ?? []
                 let browser: any KeyBrowser = try $0.name.api.browser(for: viewer, in: view)
@@ -44,7 +44,7 @@ extension ConsoleCall {
         }
         return [
             "locks": rows, "total": found.total,
-            "blockers": viewer.isAdministrator || !viewer.isClusterSecured ? waits["blockers"].list : [],
+            "blockers": viewer.isAdministrator || !viewer.isClusterSecured ? waits.blockers : [],
         ]
     }
 
@@ -63,7 +63,7 @@ extension ConsoleCall {
         }
         let hasChubby: Bool = found.page.contains { $0.session.api == .chubby }
         let left: [ClientSession: Int] = await secondsLeft(
-            of: found.page.map(\.session), hasChubby ? await cellWaits() : .null)
+            of: found.page.map(\.session), hasChubby ? await cellWaits() : LeaderWaits())
         return [
             "rows": found.page.map { $0.json.merging(["secondsLeft": left[$0.session]]) },
             "total": found.total, "pageSize": Self.listSize,
@@ -82,19 +82,19 @@ extension ConsoleCall {
         }
     }
 
-    /// Null if the leader cannot be asked.
-    private func cellWaits() async -> AdminJSON {
-        guard server.mayHaveQuorum else { return .null }
-        return (try? await server.perform(.cellWaits, on: server.leader())) ?? .null
+    /// Empty if the leader cannot be asked.
+    private func cellWaits() async -> LeaderWaits {
+        guard server.mayHaveQuorum else { return LeaderWaits() }
+        return (try? LeaderWaits(json: await server.perform(.cellWaits, on: server.leader())))
+            ?? LeaderWaits()
     }
 
     /// Only the leader knows when a lease ends. Consul's sessions are left out, because their clock advances in steps.
-    private func secondsLeft(of sessions: [ClientSession], _ waits: AdminJSON) async -> [ClientSession: Int] {
+    private func secondsLeft(of sessions: [ClientSession], _ waits: LeaderWaits) async -> [ClientSession: Int]
+    {
         var left: [ClientSession: Int] = [:]
-        for lease in waits["leases"].list {
-            if let id: UInt64 = lease["session"].text.flatMap({ UInt64($0) }) {
-                left[.chubby(id)] = lease["seconds"].integer
-            }
+        for lease in waits.leases {
+            if let id = UInt64(lease.session) { left[.chubby(id)] = lease.seconds }
         }
         guard server.mayHaveQuorum else { return left }
         let leases: [(session: ClientSession, id: LeaseID)] =

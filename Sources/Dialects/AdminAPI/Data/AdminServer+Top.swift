@@ -11,71 +11,58 @@ extension AdminServer {
         let limit: Int = try arguments.integer("limit", in: 1...RequestTally.capacity / 2) ?? 10
         let request: MemberRequest = .tally(seconds: seconds, limit: max(limit, Self.rowsPerMember))
         let members: [ServiceMember] = service.status.members
-        let reports: [AdminJSON] = await withTaskGroup(of: AdminJSON.self) { group in
+        var (tallies, notes): ([MemberTally], [String]) = ([], [])
+        await withThrowingTaskGroup(of: MemberTally.self) { group in
             for member in members {
-                group.addTask {
-                    do { return try await self.perform(request, on: member) } catch {
-                        return AdminFailure(error).response
-                    }
+                group.addTask { try MemberTally(json: await self.perform(request, on: member)) }
+            }
+            while let result: Result<MemberTally, any Error> = await group.nextResult() {
+                do { tallies.append(try result.get()) } catch {
+                    notes.append("The requests of one member are missing: \(AdminFailure(error).message).")
                 }
             }
-            return await group.reduce(into: []) { $0.append($1) }
         }
-        return [
-            "seconds": seconds, "requests": reports.reduce(0) { $0 &+ ($1["requests"].integer ?? 0) },
-            "exact": reports.allSatisfy { $0["exact"] != .bool(false) },
-            "clients": Self.sum(
-                reports.flatMap { $0["clients"].list }, by: ["api", "principal", "address"], limit: limit),
-            "keys": Self.sum(reports.flatMap { $0["keys"].list }, by: ["api", "key"], limit: limit),
-            "notes": reports.compactMap { $0["error"].text }.map {
-                "The requests of one member are missing: \($0)."
-            },
-        ]
+        return AdminTop(
+            seconds: seconds, requests: tallies.reduce(0) { $0 &+ $1.requests },
+            exact: tallies.allSatisfy(\.exact),
+            clients: Self.sum(tallies.flatMap(\.clients), limit: limit),
+            keys: Self.sum(tallies.flatMap(\.keys), limit: limit), notes: notes
+        ).json
     }
 
-    func tallyHere(seconds: Int, limit: Int) async throws -> AdminJSON {
+    func tallyHere(seconds: Int, limit: Int) async throws -> MemberTally {
         guard let tally: RequestTally = await traffic.tally(for: .seconds(seconds)) else {
             throw AdminFailure(status: 429, "too many top commands are running")
         }
-        func row(_ names: AdminJSON, _ counts: RequestTally.Counts) -> AdminJSON {
-            let numbers: AdminJSON = [
-                "reads": counts.reads, "writes": counts.writes, "refused": counts.refused,
-            ]
-            return .object(names.fields + numbers.fields)
-        }
-        let clients: [AdminJSON] = tally.clients.busiest(limit).map {
+        let clients: [AdminTop.Client] = tally.clients.busiest(limit).map {
             let (principal, address): (String, String) = ($0.subject.name.principal, $0.subject.name.address)
-            return row(
-                [
-                    "api": $0.subject.api.rawValue, "principal": principal.isEmpty ? nil : principal,
-                    "address": address,
-                ], $0.counts)
+            return AdminTop.Client(
+                api: $0.subject.api.rawValue, principal: principal.isEmpty ? nil : principal,
+                address: address,
+                reads: $0.counts.reads, writes: $0.counts.writes, refused: $0.counts.refused)
         }
-        let keys: [AdminJSON] = tally.keys.busiest(limit).map {
-            row(["api": $0.subject.api.rawValue, "key": AdminJSON(key: $0.subject.name)], $0.counts)
+        let keys: [AdminTop.Key] = tally.keys.busiest(limit).map {
+            AdminTop.Key(
+                api: $0.subject.api.rawValue, key: AdminJSON.text(ofKey: $0.subject.name),
+                reads: $0.counts.reads, writes: $0.counts.writes, refused: $0.counts.refused)
         }
-        return [
-            "requests": tally.total, "exact": tally.clients.isExact && tally.keys.isExact, "clients": clients,
-            "keys": keys,
-        ]
+        return MemberTally(
+            requests: tally.total, exact: tally.clients.isExact && tally.keys.isExact, clients: clients,
+            keys: keys)
     }
 
-    private static func sum(_ rows: [AdminJSON], by names: [String], limit: Int) -> [AdminJSON] {
-        let groups: [[String]: [AdminJSON]] = Dictionary(grouping: rows) { (row: AdminJSON) in
-            names.map { row[$0].encoded }
+    /// The busiest come first.
+    static func sum<Row: RequestCounts>(_ rows: [Row], limit: Int) -> [Row] {
+        let keyed: [(String, Row)] = rows.map { ($0.subject.map(\.json.encoded).joined(), $0) }
+        let sums = [String: Row](keyed) { (first: Row, second: Row) in
+            var sum: Row = first
+            sum.reads &+= second.reads
+            sum.writes &+= second.writes
+            sum.refused &+= second.refused
+            return sum
         }
-        let sums: [(total: Int, order: String, row: AdminJSON)] = groups.map {
-            (key: [String], group: [AdminJSON]) in
-            let counts: [AdminJSON.Field] = ["reads", "writes", "refused"].map { (name: String) in
-                AdminJSON.Field(
-                    name: name, value: .integer(group.reduce(0) { $0 &+ ($1[name].integer ?? 0) }))
-            }
-            let fields: [AdminJSON.Field] = names.map { AdminJSON.Field(name: $0, value: group[0][$0]) }
-            return (
-                counts.reduce(0) { $0 &+ ($1.value.integer ?? 0) }, key.joined(), .object(fields + counts)
-            )
-        }
-        return sums.sorted { $0.total != $1.total ? $0.total > $1.total : $0.order < $1.order }.prefix(limit)
-            .map(\.row)
+        func total(_ row: Row) -> Int { row.reads &+ row.writes &+ row.refused }
+        return sums.sorted { (total($1.value), $0.key) < (total($0.value), $1.key) }.prefix(limit).map(
+            \.value)
     }
 }

@@ -5,15 +5,16 @@ extension LockTable {
     private static let slash: UInt8 = UInt8(ascii: "/")
 
     /// - Parameter chubbyWaiters: as the leader reports them.
-    init(of apis: [DataAPI], prefix: [UInt8], chubbyWaiters: [AdminJSON], in view: any OrderedReader) throws {
+    init(of apis: [DataAPI], prefix: [UInt8], chubbyWaiters: [LeaderWaits.Waiter], in view: any OrderedReader)
+        throws
+    {
         self.init(
             prefixes: Dictionary(
                 uniqueKeysWithValues: try apis.map { ($0, try $0.canonical(prefix, in: view)) }))
         for api in apis { try read(api, from: view) }
         for waiter in chubbyWaiters {
-            let contender: Contender = Contender(
-                owner: waiter["owner"].text ?? "", isShared: waiter["shared"].isTrue, isHolder: false)
-            try add(contender, to: Array((waiter["name"].text ?? "").utf8), of: .chubby)
+            let contender = Contender(owner: waiter.owner, isShared: waiter.shared, isHolder: false)
+            try add(contender, to: Array(waiter.name.utf8), of: .chubby)
         }
     }
 

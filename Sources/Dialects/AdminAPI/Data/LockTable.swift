@@ -60,21 +60,21 @@ struct LockTable: Sendable {
         }
     }
 
-    func json(limit: Int) -> (locks: [AdminJSON], isTruncated: Bool) {
-        let listed: [AdminJSON] = ranked.prefix(limit).map {
-            [
-                "api": $0.name.api.rawValue, "name": AdminJSON(key: $0.name.path),
-                "holderCount": $0.holders.count,
-                "waiterCount": $0.name.api == .consul ? nil : $0.waiters.count,
-                "holders": Self.json($0.holders), "waiters": Self.json($0.waiters),
-            ]
+    func rows(limit: Int) -> (locks: [AdminLocks.Lock], isTruncated: Bool) {
+        let listed: [AdminLocks.Lock] = ranked.prefix(limit).map {
+            AdminLocks.Lock(
+                api: $0.name.api.rawValue, name: AdminJSON.text(ofKey: $0.name.path),
+                holderCount: $0.holders.count,
+                waiterCount: $0.name.api == .consul ? nil : $0.waiters.count,
+                holders: Self.rows($0.holders), waiters: Self.rows($0.waiters))
         }
         return (listed, locks.count > limit)
     }
 
-    private static func json(_ contenders: [Contender]) -> [AdminJSON] {
+    private static func rows(_ contenders: [Contender]) -> [AdminLocks.Contender] {
         contenders.prefix(maxListedContenders).map {
-            ["owner": $0.owner, "shared": $0.isShared, "fencingToken": $0.isHolder ? $0.token : nil]
+            AdminLocks.Contender(
+                owner: $0.owner, shared: $0.isShared, fencingToken: $0.isHolder ? $0.token : nil)
         }
     }
 

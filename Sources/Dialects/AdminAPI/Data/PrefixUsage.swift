@@ -75,28 +75,26 @@ extension AdminServer {
         let limit: Int = try arguments.integer("limit", in: 1...10_000) ?? 20
         let wanted: [UInt8] = Array((arguments["prefix"] ?? "").utf8)
         let report: MemberReport = MemberReport(service, host.configuration)
-        let results: [AdminJSON] = try await scan { (view: any OrderedReader) in
-            try apis.map { (api: DataAPI) -> AdminJSON in
+        let results: [AdminUsage.API] = try await scan { (view: any OrderedReader) in
+            try apis.map { (api: DataAPI) -> AdminUsage.API in
                 let prefix: [UInt8] = try api.canonical(wanted, in: view)
                 var usage: PrefixUsage = PrefixUsage(
                     start: max(prefix.count, try api.root(in: view).count), depth: depth)
                 try api.visit(prefix: prefix, in: view) { usage.add($0, bytes: $1, isCurrent: $2) }
-                let prefixes: [AdminJSON] = usage.largest(limit).map {
-                    [
-                        "prefix": AdminJSON(key: $0.prefix), "keys": $0.amount.keys, "bytes": $0.amount.bytes,
-                        "historyBytes": $0.amount.historyBytes,
-                    ]
+                let prefixes: [AdminUsage.Prefix] = usage.largest(limit).map {
+                    AdminUsage.Prefix(
+                        prefix: AdminJSON.text(ofKey: $0.prefix), keys: $0.amount.keys,
+                        bytes: $0.amount.bytes, historyBytes: $0.amount.historyBytes)
                 }
                 let quota: Int = report.number("storage_quota_bytes", label: api.rawValue)
-                return [
-                    "api": api.rawValue, "keys": usage.total.keys, "bytes": usage.total.bytes,
-                    "historyBytes": usage.total.historyBytes,
-                    "usageBytes": report.number("storage_usage_bytes", label: api.rawValue),
-                    "quotaBytes": quota > 0 ? quota : nil, "exact": usage.isExact,
-                    "truncated": usage.prefixCount > limit, "prefixes": prefixes,
-                ]
+                return AdminUsage.API(
+                    api: api.rawValue, keys: usage.total.keys, bytes: usage.total.bytes,
+                    historyBytes: usage.total.historyBytes,
+                    usageBytes: report.number("storage_usage_bytes", label: api.rawValue),
+                    quotaBytes: quota > 0 ? quota : nil, exact: usage.isExact,
+                    truncated: usage.prefixCount > limit, prefixes: prefixes)
             }
         }
-        return ["apis": results]
+        return AdminUsage(apis: results).json
     }
 }

@@ -20,8 +20,7 @@ extension AdminServer {
         if !host.configuration.recordsHistory {
             notes.append("This member records no history, because its --history-retention is 0.")
         }
-        let found: AdminJSON = try await scan(search.run)
-        return .object(found.fields + [AdminJSON.Field(name: "notes", value: notes.json)])
+        return try await scan { [notes] in try search.run(in: $0, notes: notes) }.json
     }
 }
 
@@ -35,7 +34,7 @@ struct HistorySearch: Sendable {
     let before: Int64
 
     /// The keys that one revision has changed in the same way make one row, which names the first of them.
-    @Sendable func run(in view: any OrderedReader) throws -> AdminJSON {
+    func run(in view: any OrderedReader, notes: [String]) throws -> AdminHistory {
         let journal: JournalReader = JournalReader(view)
         let cell: [UInt8] = try DataAPI.chubby.root(in: view).dropLast()
         let names: [(space: SpaceID, name: [UInt8])] = try apis.compactMap { (api: DataAPI) in
@@ -68,12 +67,9 @@ struct HistorySearch: Sendable {
             return !isTruncated
         }
         let coverage: JournalReader.Coverage = try journal.coverage()
-        return [
-            "changes": rows.map {
-                AdminJSON.object($0.change.fields + [AdminJSON.Field(name: "count", value: $0.count.json)])
-            },
-            "truncated": isTruncated, "completeAfterRevision": Int(coverage.after),
-            "completeSince": coverage.unixMilliseconds.map(utcTime),
-        ]
+        return AdminHistory(
+            changes: rows.map { $0.change.row(count: $0.count) }, truncated: isTruncated,
+            completeAfterRevision: Int(coverage.after),
+            completeSince: coverage.unixMilliseconds.map(utcTime), notes: notes)
     }
 }

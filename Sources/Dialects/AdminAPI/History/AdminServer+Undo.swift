@@ -81,7 +81,7 @@ extension AdminServer {
             arguments, for: try DataAPI.selected(by: arguments))
         let historyBytes: Int = host.configuration.historyBytes
         return try await scan { (view: any OrderedReader) in
-            let results: [AdminJSON] = try requests.map { (request: UndoRequest) in
+            let results: [AdminUndoPreview.API] = try requests.map { (request: UndoRequest) in
                 do {
                     let plan: UndoPlan? = try request.plan(in: view)
                     var report: UndoReport = try UndoReport(request, plan, in: view)
@@ -91,15 +91,15 @@ extension AdminServer {
                             "It replaces \(byteSize(replaced)) of values, and the change history holds \(byteSize(historyBytes)), so you may be unable to take it back. Take a backup first."
                         )
                     }
-                    return report.json
+                    return .planned(report.message)
                 } catch let failure as AdminFailure where requests.count > 1 && failure.status == 409 {
-                    return ["api": request.api.rawValue, "error": failure.message]
+                    return .refused(.init(api: request.api.rawValue, error: failure.message))
                 }
             }
-            return [
-                "revision": Int(requests[0].revision), "previewed": Int(try LedgerReader(view).revision()),
-                "apis": results,
-            ]
+            return AdminUndoPreview(
+                revision: Int(requests[0].revision), previewed: Int(try LedgerReader(view).revision()),
+                apis: results
+            ).json
         }
     }
 
@@ -126,7 +126,7 @@ extension AdminServer {
                 "the undo stopped after \(run.report.written) of \(plan?.steps.count ?? 0) changes: \(failure.message). To continue, "
                     + "run it again with revision \(request.revision)")
         }
-        return run.report.json
+        return run.report.message.json
     }
 
     private func undoRequests(_ arguments: AdminArguments, for apis: [DataAPI]) async throws -> [UndoRequest]

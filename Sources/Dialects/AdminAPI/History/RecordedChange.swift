@@ -26,16 +26,26 @@ struct RecordedChange: Sendable {
         UnsafeRawBufferPointer(rebasing: entry.key.dropFirst(entry.space == .catalog ? 1 : 0))
     }
 
+    func row(count: Int) -> AdminHistory.Change {
+        AdminHistory.Change(
+            time: utcTime(origin.unixMilliseconds), revision: Int(revision), api: api.rawValue,
+            action: action, kind: kind,
+            key: AdminJSON.text(ofKey: name), principal: principal, address: origin.client?.address,
+            count: count)
+    }
+
+    /// For the audit file. It has a line for every write, so it avoids the cost of reflection in `AdminMessage`.
     var fields: [AdminJSON.Field] {
-        let principal: String? = origin.client.flatMap { $0.principal.isEmpty ? nil : $0.principal }
         let object: AdminJSON = [
             "time": utcTime(origin.unixMilliseconds), "revision": Int(revision), "api": api.rawValue,
-            "action": isDeletion ? "delete" : "put", "kind": kind, "key": AdminJSON(key: name),
-            "principal": principal,
+            "action": action, "kind": kind, "key": AdminJSON(key: name), "principal": principal,
             "address": origin.client?.address,
         ]
         return object.fields
     }
+
+    private var action: String { isDeletion ? "delete" : "put" }
+    private var principal: String? { origin.client.flatMap { $0.principal.isEmpty ? nil : $0.principal } }
 }
 
 /// RFC 3339 in UTC, with milliseconds.

@@ -8,8 +8,8 @@ struct UndoReport: Sendable {
     private let root: [UInt8]
     var warnings: [String]
     private var counts: [UndoPlan.Action: Int] = [:]
-    private var changes: [AdminJSON] = []
-    private var skipped: [AdminJSON] = []
+    private var changes: [AdminUndo.Change] = []
+    private var skipped: [AdminUndo.Skipped] = []
     private var skippedCount: Int = 0
 
     init(_ request: UndoRequest, _ plan: UndoPlan?, in view: any OrderedReader) throws {
@@ -23,20 +23,21 @@ struct UndoReport: Sendable {
     mutating func count(_ step: UndoPlan.Step) {
         counts[step.action, default: 0] += 1
         if changes.count < limit {
-            changes.append(["action": step.action.rawValue, "key": AdminJSON(key: root + step.key)])
+            changes.append(.init(action: step.action.rawValue, key: AdminJSON.text(ofKey: root + step.key)))
         }
     }
 
     mutating func skip(_ key: [UInt8], because reason: String) {
         skippedCount += 1
-        if skipped.count < limit { skipped.append(["key": AdminJSON(key: root + key), "reason": reason]) }
+        if skipped.count < limit {
+            skipped.append(.init(key: AdminJSON.text(ofKey: root + key), reason: reason))
+        }
     }
 
-    var json: AdminJSON {
-        [
-            "api": api.rawValue, "create": counts[.create] ?? 0, "update": counts[.update] ?? 0,
-            "delete": counts[.delete] ?? 0,
-            "skip": skippedCount, "changes": changes, "skipped": skipped, "warnings": warnings,
-        ]
+    var message: AdminUndo {
+        AdminUndo(
+            api: api.rawValue, create: counts[.create] ?? 0, update: counts[.update] ?? 0,
+            delete: counts[.delete] ?? 0,
+            skip: skippedCount, changes: changes, skipped: skipped, warnings: warnings)
     }
 }

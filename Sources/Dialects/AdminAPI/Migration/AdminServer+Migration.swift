@@ -37,7 +37,7 @@ extension AdminServer {
         }
         command.number = UInt64(mayHoldData?.rawValue ?? 0)
         try await propose(command)
-        return try migrationStatus().json
+        return try migrationStatus().message.json
     }
 
     /// A server that starts from ZooKeeper's or Consul's configuration describes itself in that API's data.
@@ -74,7 +74,7 @@ extension AdminServer {
             try arguments.integer("timeout", in: 1...86_400) ?? seconds)
         command.record.request.isCutover = isCutover
         command.record.request.isForced = try arguments.flag("force")
-        return ["request": Int(try await propose(command))]
+        return AcceptedMigrationRequest(request: Int(try await propose(command))).json
     }
 
     /// On a primary, it detaches the standby.
@@ -85,7 +85,7 @@ extension AdminServer {
             (command.action, command.slot) = (.detach, slot)
         }
         try await propose(command)
-        return try migrationStatus().json
+        return try migrationStatus().message.json
     }
 }
 

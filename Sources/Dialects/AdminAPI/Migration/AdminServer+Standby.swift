@@ -37,9 +37,9 @@ extension AdminServer {
         command.slot.limitBytes = Int64(
             try arguments.integer("limit-bytes", in: 1 << 20...1 << 50) ?? Self.defaultBacklogBytes)
         try await propose(command)
-        return [
-            "secret": command.slot.secret, "clusterID": String(service.status.clusterIDForClients, radix: 16),
-        ]
+        return AttachedStandby(
+            secret: command.slot.secret, clusterID: String(service.status.clusterIDForClients, radix: 16)
+        ).json
     }
 
     func changeStandby(_ action: MigrationCommand.Action, _ arguments: AdminArguments) async throws
@@ -67,10 +67,9 @@ extension AdminServer {
             }
             let batch: MigrationBatch = MigrationBatch(
                 try slot.entries(after: after, byteLimit: Self.logResponseBytes, in: reader))
-            return [
-                "last": Int(slot.last),
-                "entries": String(decoding: Base64.encode(batch.encoded), as: UTF8.self),
-            ]
+            return StandbyLog(
+                last: Int(slot.last), entries: String(decoding: Base64.encode(batch.encoded), as: UTF8.self)
+            ).json
         }
     }
 

@@ -39,29 +39,25 @@ package struct MigrationStatus: Sendable {
         ]
     }
 
-    var json: AdminJSON {
-        let standby: AdminJSON? = slot.map { (slot: StandbySlot) in
-            [
-                "state": slot.isLost ? "lost" : slot.isFenced ? "fenced" : "attached",
-                "backlogBytes": Int(slot.bytes), "limitBytes": Int(slot.limitBytes),
-            ]
+    var message: AdminMigration {
+        let standby: AdminMigration.Standby? = slot.map {
+            AdminMigration.Standby(
+                state: $0.isLost ? "lost" : $0.isFenced ? "fenced" : "attached", backlogBytes: Int($0.bytes),
+                limitBytes: Int($0.limitBytes))
         }
-        return ["revision": Int(revision), "migration": record.map(json(of:)), "standby": standby]
+        return AdminMigration(revision: Int(revision), migration: record.map(progress(of:)), standby: standby)
     }
 
-    private func json(of record: MigrationRecord) -> AdminJSON {
+    private func progress(of record: MigrationRecord) -> AdminMigration.Progress {
         let lines: [String] = record.result.text.split(separator: "\n").map(String.init)
-        let result: AdminJSON = [
-            "request": Int(record.result.request), "success": record.result.isSuccess, "summary": lines.first,
-            "details": Array(lines.dropFirst()),
-        ]
-        return [
-            "from": record.source.kind, "source": record.source.endpoints, "phase": "\(record.phase)",
-            "position": Int(max(0, record.position)), "behind": Int(record.report.behind),
-            "lagSeconds": lagSeconds,
-            "problem": record.report.problem.isEmpty ? nil : record.report.problem,
-            "sourceReleased": record.isReleased, "result": record.result.request == 0 ? nil : result,
-        ]
+        let result = AdminMigration.Outcome(
+            request: Int(record.result.request), success: record.result.isSuccess, summary: lines.first,
+            details: Array(lines.dropFirst()))
+        return AdminMigration.Progress(
+            from: record.source.kind, source: record.source.endpoints, phase: "\(record.phase)",
+            position: Int(max(0, record.position)), behind: Int(record.report.behind), lagSeconds: lagSeconds,
+            problem: record.report.problem.isEmpty ? nil : record.report.problem,
+            sourceReleased: record.isReleased, result: record.result.request == 0 ? nil : result)
     }
 
     var findings: [Finding] {

@@ -1,6 +1,8 @@
 import TextForms
 
 /// A JSON value of the admin API. Objects keep the order of their fields.
+///
+/// Swift code reads a response as an `AdminMessage`. Literals are for what only the web console or a script reads.
 package enum AdminJSON: Equatable, Sendable {
     package struct Field: Equatable, Sendable {
         let name: String
@@ -36,12 +38,12 @@ package enum AdminJSON: Equatable, Sendable {
     }
 
     /// A key of any API. If it is not UTF-8, its bytes above 0x7F are written as `\xNN`.
-    package init(key bytes: [UInt8]) {
-        self = .text(
-            String(validating: bytes, as: UTF8.self)
-                ?? bytes.map { $0 < 0x80 ? String(UnicodeScalar($0)) : "\\x" + String($0, radix: 16) }
-                .joined())
+    package static func text(ofKey bytes: [UInt8]) -> String {
+        String(validating: bytes, as: UTF8.self)
+            ?? bytes.map { $0 < 0x80 ? String(UnicodeScalar($0)) : "\\x" + String($0, radix: 16) }.joined()
     }
+
+    package init(key bytes: [UInt8]) { self = .text(Self.text(ofKey: bytes)) }
 
     package var encoded: String {
         switch self {

@@ -30,7 +30,9 @@ struct AdminRoute: Sendable {
 
     static let all: [AdminRoute] = [
         AdminRoute(.GET, "status", .inspection) { server, _ in await server.survey().json },
-        AdminRoute(.GET, "doctor", .inspection) { server, _ in ["findings": await server.survey().findings] },
+        AdminRoute(.GET, "doctor", .inspection) { server, _ in
+            AdminFindings(findings: await server.survey().findings).json
+        },
         AdminRoute(.GET, "usage", .inspection, ["api", "prefix", "depth", "limit"]) {
             try await $0.usage($1)
         },
@@ -64,7 +66,7 @@ struct AdminRoute: Sendable {
             try await $0.perform(
                 .setLogLevel($1.required("level")), on: $0.member(named: $1.required("member")))
         },
-        AdminRoute(.GET, "migration", .inspection) { server, _ in try server.migrationStatus().json },
+        AdminRoute(.GET, "migration", .inspection) { server, _ in try server.migrationStatus().message.json },
         AdminRoute(.POST, "migration/start", .migration, MigrationSource.parameters) {
             try await $0.startMigration($1)
         },

@@ -1,0 +1,36 @@
+// The responses to a `MemberRequest` that only other members see.
+
+/// The response to `MemberRequest.report`.
+struct MemberSummary: AdminMessage {
+    let release: String
+    let chosenSlot, appliedSlot, storeBytes, storeBytesInUse: Int
+    let quotaBytes: Int?
+    let dataDirectory: String
+    let backupIntervalSeconds, lastBackupUnixSeconds: Int
+    let findings: [Finding]
+}
+
+/// The response to `MemberRequest.cellWaits`.
+struct LeaderWaits: AdminMessage {
+    struct Waiter: AdminMessage {
+        let name, owner: String
+        let shared: Bool
+    }
+
+    struct Lease: AdminMessage {
+        let session: String
+        let seconds: Int
+    }
+
+    var waiters: [Waiter] = []
+    var blockers: [AdminLocks.Blocker] = []
+    var leases: [Lease] = []
+}
+
+/// The response to `MemberRequest.tally`.
+struct MemberTally: AdminMessage {
+    let requests: Int
+    let exact: Bool
+    let clients: [AdminTop.Client]
+    let keys: [AdminTop.Key]
+}
