@@ -102,7 +102,8 @@ final class ChubbyJobLock: Sendable {
         let tracker = Task { try await trackLease(of: cell, lockDelay: delay) }
         defer { tracker.cancel() }
         do {
-            try await command.withLock(in: cell) { [self] sequencer in
+            // `trackLease` stops the job in time, with SIGTERM first.
+            try await command.withLock(in: cell, inJeopardy: .keepRunning) { [self] sequencer in
                 // The lock may have been granted during a fail-over, before the new master has renewed the
                 // lease.
                 while case let lock = status.snapshot, ContinuousClock.now >= lock.expiry - lock.warning {

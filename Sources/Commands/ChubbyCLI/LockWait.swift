@@ -12,9 +12,16 @@ struct LockNotAcquired: Error, CustomStringConvertible {
 extension ChubbyCommand.Lock {
     /// As `Cell.withLock`, but throws `LockNotAcquired` when the wait is over. The caller then closes the
     /// session, which also releases a lock that was granted at the last moment.
-    func withLock(in cell: Cell, _ body: @escaping @Sendable (Sequencer) async throws -> Void) async throws {
+    func withLock(
+        in cell: Cell, inJeopardy policy: Cell.JeopardyPolicy = .cancelBody,
+        _ body: @escaping @Sendable (Sequencer) async throws -> Void
+    ) async throws {
         guard triesOnce || timeout != nil else {
-            return try await cell.withLock(path, shared: shared, lockDelay: .seconds(delay), body)
+            return try await cell.withLock(
+                path, shared: shared, lockDelay: .seconds(delay), inJeopardy: policy
+            ) {
+                try await body($0)
+            }
         }
         let (handle, sequencer): (Handle, Sequencer) = try await Self.first {
             try await acquire(in: cell)
@@ -23,14 +30,8 @@ extension ChubbyCommand.Lock {
             try await Task.sleep(for: .seconds(timeout))
             throw LockNotAcquired(description: "timed out after \(timeout) s waiting for the lock on \(path)")
         }
-        try await Self.first {
+        try await cell.whileLocked(handle, lockDelay: .seconds(delay), inJeopardy: policy) {
             try await body(sequencer)
-        } or: {
-            for await _ in handle.events {}
-            try Task.checkCancellation()
-            // This throws the reason if the session has expired.
-            _ = try await cell.isValid(sequencer)
-            throw ClientError(.superseded, "\(path) was deleted, so its lock is lost")
         }
         await handle.close()
     }

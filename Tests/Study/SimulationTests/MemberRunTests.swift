@@ -58,8 +58,9 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         ]
         let ofTrees: [MemberPoint] = [
             .sessionExpired, .sessionResumed, .ephemeralsGone, .changeOutOfOrder, .multiRefused,
+            .renewalConfirmed,
         ]
-        let ofCatalogs: [MemberPoint] = [.catalogSessionExpired, .delayPassed, .waitEnded, .renewalDeferred]
+        let ofCatalogs: [MemberPoint] = [.catalogSessionExpired, .delayPassed, .waitEnded]
         let others: [MemberPoint] = [.readFromCache, .transactionRolledBack, .permissionDenied]
         for point in ofWatches + ofStores + ofTrees + ofCatalogs + others {
             #expect(sweep.statistics.points[point, default: 0] > 0, "\(point.rawValue)")

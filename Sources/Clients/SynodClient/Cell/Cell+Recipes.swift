@@ -41,8 +41,9 @@ extension Cell {
 
     /// Waits for a file's lock, runs `body` and gives the lock back. The file is created if it is not there.
     ///
-    /// When the session expires or the file is deleted, `body` is cancelled and the call throws. A lock may be lost before its holder
-    /// can know, so `body` passes the sequencer to whatever it changes.
+    /// If the session cannot be renewed, `body` is cancelled before its lease and `lockDelay` can have run out, and the call throws
+    /// ``ClientError/Code/expired``. If the file is deleted, it throws ``ClientError/Code/superseded``. The next holder does not wait
+    /// for a `body` that is paused or slow to return, so `body` passes the sequencer to whatever it changes.
     ///
     /// Cancelling the calling task cancels `body`. The lock stays held until `body` has returned.
     ///
@@ -54,8 +55,20 @@ extension Cell {
         isolation: isolated (any Actor)? = #isolation,
         _ body: nonisolated(nonsending) @escaping (Sequencer) async throws -> Result
     ) async throws -> Result {
+        try await withLock(
+            path, shared: shared, lockDelay: lockDelay, timeout: timeout, inJeopardy: .cancelBody,
+            isolation: isolation, body)
+    }
+
+    /// Waits for a file's lock and runs `body`, with a choice of what happens to `body` while the session is in jeopardy.
+    @discardableResult
+    public func withLock<Result>(
+        _ path: String, shared: Bool = false, lockDelay: Duration = .zero, timeout: Duration? = nil,
+        inJeopardy policy: JeopardyPolicy, isolation: isolated (any Actor)? = #isolation,
+        _ body: nonisolated(nonsending) @escaping (Sequencer) async throws -> Result
+    ) async throws -> Result {
         try await withRequiredResult(of: body, isolation: isolation) {
-            try await self.hold(path, shared: shared, lockDelay: lockDelay, timeout: timeout, $0)
+            try await self.hold(path, shared: shared, lockDelay: lockDelay, timeout: timeout, policy, $0)
         }
     }
 
@@ -65,7 +78,7 @@ extension Cell {
         _ path: String, shared: Bool = false, lockDelay: Duration = .zero,
         _ body: @escaping @Sendable (Sequencer) async throws -> Result
     ) async throws -> Result {
-        try await hold(path, shared: shared, lockDelay: lockDelay, timeout: nil, body)
+        try await hold(path, shared: shared, lockDelay: lockDelay, timeout: nil, .cancelBody, body)
     }
 
     private func acquire(_ handle: Handle, shared: Bool, timeout: Duration?) async throws -> Sequencer {
@@ -85,7 +98,7 @@ extension Cell {
     }
 
     private func hold<Result: Sendable>(
-        _ path: String, shared: Bool, lockDelay: Duration, timeout: Duration?,
+        _ path: String, shared: Bool, lockDelay: Duration, timeout: Duration?, _ policy: JeopardyPolicy,
         _ body: @escaping @Sendable (Sequencer) async throws -> Result
     ) async throws -> Result {
         let handle = try await open(path, for: .write, creating: .file(), lockDelay: lockDelay)
@@ -94,13 +107,8 @@ extension Cell {
             var acquired: Sequencer = try await acquire(handle, shared: shared, timeout: timeout)
             acquired.lifetime = nil
             let sequencer: Sequencer = acquired
-            return try await host.clock.race {
+            return try await whileLocked(handle, lockDelay: lockDelay, inJeopardy: policy) {
                 try await body(sequencer)
-            } until: {
-                for await _ in handle.events {}
-                try Task.checkCancellation()
-                throw await self.host.end
-                    ?? ClientError(.superseded, "\(path) was deleted, so its lock is lost")
             }
         }
     }

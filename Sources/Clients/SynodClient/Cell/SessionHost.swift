@@ -263,7 +263,7 @@ actor SessionHost {
     }
 
     /// Throws when the session ends or the task is cancelled.
-    private func wait(until holds: (isolated SessionHost) -> Bool) async throws {
+    func wait(until holds: (isolated SessionHost) -> Bool) async throws {
         while true {
             try Task.checkCancellation()
             if let end { throw end }

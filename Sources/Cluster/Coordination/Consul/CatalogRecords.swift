@@ -122,7 +122,7 @@ public struct CatalogSession: Hashable, Sendable {
     public var lockDelay: TimeSpan = .seconds(15)
     /// As the client has written it; empty where the session lasts until somebody ends it.
     public var ttl = ""
-    /// The same in milliseconds.
+    /// Half the time for which a renewal keeps it, in milliseconds of the cluster's clock; 0 without a TTL.
     public var span: UInt64 = 0
     public var nodeChecks: [String] = []
     /// Nil where none were asked for.
@@ -194,5 +194,13 @@ extension CommandDecoder {
         session.created = try signedNumber()
         session.deadline = try number()
         return session
+    }
+}
+
+extension CatalogSession {
+    /// The `span` with which a renewal counts for twice the TTL in real time, as clients of Consul expect. It makes up for
+    /// the cluster's clock, from which the deadline is counted and which may be one step behind.
+    package static func span(forTTLMilliseconds ttl: UInt64) -> UInt64 {
+        ttl + CatalogClock.mostAtOnce.nanoseconds / 2_000_000
     }
 }

@@ -92,6 +92,10 @@ extension MemberCore {
                 count(answer, &outputs)
                 outputs.append(.send(.answer(answer, to: number), to: member, after: .none))
             case .ask(let question, let leader, let number):
+                // The wire format of a question cannot name such a lease, so there it only acknowledges this message.
+                if case .renew(let lease) = question, lease.space != .unmarked {
+                    outputs.append(.send(.renewals([lease]), to: leader, after: .none))
+                }
                 outputs.append(.send(.question(question, number: number), to: leader, after: .none))
             case .forward(let leases, let leader):
                 outputs.append(.send(.renewals(leases), to: leader, after: .none))

@@ -12,10 +12,12 @@ struct PeerRequest: Hashable, Sendable {
     func encode(into bytes: inout [UInt8]) {
         bytes.appendLittleEndian(number)
         switch question {
-        case .renew(let lease):
+        case .renew(let lease) where lease.space == .unmarked:
             bytes.append(1)
             bytes.appendLittleEndian(lease.rawValue)
-        case .timeToLive(let lease):
+        // The format has no place for a space. A `PeerRenewals` on the same connection has just renewed such a lease, and
+        // the response to this question, which changes nothing, proves that a leader with a quorum has received it.
+        case .renew(let lease), .timeToLive(let lease):
             bytes.append(2)
             bytes.appendLittleEndian(lease.rawValue)
         }

@@ -29,6 +29,7 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
     /// The request, while another server could answer it as well.
     private var repeatable: [HTTPClientRequestPart]?
     private var request: HTTPRequestHead?
+    private var requestedAt: NIODeadline = .distantPast
     private var status: HTTPResponseStatus?
     /// The body of a registration with servers of release 0.3, whose scripts may run here.
     private var registration: [UInt8]?
@@ -39,9 +40,13 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
 
     init(_ agent: ClientAgent) { self.agent = agent }
 
-    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+    func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
+        agent.directory.quorumLossHandlers[ObjectIdentifier(self)] = onQuorumLost
+    }
 
     func handlerRemoved(context: ChannelHandlerContext) {
+        agent.directory.quorumLossHandlers[ObjectIdentifier(self)] = nil
         self.context = nil
         dropUpstream()
         deferredEnd.take()?.fail(ChannelError.ioOnClosedChannel)
@@ -98,6 +103,7 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
         switch unwrapInboundIn(data) {
         case .head(let head):
             (request, status, isRequestComplete, waiting) = (head, nil, false, [])
+            requestedAt = .now()
             // An agent that takes this one for a server could otherwise send requests in a circle.
             guard !head.headers.contains(name: RemoteAgent.nodeHeader) else {
                 return fail("this is a client agent, and not a server", status: .loopDetected)
@@ -201,14 +207,33 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
         context.writeAndFlush(wrapOutboundOut(.end(nil))).whenComplete { _ in channel.close(promise: nil) }
     }
 
+    /// Fails a read that waits for its response, unless it is `stale`. The servers are about to end this node's sessions,
+    /// and a lock's holder takes the silence of its blocking query to mean that it still has the lock.
+    private func onQuorumLost(reason: String) {
+        // A new request gets a moment, because a server may be back although no heartbeat has found it yet.
+        guard let request, request.method == .GET, status == nil, requestedAt + .seconds(1) <= .now(),
+            !QueryParameters(uri: request.uri).contains("stale")
+        else { return }
+        dropUpstream()
+        fail(reason)
+    }
+
     // MARK: From the server
 
     func onResponse(_ part: HTTPClientResponsePart) {
         guard let context, let request else { return }
         switch part {
         case .head(let head):
+            if head.headers.contains(name: RemoteAgent.noQuorumHeader), let repeatable,
+                untried.contains(where: \.isUsable)
+            {
+                dropUpstream()
+                waiting = repeatable
+                return connect()
+            }
             status = head.status
             var headers: HTTPHeaders = head.headers
+            headers.remove(name: RemoteAgent.noQuorumHeader)
             for name in Self.hopByHopHeaders { headers.remove(name: name) }
             if !request.allowsNextRequest { headers.add(name: "Connection", value: "close") }
             context.write(

@@ -1,5 +1,7 @@
+import Automata
 import CommandSupport
 import ConsulDialect
+import Coordination
 import NIOCore
 
 /// The servers of a client agent. It sends a heartbeat to each of them every two seconds, learns the others from their
@@ -25,6 +27,11 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     private var timer: RepeatedTask?
     private var preferred: RemoteServer?
     private(set) var latestReport: HeartbeatReport?
+    /// A round of heartbeats is a probe, which succeeds if any server names a leader. The servers mark this node as failed
+    /// after the same time whatever their election timeout is, so the agent takes the shortest patience.
+    private var contact: QuorumContact = QuorumContact(electionTimeout: .zero)
+    /// Are called in every round while no server with a quorum responds.
+    var quorumLossHandlers: [ObjectIdentifier: (_ reason: String) -> Void] = [:]
 
     /// Is called with each response of a server of this release.
     var onReport: (HeartbeatReport, RemoteServer) -> Void = { _, _ in }
@@ -125,6 +132,15 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
 
     // MARK: Heartbeats
 
+    private func checkQuorum() {
+        let now = Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds)
+        contact.onProbeSent(at: now)
+        guard contact.isLost(at: now) else { return }
+        let reason: String =
+            polled.contains(where: \.responds) ? "No cluster leader" : ServerFailure.noServers.reason
+        for handler in Array(quorumLossHandlers.values) { handler(reason) }
+    }
+
     private func runRound() {
         var responses: [EventLoopFuture<Void>] = []
         for server in polled {
@@ -135,6 +151,7 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
             }
             responses.append(probe(server))
         }
+        checkQuorum()
         let over: EventLoopPromise<Void> = loop.makePromise()
         let timeout: Scheduled<Void> = loop.scheduleTask(in: Self.roundTimeout) { over.succeed() }
         EventLoopFuture.andAllComplete(responses, promise: over)
@@ -169,7 +186,10 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     private func record(_ health: RemoteServer.Health, of server: RemoteServer) {
         server.health = health
         server.strikes = server.isUsable ? 0 : server.strikes + 1
-        if server.isUsable { server.isAbandoned = false }
+        if server.isUsable {
+            server.isAbandoned = false
+            contact.onProbeEnded(succeeded: true)
+        }
         if let report: HeartbeatReport = server.report {
             if server.isUsable || latestReport == nil { latestReport = report }
             // A server without a leader may have an outdated list.

@@ -24,8 +24,8 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var nextAgentTick: Instant = Instant.zero
     private var hadLeader: Bool = false
     private var isFlushDue = false
-    private var renewals: DeferredRenewals = DeferredRenewals()
-    private var renewalTimer: Scheduled<Void>?
+    /// The reads that have begun since contact with the quorum was lost, oldest first.
+    private var readsAfterLoss: [(call: ConsulCall, deadline: Instant)] = []
     /// Shared by the reads of one view.
     private var statusOfView: ServiceStatus?
 
@@ -69,36 +69,33 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
 
     func drain() {
         for call in Array(waiting.values) { call.endWait() }
-        proposeRenewals()
         flush()
     }
 
-    func close() {
-        renewalTimer?.cancel()
-        shell.close()
-    }
+    func close() { shell.close() }
 
-    // MARK: Renewing sessions
+    // MARK: Without a quorum
 
-    /// Unlike the event loop's own time, it has advanced after a pause of the process.
     private static var now: Instant { Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds) }
 
-    /// Proposes the renewal within `DeferredRenewals.delay`.
-    func deferRenewal(of session: UniqueID) {
-        renewals.add(session, at: Self.now)
-        guard !renewals.isFull else { return proposeRenewals() }
-        guard renewalTimer == nil, !shell.isClosed else { return }
-        renewalTimer = eventLoop.scheduleTask(in: .nanoseconds(Int64(DeferredRenewals.delay.nanoseconds))) {
-            self.proposeRenewals()
-            self.shell.flushAfterTurn()
-        }
+    func noteLinearizableRead(of call: ConsulCall) {
+        server.quorum.noteUse()
+        if server.quorum.isLost { readsAfterLoss.append((call, Self.now + QuorumContact.waitAfterLoss)) }
     }
 
-    private func proposeRenewals() {
-        renewalTimer.take()?.cancel()
-        for command: CatalogCommand in renewals.takeCommands(at: Self.now) {
-            shell.submit(.command(command.command))
+    /// Fails the queries that depend on a quorum, while this member has no contact with one.
+    func checkQuorum() {
+        guard !shell.isClosed else { return }
+        server.quorum.tick(isNeeded: !waiting.isEmpty, probingThrough: shell)
+        if server.quorum.isLost {
+            let now: Instant = Self.now
+            let overdue: [ConsulCall] = readsAfterLoss.prefix { $0.deadline <= now }.map(\.call)
+            readsAfterLoss.removeFirst(overdue.count)
+            for call in overdue + Array(waiting.values) { call.onQuorumLost() }
+        } else {
+            readsAfterLoss = []
         }
+        flush()
     }
 
     // MARK: Waiting for a change

@@ -53,6 +53,7 @@ public final class ConsulServer: Sendable {
 
     let service: any CoordinationService
     let agents: AgentMonitor = AgentMonitor()
+    let quorum: QuorumMonitor
     let settings: ConsulSettings
     let access: AccessDesk
     /// For what would keep an event loop too long.
@@ -71,6 +72,7 @@ public final class ConsulServer: Sendable {
     private let endpoints = EndpointTable<ConsulEndpoint>()
     private let isStopped: Mutex<Bool> = Mutex(false)
     private let timekeeper = Mutex<RepeatedTask?>(nil)
+    private let quorumTimer: Mutex<RepeatedTask?> = Mutex(nil)
 
     /// - Parameter background: runs large reads; the process's own pool unless given.
     public init(
@@ -79,6 +81,7 @@ public final class ConsulServer: Sendable {
     ) {
         self.service = service
         self.settings = settings
+        quorum = QuorumMonitor(service.limits)
         access = AccessDesk(
             settings.access, datacenter: settings.datacenter, tokens: settings.localAgent?.tokens)
         reads = ReadPool(background, limit: Self.concurrentReads)
@@ -100,13 +103,18 @@ public final class ConsulServer: Sendable {
             HTTPConnection(.init(background: compression)) { ConsulRequests(on: $0, endpoint) })
     }
 
-    /// Tells the time by which sessions end, while this process leads.
+    /// Tells the time by which sessions end, while this process leads, and fails blocking queries while it has no quorum.
     public func tellTime(on eventLoop: any EventLoop) {
         let endpoint = endpoint(on: eventLoop)
         let task = eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(50), delay: .milliseconds(50)) {
             _ in endpoint.tellTime()
         }
         timekeeper.withLock { $0 = task }
+        let interval: TimeAmount = QuorumMonitor.tickInterval
+        let timer: RepeatedTask = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) {
+            [endpoints] _ in endpoints.each { $0.checkQuorum() }
+        }
+        quorumTimer.withLock { $0 = timer }
     }
 
     /// Whoever waits for a change is answered with what there is.
@@ -115,6 +123,7 @@ public final class ConsulServer: Sendable {
     /// Ends the requests that are open and closes the doors to the service; returns when it is done.
     public func stop() async {
         timekeeper.withLock { $0?.cancel() }
+        quorumTimer.withLock { $0?.cancel() }
         isStopped.withLock { $0 = true }
         await endpoints.eachInTurn { $0.close() }
         await awaitIndexJobs()

@@ -17,7 +17,9 @@ extension CatalogSession {
         else {
             throw ConsulFault("the session has the invalid TTL \"\(text)\"")
         }
-        if nanoseconds > 0 { (ttl, span) = (text, max(1, UInt64(nanoseconds) / 1_000_000)) }
+        if nanoseconds > 0 {
+            (ttl, span) = (text, Self.span(forTTLMilliseconds: UInt64(nanoseconds) / 1_000_000))
+        }
         // Releases before 1.7 have only `Checks`.
         nodeChecks = (try fields.texts("NodeChecks") ?? []) + (try fields.texts("Checks") ?? [])
         for record: JSONValue in fields.all("ServiceChecks") {

@@ -67,6 +67,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     /// The index that was found first, where the answer has waited.
     private var firstIndex: Int64?
     private var hasWaited = false
+    private var awaitsLinearizableRead: Bool = false
     private var submittedAt: NIODeadline?
     /// The key of a `/v1/kv/` request, if it is not valid UTF-8.
     var binaryKey: [UInt8]?
@@ -318,8 +319,17 @@ final class ConsulCall: ServiceCaller, TurnReader {
         if options.isStale, !endpoint.isAwaitingData {
             endpoint.awaitView(self)
         } else {
+            awaitsLinearizableRead = true
+            endpoint.noteLinearizableRead(of: self)
             endpoint.submit(.linearizableRead, for: self, tag: Self.readTag)
         }
+    }
+
+    /// Fails a query that waits for a quorum or for a change, unless it is `stale`. A lock's holder takes the silence of
+    /// its blocking query to mean that it still has the lock.
+    func onQuorumLost() {
+        guard !isOver, awaitsLinearizableRead || watcher != nil && options?.isStale == false else { return }
+        fail(.noLeader)
     }
 
     func onView(_ view: any OrderedReader, within allowance: WorkAllowance) {
@@ -419,15 +429,6 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
-    /// As `inspect`, with a view that includes every write that was committed before the request.
-    func inspectAfterLinearizableRead(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) {
-        perform { [self] in
-            guard !isOver else { return }
-            inspection = body
-            endpoint.submit(.linearizableRead, for: self)
-        }
-    }
-
     // MARK: Changing
 
     /// - Parameter body: the answer; nil where it has asked for something else first.
@@ -463,6 +464,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     var isOver: Bool { connection == nil }
 
     func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
+        awaitsLinearizableRead = false
         if let command: CatalogCommand = fallback.take(), case .failure(.notUnderstoodByAll) = answer {
             return endpoint.submit(request(for: command), for: self)
         }
@@ -481,7 +483,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
         case .success(.done) where onDone != nil: respond(onDone!())
         case .success: fail(ConsulFault("internal error: unexpected result"))
         case .failure(let error) where tag == Self.readTag:
-            fail(ConsulFault(ofRead: error, hasLeader: endpoint.service.status.leaderID != 0))
+            let hasLeader: Bool = endpoint.service.status.leaderID != 0 && !endpoint.server.quorum.isLost
+            fail(ConsulFault(ofRead: error, hasLeader: hasLeader))
         case .failure(let error): fail(ConsulFault(error))
         }
     }
@@ -558,6 +561,9 @@ final class ConsulCall: ServiceCaller, TurnReader {
         var answer = ConsulAnswer(status: fault.status, body: .text(fault.text + more))
         answer.tellsNoPolicy = fault.tellsNoPolicy
         if fault.isOfRead { answer.headers = Self.headersOfFailedRead }
+        if agent != nil, fault.text == ConsulFault.noLeader.text {
+            answer.headers.append((RemoteAgent.noQuorumHeader, "true"))
+        }
         respond(answer)
     }
 

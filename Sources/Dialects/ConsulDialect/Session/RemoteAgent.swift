@@ -14,6 +14,8 @@ public enum RemoteAgent {
     package static let serversHeader: String = "X-Synod-Agent-Servers"
     /// Marks a request whose token has been filled in because its client sent none.
     package static let defaultTokenHeader: String = "X-Synod-Default-Token"
+    /// Marks the response of a server that has no quorum, so that the agent can repeat the request on another.
+    package static let noQuorumHeader: String = "X-Synod-No-Quorum"
     /// The server adds it to the requests of an agent that has to show a token in place of a certificate.
     static let unverifiedHeader: String = "X-Synod-Agent-Unverified"
     /// The check that says whether it is there; as that of a member, on which sessions depend.

@@ -72,7 +72,7 @@ extension ConsulCall {
         guard (10_000_000_000...86_400_000_000_000).contains(span) else {
             throw ConsulFault("Invalid Session TTL '\(span)', must be between [10s=24h0m0s]")
         }
-        session.span = UInt64(span / 1_000_000)
+        session.span = CatalogSession.span(forTTLMilliseconds: UInt64(span / 1_000_000))
     }
 
     /// Where nothing is said it depends on its node being there.
@@ -119,16 +119,9 @@ extension ConsulCall {
         let missing = ConsulFault(.notFound, "Session id '\(text)' not found")
         guard let id = try id(text) else { throw missing }
         try demandWriting(id)
-        inspectAfterLinearizableRead { [self] seen in
-            guard let session: CatalogSession = try seen.all.sessionWithDeferrableRenewal(id) else {
-                submit(.renewSession(id)) { [isPretty] outcome in
-                    guard case .session(let session) = outcome else { throw missing }
-                    return try Self.list([(id, session)], isPretty: isPretty, within: .unlimited)
-                }
-                return nil
-            }
-            if session.span > 0 { perform { [endpoint] in endpoint.deferRenewal(of: id) } }
-            return try Self.list([(id, session)], isPretty: isPretty, within: seen.budget)
+        submit(.renewSession(id)) { [isPretty] outcome in
+            guard case .session(let session) = outcome else { throw missing }
+            return try Self.list([(id, session)], isPretty: isPretty, within: .unlimited)
         }
     }
 

@@ -5,6 +5,7 @@ import HTTP
 import Listening
 import NIOCore
 import NIOPosix
+import Synchronization
 import TLS
 
 /// From which level on the process writes its log, which operators may change while it runs.
@@ -49,6 +50,8 @@ public final class EtcdServer: Sendable {
     let passwords: PasswordDesk
     private static var concurrentReads: Int { 4 }
     private let endpoints = EndpointTable<EtcdEndpoint>()
+    let quorum: QuorumMonitor
+    private let quorumTimer: Mutex<RepeatedTask?> = Mutex(nil)
 
     /// - Parameter background: runs large reads, hashes and snapshots; the process's own pool unless given.
     public init(
@@ -66,6 +69,16 @@ public final class EtcdServer: Sendable {
         tokens = TokenKeeper(access.tokens)
         passwords = PasswordDesk(cost: access.passwordCost, background)
         reads = ReadPool(background, limit: Self.concurrentReads)
+        quorum = QuorumMonitor(service.limits)
+    }
+
+    /// Begins to end the streams that require a leader whenever this member has no contact with a quorum.
+    package func monitorQuorum(on eventLoop: any EventLoop) {
+        let interval: TimeAmount = QuorumMonitor.tickInterval
+        let timer: RepeatedTask = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) {
+            [endpoints] _ in endpoints.each { $0.checkQuorum() }
+        }
+        quorumTimer.withLock { $0 = timer }
     }
 
     /// What serves the calls of a connection; called on its event loop.
@@ -110,6 +123,7 @@ public final class EtcdServer: Sendable {
 
     /// Ends the calls that are open and closes the doors to the service; returns when it is done.
     public func stop() async {
+        quorumTimer.withLock { $0?.cancel() }
         await endpoints.eachInTurn { $0.close() }
         await tracer?.finish()
     }

@@ -52,7 +52,8 @@ extension EtcdEndpoint {
             call.fail(.noLeader)
             return nil
         }
-        if method.isLasting { addStream(call, requiresLeader: requiresLeader) }
+        // An observer takes silence to mean that the election's leader is still the same.
+        if method.isLasting { addStream(call, requiresLeader: requiresLeader || method == .observe) }
         if hasEndedStreams, !method.endsByItself {
             call.onDrain()
             return nil

@@ -26,6 +26,8 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
     /// Streams to be ended when no leader is known any more.
     private var leaderRequired: [ObjectIdentifier: EtcdCall] = [:]
 
+    private var isEndingLeaderRequired: Bool = false
+
     /// Calls that end by themselves, once the service has answered.
     private var callsToAnswer = 0
     private var draining = Draining.no
@@ -197,8 +199,7 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
         case .watchCompacted(let watcher, let revision):
             watchers[watcher]?.onCompacted(revision)
         case .progress(let token, let revision): onProgress(ProgressToken(token), revision)
-        case .leaderLost:
-            for call in Array(leaderRequired.values) { call.fail(.noLeader) }
+        case .leaderLost: endStreamsThatRequireLeader()
         }
         return 0
     }
@@ -224,6 +225,23 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
     func removeStream(_ stream: EtcdCall) {
         streams[ObjectIdentifier(stream)] = nil
         if !leaderRequired.isEmpty { leaderRequired[ObjectIdentifier(stream)] = nil }
+    }
+
+    /// Whether this member is known to have no contact with a quorum.
+    var isCutOff: Bool { isEndingLeaderRequired || server.quorum.isLost }
+
+    /// A member that still knows a leader gets no `.leaderLost`, although that leader may not hear it.
+    func checkQuorum() {
+        guard !shell.isClosed else { return }
+        server.quorum.tick(isNeeded: !streams.isEmpty, probingThrough: shell)
+        if server.quorum.isLost { endStreamsThatRequireLeader() }
+        flushAfterTurn()
+    }
+
+    private func endStreamsThatRequireLeader() {
+        isEndingLeaderRequired = true
+        for call in Array(leaderRequired.values) { call.fail(.noLeader) }
+        isEndingLeaderRequired = false
     }
 
     // MARK: Watchers

@@ -1,3 +1,4 @@
+import Automata
 import Coordination
 import Endpoints
 import Listening
@@ -13,6 +14,9 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     var board = WatchBoard()
     var traffic = TrafficRecord()
     private(set) var connections: [UInt32: ClientConnection] = [:]
+
+    /// The connections that wait for the leader to confirm a renewal.
+    var renewing: [UInt32: ClientConnection] = [:]
 
     private var feed = TreeFeed()
     private var lastConnection: UInt32 = 0
@@ -32,6 +36,8 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     /// What the watches here have heard of: every change of the tree up to this revision.
     var told: Int64 { feed.told }
     var wallTime: Int64 { server.wallTime() }
+    /// When the input arrived that is being handled.
+    var now: Instant { .zero + .milliseconds(UInt64(traffic.now)) }
 
     private static let treeWatcher = WatcherID(1)
 
@@ -58,6 +64,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     func remove(_ connection: ClientConnection) {
         connection.unwatchAll()
         connections[connection.number] = nil
+        renewing[connection.number] = nil
         guard connection.wasHeard, connection.sessionTimeout > 0, !connection.isReadOnly else { return }
         heardBeforeEnd.append(connection.actor.session.lease(over: connection.actor.attachment))
     }
@@ -225,6 +232,20 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
             }
         } catch { note(failedReading: error) }
         if !heard.isEmpty { shell.submit(.renewLeases(heard)) }
+        flush()
+    }
+
+    /// Disconnects the clients that would otherwise rely on a session which this member cannot confirm.
+    func checkQuorum() {
+        guard !shell.isClosed else { return }
+        traffic.readClock()
+        server.quorum.tick(isNeeded: !connections.isEmpty, probingThrough: shell)
+        let silence: TimeSpan = server.quorum.silence
+        // A younger probe is most likely about to succeed, and not worth a look at every connection.
+        let isSilent: Bool = silence >= .milliseconds(100)
+        for connection in Array((isSilent ? connections : renewing).values) {
+            connection.endIfUnconfirmed(silence: isSilent ? silence : .zero)
+        }
         flush()
     }
 

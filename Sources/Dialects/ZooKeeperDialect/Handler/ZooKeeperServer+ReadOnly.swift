@@ -1,17 +1,16 @@
 import Coordination
+import Endpoints
 import NIOCore
 
 // What follows for the clients when the process loses its quorum, and when it has one again.
 extension ZooKeeperServer {
-    /// Milliseconds between two looks at whether there is a leader.
-    private static var interval: Int64 { 200 }
-
-    /// Begins to serve reads alone whenever there is no quorum, if the operator wants that, and disconnects the clients of a
-    /// cluster that hands over to its standby.
+    /// Disconnects the clients whose sessions this member cannot confirm, and those of a cluster that hands over to its standby.
+    /// Begins to serve reads alone whenever there is no quorum, if the operator wants that.
     public func lookAfterQuorum(on eventLoop: any EventLoop) {
-        let interval = TimeAmount.milliseconds(Self.interval)
+        let interval: TimeAmount = QuorumMonitor.tickInterval
         keep(
             eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [self] _ in
+                for endpoint in allEndpoints { endpoint.eventLoop.execute { endpoint.checkQuorum() } }
                 if settings.servesReadsAlone { lookAtQuorum(at: TrafficRecord.clock) }
                 guard service.status.isReadOnly, isMigrating else { return }
                 for endpoint in allEndpoints {

@@ -27,6 +27,7 @@ public final class ZooKeeperServer: Sendable {
     private let tasks = Mutex<[RepeatedTask]>([])
     let isTakingSnapshot: Atomic<Bool> = Atomic(false)
     let readOnlyMode: Mutex<ReadOnlyMode>
+    let quorum: QuorumMonitor
 
     /// - Parameter background: runs large reads; the process's own pool unless given.
     public init(
@@ -40,6 +41,7 @@ public final class ZooKeeperServer: Sendable {
         log = ClientLog(settings.notice)
         reads = ReadPool(background, limit: Self.concurrentReads)
         readOnlyMode = Mutex(ReadOnlyMode(tickTime: settings.tickTime))
+        quorum = QuorumMonitor(service.limits)
     }
 
     /// Adds what serves a client; called on the channel's event loop.

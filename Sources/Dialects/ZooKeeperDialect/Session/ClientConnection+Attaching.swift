@@ -10,8 +10,10 @@ extension ClientConnection {
         guard !endpoint.server.isMigrating else { return end() }
         phase = .attaching(request)
         if endpoint.server.isReadOnly { return attachReadOnly(request) }
-        // What the client has seen elsewhere it must find here.
-        if request.lastZxidSeen > endpoint.revision {
+        // What the client has seen elsewhere it must find here. And a command that waited here for a quorum could later take
+        // the session away from the member to which the client has moved.
+        if request.lastZxidSeen > endpoint.revision || isCutOff(for: request, endpoint.server.quorum.silence)
+        {
             endpoint.submit(.linearizableRead, for: self, Self.catchUp)
         } else {
             attach(request)
@@ -47,6 +49,7 @@ extension ClientConnection {
             } else {
                 .openSession(milliseconds: timeout, password: password)
             }
+        confirmation = SessionConfirmation(timeout: .milliseconds(UInt64(timeout)), requested: endpoint.now)
         endpoint.submit(.command(command.command), for: self, Self.attachment)
     }
 

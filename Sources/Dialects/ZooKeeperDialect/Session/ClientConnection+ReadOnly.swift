@@ -2,20 +2,27 @@ import Coordination
 
 // Clients of a process without a quorum. It serves what it has applied, and nothing is known of them elsewhere.
 extension ClientConnection {
-    /// A session that the client has already it keeps, and with it everything that goes with the session: whether it is
-    /// over only a quorum can say. A new one exists nowhere but here.
+    /// A session that the client has already it keeps: whether it is over only a quorum can say. A new one exists nowhere but
+    /// here. A session with ephemeral znodes is not resumed, because its client would take them for locks that it still holds.
     func attachReadOnly(_ request: ConnectRequest) {
         guard request.readOnly == true else { return end() }
         do {
-            let (revision, isKnownByOther) = try endpoint.server.service.read { reader in
+            let (revision, isKnownByOther, hasEphemerals) = try endpoint.server.service.read { reader in
                 let tree = TreeReader(reader)
                 let isKnown = try request.session.flatMap { try tree.accepts(request.password, for: $0) }
-                return (try tree.revision(), isKnown == false)
+                let ephemerals: [[UInt8]] = try request.session.map { try tree.ephemerals(of: $0) } ?? []
+                return (try tree.revision(), isKnown == false, !ephemerals.isEmpty)
             }
             // What the client has seen elsewhere it must find here.
             guard request.lastZxidSeen <= endpoint.revision else { return end() }
             guard !isKnownByOther else {
                 output.connected(.refusal(to: request))
+                return end()
+            }
+            guard !hasEphemerals else {
+                note(
+                    .handshake,
+                    "was disconnected: read-only mode does not resume a session with ephemeral znodes")
                 return end()
             }
             counters.lastRevision = max(1, revision)

@@ -49,6 +49,8 @@ final class ClientConnection: ServiceCaller, TurnReader {
     var lastRevision: Int64?
     /// Whether anything has come since the session was last renewed.
     var wasHeard = true
+    /// Nil before the session is requested, and in read-only mode.
+    var confirmation: SessionConfirmation?
     var changes = ChangeOrder()
     /// That came while changes of its own were on their way.
     var heldChanges: [TreeChange] = []
@@ -125,6 +127,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
         switch (phase, number) {
         case (.attaching(let request), Self.catchUp): onCaughtUp(request)
         case (.attaching(let request), Self.attachment): onAttachment(answer, request)
+        case (.open, Self.renewal): onRenewed()
         default: onReply(number, answer)
         }
     }
@@ -143,6 +146,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
         while reconfiguring == nil, let number = requests.next {
             let state = requests.stateOfNext
             if refuseWithoutQuorum(number, state) { continue }
+            renewSessionIfDue()
             switch state {
             case _ where mustProveIdentity && !state.isProof:
                 guard requests.isSettled else { return }
@@ -168,12 +172,12 @@ final class ClientConnection: ServiceCaller, TurnReader {
                 let command = TreeCommand.closeSession(actor.session, attachment: actor.attachment)
                 endpoint.submit(request(for: command), for: self, number)
             case .held(.ping):
-                guard requests.isSettled else { return }
+                guard requests.isSettled, mayRespond else { return }
                 requests.begin(.reading)
                 requests.answer(number, .done, revision: 0)
             case .held(let request):
                 // It is to see the changes before it.
-                guard requests.isSettled else { return }
+                guard requests.isSettled, mayRespond else { return }
                 guard let view else {
                     if !awaitsView { endpoint.awaitView(self) }
                     awaitsView = true

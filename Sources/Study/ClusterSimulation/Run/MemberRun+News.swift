@@ -86,8 +86,7 @@ extension MemberRun {
             case .answered(let client, let result, _, let seen) where client.port == TreeClients.port:
                 try trees.onAnswer(client.token, result, revision: seen?.revision, &judge)
             case .answered(let client, let result, _, _) where client.port == CatalogClients.port:
-                let door: CatalogDoor? = catalogDoor(process)
-                try places.onAnswer(client.token, result, at: door, &judge, cluster.now)
+                try places.onAnswer(client.token, result, &judge)
             case .answered(let client, let result, _, _) where client.port == CellClients.port:
                 cells.onAnswer(client.token, result)
             case .answered(let client, let result, let slot, let seen):

@@ -128,7 +128,7 @@ final class EtcdListeners: FrontDoor {
     /// As with etcd.
     var waitsForCluster: Bool { true }
 
-    func open(_ service: any CoordinationService, on _: any EventLoop) async throws {
+    func open(_ service: any CoordinationService, on loop: any EventLoop) async throws {
         let level = LogSwitch(
             level: { [log = settings.logThreshold] in log.level.flag },
             change: { [log = settings.logThreshold] name in
@@ -140,6 +140,7 @@ final class EtcdListeners: FrontDoor {
             EtcdServer(
                 service: service, access: settings.access, log: level, tracer: tracer,
                 authorizer: settings.authorizer, warn: notice))
+        etcd.serverIfOpen?.monitorQuorum(on: loop)
         for server in servers { try await server.accept() }
     }
 

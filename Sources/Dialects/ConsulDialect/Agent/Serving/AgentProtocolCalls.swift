@@ -46,8 +46,12 @@ extension ConsulCall {
         }
         let wanted: CatalogNode = try claimedNode()
         var report: HeartbeatReport = HeartbeatReport()
-        report.isLeader = status.leaderID == status.memberID
-        report.leaderAddress = endpoint.leaderAddress
+        // An agent sends its requests to a server that names a leader.
+        endpoint.server.quorum.noteUse()
+        if !endpoint.server.quorum.isLost {
+            report.isLeader = status.leaderID == status.memberID
+            report.leaderAddress = endpoint.leaderAddress
+        }
         report.servers = status.members.map { .init(name: $0.name, address: ConsulEndpoint.address(of: $0)) }
         (report.datacenter, report.domain) = (settings.datacenter, settings.dns.domainText)
         (report.usesACLs, report.aclPolicy) = (settings.access.isOn, settings.access.policy)

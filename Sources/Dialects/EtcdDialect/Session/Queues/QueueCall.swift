@@ -61,6 +61,9 @@ final class QueueCall: EtcdCall, WatchTarget {
 
     override func onEnd() {
         stopWatching()
+        // The client may get the lock through another member, with the same key. A deletion that waited here for a quorum
+        // would then take the lock away from it, so the key is left to its lease.
+        guard !endpoint.isCutOff else { return }
         // Nobody is to wait for somebody who does not want it any more.
         if ownsEntry {
             endpoint.leave(key, .isCreated(key, at: place), credential)

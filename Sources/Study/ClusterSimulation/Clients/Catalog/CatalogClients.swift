@@ -35,15 +35,11 @@ struct CatalogClients {
         var lock: (key: [UInt8], number: UInt64)?
         var renewed = Instant.zero
         var silentUntil = Instant.zero
-        /// A member could not defer its last renewal, so the next one is a command.
-        var needsWrittenRenewal: Bool = false
     }
 
     struct Question {
         enum Kind {
             case begin, renew
-            /// The linearizable read before a deferred renewal.
-            case renewByRead(CatalogJudge.Heard)
             case acquire([UInt8])
             case other, upkeep
         }
@@ -60,7 +56,6 @@ struct CatalogClients {
     private var workload: ConsulWorkload
     private var clients: [Client] = []
     private var clocks: [ProcessID: CatalogClock] = [:]
-    private var renewals: [ProcessID: (sessions: DeferredRenewals, due: Instant)] = [:]
     private(set) var pending: [UInt64: Question] = [:]
     private var waits: [CatalogWait] = []
     private(set) var points: [MemberPoint: Int] = [:]
@@ -107,7 +102,6 @@ struct CatalogClients {
     mutating func lose(_ process: ProcessID) {
         pending = pending.filter { $0.value.process != process }
         clocks[process] = nil
-        if renewals.removeValue(forKey: process) != nil { points[.deferredRenewalLost, default: 0] += 1 }
         waits.removeAll { $0.process == process }
     }
 
@@ -117,7 +111,7 @@ struct CatalogClients {
     mutating func act(
         at doors: [CatalogDoor], mayAsk: Bool, _ judge: MemberJudge, _ now: Instant
     ) throws(Violation) -> [Asked] {
-        var asked = try tellTime(at: doors, judge, now) + proposeRenewals(at: doors, judge, now)
+        var asked = try tellTime(at: doors, judge, now)
         let open = doors.filter { $0.serves && $0.store != nil }
         guard mayAsk, !open.isEmpty, !clients.isEmpty else { return asked }
         let (place, door) = (random.index(clients.count), random.element(open))
@@ -151,19 +145,6 @@ struct CatalogClients {
         return asked
     }
 
-    private mutating func proposeRenewals(at doors: [CatalogDoor], _ judge: MemberJudge, _ now: Instant)
-        -> [Asked]
-    {
-        var asked: [Asked] = []
-        for door: CatalogDoor in doors where renewals[door.process].map({ $0.due <= now }) == true {
-            var sessions: DeferredRenewals? = renewals.removeValue(forKey: door.process)?.sessions
-            for command: CatalogCommand in sessions?.takeCommands(at: door.time) ?? [] {
-                asked.append(ask(command, .upkeep, at: door.process, judge, now))
-            }
-        }
-        return asked
-    }
-
     private mutating func use(
         _ place: Int, at door: CatalogDoor, _ judge: MemberJudge, _ now: Instant
     ) throws(Violation) -> [Asked] {
@@ -187,12 +168,7 @@ struct CatalogClients {
         }
         if clients[place].renewed + TimeSpan(nanoseconds: plan.span.nanoseconds / 3) < now {
             clients[place].renewed = now
-            guard plan.defersRenewals, !exchange(&clients[place].needsWrittenRenewal, with: false) else {
-                return [ask(.renewSession(id), .renew, at: door.process, for: id, judge, now)]
-            }
-            let kind: Question.Kind = .renewByRead(CatalogJudge.Heard(at: now, jumped: judge.jumped))
-            let token: ClientToken = expectAnswer(to: kind, at: door.process, for: id, judge, now)
-            return [(door.process, .client(.linearizableRead, token))]
+            return [ask(.renewSession(id), .renew, at: door.process, for: id, judge, now)]
         }
         guard clients[place].isOpen else { return [] }
         let key = Self.prefix + [UInt8(0x61 + random.index(3))]
@@ -238,16 +214,10 @@ struct CatalogClients {
     // MARK: what is answered
 
     mutating func onAnswer(
-        _ token: UInt64, _ result: Result<ServiceAnswer, ServiceError>, at door: CatalogDoor?,
-        _ judge: inout MemberJudge, _ now: Instant
+        _ token: UInt64, _ result: Result<ServiceAnswer, ServiceError>, _ judge: inout MemberJudge
     ) throws(Violation) {
         guard let question = pending.removeValue(forKey: token) else {
             throw Violation(.invariant, "\(token) of the catalog's clients is answered twice, or unasked")
-        }
-        if case .renewByRead(let heard) = question.kind, case .success(.ready) = result, let door,
-            let id: UniqueID = question.client
-        {
-            return try onRenewalRead(id, heard, at: door, &judge, now)
         }
         guard case .success(.outcome(let outcome, let slot)) = result else { return }
         try judge.judge(outcome, in: Slot(slot), askedKnowing: question.floor)
@@ -262,21 +232,6 @@ struct CatalogClients {
             clients[place].lock = (key, found.record.lockIndex)
         default: break
         }
-    }
-
-    private mutating func onRenewalRead(
-        _ id: UniqueID, _ heard: CatalogJudge.Heard, at door: CatalogDoor, _ judge: inout MemberJudge,
-        _ now: Instant
-    ) throws(Violation) {
-        guard try read(door, { try $0.sessionWithDeferrableRenewal(id) }) != nil else {
-            guard let place: Int = clients.firstIndex(where: { $0.session == id }) else { return }
-            (clients[place].needsWrittenRenewal, clients[place].renewed) = (true, .zero)
-            return
-        }
-        try judge.catalog.onDeferredRenewal(of: id, heard)
-        renewals[door.process, default: (DeferredRenewals(), now + DeferredRenewals.delay)].sessions.add(
-            id, at: door.time)
-        points[.renewalDeferred, default: 0] += 1
     }
 
     mutating func onDelivered(

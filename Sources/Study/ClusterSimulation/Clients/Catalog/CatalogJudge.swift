@@ -8,6 +8,7 @@ import Simulation
 /// run. It knows nothing of the clock by which the catalog counts.
 struct CatalogJudge {
     struct Session {
+        /// For how long a renewal must keep it: twice the TTL for which a server would choose its span.
         let span: TimeSpan
         let delay: TimeSpan
         /// The checks with which it ends.
@@ -51,8 +52,6 @@ struct CatalogJudge {
     private var numbers: [[UInt8]: UInt64] = [:]
     /// Before that nobody may have it.
     private var delays: [[UInt8]: (until: Instant, jumped: TimeSpan)] = [:]
-    /// The sessions that outlived their TTL, and when they expired.
-    private var expired: [UniqueID: (span: TimeSpan, time: Heard)] = [:]
     private(set) var points: [MemberPoint: Int] = [:]
 
     init(clockSkewPPM: UInt64) { self.clockSkewPPM = clockSkewPPM }
@@ -74,9 +73,9 @@ struct CatalogJudge {
         case (.updateCheck(let node, let check, _, _), .done?):
             checks[ConsulState.ID(check, on: node)]?.heard = heard
         case (.createSession(let id, let session), .session?):
-            expired[id] = nil
+            let ttl: UInt64 = session.span - min(session.span, CatalogSession.span(forTTLMilliseconds: 0))
             sessions[id] = Session(
-                span: .milliseconds(session.span), delay: session.lockDelay,
+                span: .milliseconds(2 * ttl), delay: session.lockDelay,
                 checks: ConsulState.Session(session).checks.map { ConsulState.ID($0, on: session.node) },
                 heard: heard)
         case (.renewSession(let id), .session?): sessions[id]?.heard = heard
@@ -90,18 +89,6 @@ struct CatalogJudge {
         }
         try judgeLocks(application)
         try judgeEnds(application)
-    }
-
-    /// A member has confirmed a renewal that was requested at that time, and that may never reach the log.
-    mutating func onDeferredRenewal(of id: UniqueID, _ requested: Heard) throws(Violation) {
-        if let session: Session = sessions[id], session.heard.at < requested.at {
-            sessions[id]?.heard = requested
-        }
-        guard let (span, end) = expired[id],
-            end.at + end.jumped < requested.at + requested.jumped + least(span)
-        else { return }
-        throw Violation(
-            .session, "a renewal of \(id) is confirmed, and the session has expired within its TTL")
     }
 
     private mutating func judgeLocks(_ application: Application) throws(Violation) {
@@ -151,9 +138,6 @@ struct CatalogJudge {
                         .session,
                         "\(id) ends in \(application.slot), \(application.now.since(session.heard.at)) after its client was heard"
                     )
-                }
-                if session.checks.isEmpty {
-                    expired[id] = (session.span, Heard(at: application.now, jumped: application.jumped))
                 }
                 points[.catalogSessionExpired, default: 0] += 1
             // `ConsulChecker` knows which sessions the other commands end.

@@ -16,8 +16,6 @@ struct CatalogPlan {
     var silences: UInt64 = 0
     /// The share of a client's turns, in parts per million, in which it sends a request of `ConsulWorkload`.
     var workloadPPM: UInt64 = 0
-    /// Whether members confirm renewals as `DeferredRenewals` describes. Otherwise they write each, as release 0.3 does.
-    var defersRenewals: Bool = false
     /// Whether every deletion of a tree outside a transaction is a `BulkTreeDeletion`, however small the tree is.
     var deletesTreesInBulk: Bool = false
 
@@ -39,7 +37,6 @@ struct CatalogPlan {
         delay = .milliseconds(random.element([0, 400, 2_000]))
         silences = random.element([10, 40, 100])
         workloadPPM = random.element([0, 300_000, 600_000])
-        defersRenewals = seed % 8 == 3
         deletesTreesInBulk = seed % 8 == 7
     }
 }

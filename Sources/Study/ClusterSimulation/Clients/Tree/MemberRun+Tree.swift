@@ -57,6 +57,9 @@ extension MemberRun {
     }
 
     private mutating func submit(_ asked: [TreeClients.Asked], linksAreQuick: Bool) throws(Violation) {
+        for belief in exchange(&trees.beliefs, with: []) {
+            judge.keep(belief.lease, belief.span, since: cluster.now, belief.jumped)
+        }
         for (process, request) in asked {
             guard cluster.isUp(process) else { continue }
             try submit(request, to: process)

@@ -35,6 +35,8 @@ struct TreeClient {
     var seen: Int64 = 0
     /// Nothing is heard of it before.
     var silentUntil = Instant.zero
+    /// Nil unless the plan confirms sessions.
+    var confirmation: TreeClients.Confirmation?
 
     var actor: TreeActor {
         TreeActor(session: session ?? SessionID(0), attachment: attachment, identities: [identity])

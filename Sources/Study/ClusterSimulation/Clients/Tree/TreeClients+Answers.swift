@@ -37,6 +37,7 @@ extension TreeClients {
         case (.close, .success(.outcome(let outcome as TreeOutcome, _))):
             if case .closed = outcome { clients[place].session = nil }
             leave(place)
+        case (.confirmedRenewal, .success): clients[place].confirmation?.isRenewed = true
         // Whether it has taken effect nobody knows.
         default: leave(place)
         }

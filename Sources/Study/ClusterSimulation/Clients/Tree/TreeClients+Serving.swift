@@ -30,6 +30,7 @@ extension TreeClients {
                     continue
                 }
                 if clients[place].silentUntil <= now { heard.append(found.lease) }
+                asked += confirm(place, found.lease, at: door, judge, now)
             }
             if !heard.isEmpty {
                 asked.append(ask(.renewLeases(heard), .renewals, at: door.process, judge, now))
@@ -58,7 +59,7 @@ extension TreeClients {
             let door = random.element(doors)
             clients[place].process = door.process
             clients[place].connection = number()
-            guard clients[place].seen > door.revision else { return [attach(place, judge, now)] }
+            guard clients[place].seen > door.revision else { return [attach(place, at: door, judge, now)] }
             clients[place].phase = .behind
             return [
                 ask(
@@ -67,14 +68,17 @@ extension TreeClients {
             ]
         case .caughtUp:
             // Its member may have fallen asleep.
-            guard doors.contains(where: { $0.process == clients[place].process }) else { return [] }
-            return [attach(place, judge, now)]
+            guard let door = doors.first(where: { $0.process == clients[place].process }) else { return [] }
+            return [attach(place, at: door, judge, now)]
         }
     }
 
-    private mutating func attach(_ place: Int, _ judge: MemberJudge, _ now: Instant) -> Asked {
+    private mutating func attach(_ place: Int, at door: TreeDoor, _ judge: MemberJudge, _ now: Instant)
+        -> Asked
+    {
         let client = clients[place]
         clients[place].phase = .attaching
+        if plan.confirmsSessions { clients[place].confirmation = Confirmation(of: client, at: door, judge) }
         let command: TreeCommand =
             if let session = client.session {
                 .resumeSession(session, milliseconds: client.milliseconds, password: client.password)

@@ -18,7 +18,7 @@ struct TreeClients {
         enum Kind: Hashable {
             case catchUp, attachment, close
             case change(number: Int64)
-            case renewals, upkeep
+            case renewals, confirmedRenewal, upkeep
         }
 
         let kind: Kind
@@ -41,6 +41,8 @@ struct TreeClients {
     var points: [MemberPoint: Int] = [:]
     /// Events that were told.
     var events = 0
+    /// What clients have come to believe since the run last passed that on to its checker.
+    var beliefs: [Belief] = []
     private var lastToken: UInt64 = 0
     var lastLook = Instant.zero
     private var isOver = false

@@ -15,6 +15,8 @@ struct TreePlan {
     var silences: UInt64 = 0
     /// Whether an operator wants the tree for etcd's clients as well, here or there.
     var hasMirror = false
+    /// Whether members apply `SessionConfirmation`, and a session must last for as long as its client believes in it.
+    var confirmsSessions: Bool = false
 
     init(seed: UInt64) {
         guard seed.isMultiple(of: 2) else { return }
@@ -25,5 +27,6 @@ struct TreePlan {
         pipelined = random.element([1, 3, 8])
         silences = random.element([0, 20, 60])
         hasMirror = random.chance(300_000)
+        confirmsSessions = seed % 8 == 0 || seed % 8 == 6
     }
 }

@@ -1,0 +1,55 @@
+import Automata
+
+/// Decides whether a member may respond to a client that takes every response as proof that its session is alive.
+///
+/// Such a client pings after a third of the session timeout, and gives the connection up two thirds after the last response.
+/// The leader keeps the session for the whole timeout after a renewal. Counted from the start of the last confirmed renewal:
+///
+///     0         1/8          1/4                          7/12                      1
+///     │ respond  │ and renew  │ requests wait for renewal  │ disconnect the client   │ the session may expire
+///
+/// The last response leaves before 1/4, so the client gives up by 11/12 even if the member freezes at that moment. A member
+/// that runs disconnects it earlier, which leaves time to resume the session on another member.
+package struct SessionConfirmation: Hashable, Sendable {
+    private let timeout: TimeSpan
+    /// The session lasts at least until `timeout` after this.
+    private var confirmed: Instant
+    /// When the renewal was requested that has no response yet.
+    private var renewing: Instant?
+
+    /// - Parameter requested: when the command that opens or resumes the session was submitted.
+    package init(timeout: TimeSpan, requested: Instant) { (self.timeout, confirmed) = (timeout, requested) }
+
+    /// Call it when the client is heard. If it returns true, the host asks the leader for a renewal.
+    package mutating func beginRenewalIfDue(at now: Instant) -> Bool {
+        guard renewing == nil, confirmed + part(1, of: 8) <= now else { return false }
+        renewing = now
+        return true
+    }
+
+    /// Returns false if the response came too late to rule out an expiry before the renewal. The host then disconnects.
+    package mutating func onRenewed(at now: Instant) -> Bool {
+        guard let requested: Instant = renewing, now < confirmed + timeout else { return false }
+        (confirmed, renewing) = (requested, nil)
+        return true
+    }
+
+    package func mayRespond(at now: Instant) -> Bool { now < confirmed + part(1, of: 4) }
+
+    /// A renewal always gets a quarter of the timeout, so that an election rarely costs a connection. A silent client
+    /// expects no response and is left alone.
+    package func mustDisconnect(at now: Instant) -> Bool {
+        guard let renewing else { return false }
+        return max(confirmed + part(7, of: 12), renewing + part(1, of: 4)) <= now
+    }
+
+    /// Whether a client that wants to resume its session should try another member, given `QuorumContact.silence`. It has
+    /// less than half of the timeout left for all attempts.
+    package static func refusesResumption(timeout: TimeSpan, silence: TimeSpan) -> Bool {
+        silence * 8 >= timeout
+    }
+
+    private func part(_ numerator: UInt64, of denominator: UInt64) -> TimeSpan {
+        TimeSpan(nanoseconds: timeout.nanoseconds / denominator * numerator)
+    }
+}
