@@ -32,7 +32,7 @@ PATTERN = urllib.parse.quote('Output matches "(?i)timeout|refused"')
 # Consul's limit.
 TRANSACTION_OPERATIONS = 64
 RENEWED_SESSIONS = 1_000
-# Synod writes a renewal up to this long after its response.
+# Release 0.4, which a run may compare, writes a renewal up to this long after its response.
 RENEWAL_DELAY_SECONDS = 0.25
 
 
