@@ -93,41 +93,20 @@ import Testing
         #expect(try client.answer()?.body == "true")
     }
 
-    @Test("renewals in time are answered before they are written, and share their writes")
-    func deferredRenewals() throws {
+    @Test(
+        "a renewal is written before it is confirmed, and counts for twice the TTL",
+        arguments: [2_100, 2_500, 2_950])
+    func renewal(afterMilliseconds wait: Int) throws {
         let world = try ConsulWorld()
         let id = try world.session(#"{"TTL":"10s"}"#)
-        for _ in 0..<10 {
-            world.pass(5_000)
-            let slot = world.service.status.appliedSlot
-            for _ in 0..<3 { #expect(try world.ask("PUT", "/v1/session/renew/\(id)").status == 200) }
-            #expect(world.service.status.appliedSlot == slot)
-        }
-        world.pass(18_000)
+        world.pass(.init(wait))
+        let slot = world.service.status.appliedSlot
+        #expect(try world.ask("PUT", "/v1/session/renew/\(id)").status == 200)
+        #expect(world.service.status.appliedSlot == slot + 1)
+        world.pass(20_000)
         #expect(try world.ask("GET", "/v1/session/info/\(id)").body.contains(id))
-        world.pass(2_500)
+        world.pass(1_500)
         #expect(try world.ask("PUT", "/v1/session/renew/\(id)").status == 404)
-    }
-
-    @Test("a late renewal is written before it is answered")
-    func lateRenewal() throws {
-        let world = try ConsulWorld()
-        let id = try world.session(#"{"TTL":"10s"}"#)
-        world.pass(9_000)
-        let slot = world.service.status.appliedSlot
-        #expect(try world.ask("PUT", "/v1/session/renew/\(id)").status == 200)
-        #expect(world.service.status.appliedSlot == slot + 1)
-    }
-
-    @Test("a server that stops writes the renewals that it has confirmed")
-    func renewalsAtStop() throws {
-        let world = try ConsulWorld()
-        let id = try world.session(#"{"TTL":"10s"}"#)
-        #expect(try world.ask("PUT", "/v1/session/renew/\(id)").status == 200)
-        let slot = world.service.status.appliedSlot
-        world.server.drain()
-        world.loop.run()
-        #expect(world.service.status.appliedSlot == slot + 1)
     }
 
     @Test("a session that is not renewed ends, and its key waits for as long as it has asked")
@@ -139,9 +118,9 @@ import Testing
         let index = try world.ask("GET", "/v1/kv/l").index
         let waiting = try world.client()
         try waiting.ask("GET", "/v1/kv/l?index=\(index)")
-        world.pass(17_000)
+        world.pass(20_000)
         #expect(try waiting.answer() == nil)
-        world.pass(3_200)
+        world.pass(1_450)
         #expect(try waiting.answer()?.body.contains("Session") == false)
         #expect(try world.ask("PUT", "/v1/kv/l?acquire=\(other)").body == "false")
         world.pass(5_200)

@@ -75,7 +75,7 @@ import Testing
     func session() throws {
         let harness = try Self.harness()
         let first = try harness.client()
-        _ = try first.ask(.create("/mine", "", .ephemeral))
+        _ = try first.ask(.create("/mine", ""))
         loseQuorum(harness)
         var stolen = try #require(first.session)
         stolen.password = [UInt8](repeating: 7, count: 16)
@@ -90,6 +90,21 @@ import Testing
         let again = try harness.client(reading.session, readOnly: true)
         #expect(again.session?.readOnly == false)
         #expect(try again.ask(.get("/mine"), .set("/mine", "1")) == ["data ", "version 1"])
+    }
+
+    @Test("a session with an ephemeral znode is resumed only with a quorum")
+    func lockHolder() throws {
+        let harness = try Self.harness()
+        let holder = try harness.client()
+        _ = try holder.ask(.create("/lock", "", .ephemeral))
+        loseQuorum(harness)
+        let refused = try harness.client(holder.session, readOnly: true)
+        #expect(refused.session == nil && !refused.isOpen)
+
+        harness.service.findLeader()
+        harness.server.lookAtQuorum(at: TrafficRecord.clock)
+        harness.loop.run()
+        #expect(try harness.client(holder.session, readOnly: true).ask(.get("/lock")) == ["data "])
     }
 
     @Test("a session that began here is over where there is a quorum")

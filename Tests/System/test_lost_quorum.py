@@ -1,0 +1,237 @@
+"""A member that has lost its quorum never lets a client believe that its session is alive."""
+
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import signal
+import time
+
+import pytest
+from consul_agent import Agent
+from harness.consul import Agents
+from harness.gateway import encode
+from harness.peer_filter import PeerFilter
+from harness.servers import free_port, until
+from harness.session import ANYONE, Closed, Connection
+
+EPHEMERAL = 1
+NO_LEADER = (500, "No cluster leader")
+
+
+@pytest.fixture(scope="module")
+def running():
+    cluster = Agents(3)
+    for member in cluster.members:
+        member.zookeeper = f"127.0.0.1:{free_port()}"
+        member.flags.append(f"--listen-zookeeper={member.zookeeper}")
+    cluster.flags.remove("--listen-zookeeper=")
+    with contextlib.closing(PeerFilter(cluster)) as cluster.network, cluster:
+        yield cluster
+
+
+@pytest.fixture
+def cluster(running):
+    running.wait_ready()
+    for member in running.members:
+        until(60, lambda member=member: node_is_healthy(running, member), "a node is not healthy")
+    yield running
+    running.network.heal()
+    for member in running.members:
+        member.signal(signal.SIGCONT)
+
+
+@pytest.fixture
+def pool():
+    pool = concurrent.futures.ThreadPoolExecutor(16)
+    yield pool
+    pool.shutdown(wait=False)
+
+
+def node_is_healthy(cluster, member):
+    status, checks, _ = cluster.of(member).ask("GET", f"health/node/{member.name}")
+    return status == 200 and [check["Status"] for check in checks] == ["passing"]
+
+
+def roles(cluster):
+    """The leader, and then the followers."""
+    leader = cluster.leader(60)
+    return [leader, *(member for member in cluster.members if member is not leader)]
+
+
+def time_when(condition):
+    until(60, condition, "the rival does not get the lock")
+    return time.monotonic()
+
+
+class ZnodeLock:
+    """An ephemeral znode, and a client that keeps asking whether it is still there."""
+
+    def __init__(self, member, path, seconds):
+        self.path, self.seconds, self.session = path, seconds, {"session": 0, "password": bytes(16)}
+        self.connect(member)
+
+    def connect(self, member):
+        self.connection = Connection(member.zookeeper, patience=30)
+        self.session = self.connection.handshake(self.seconds * 1000, self.session["session"], self.session["password"])
+        assert self.session["timeout"] == self.seconds * 1000, "the session has expired"
+
+    def ask(self, name, *values):
+        self.connection.write(self.connection.request(name, values)[1])
+        succeeded = self.connection.receive().error == 0
+        self.last_response = time.monotonic()
+        return succeeded
+
+    def acquire(self):
+        return self.ask("create", self.path, b"", ANYONE, EPHEMERAL)
+
+    def hold(self, seconds=40):
+        """Returns when the client was disconnected, or None if it was not."""
+        end = time.monotonic() + seconds
+        try:
+            while time.monotonic() < end:
+                assert self.ask("ping") and self.ask("exists", self.path, False)
+                time.sleep(0.2)
+        except Closed:
+            return time.monotonic()
+        return None
+
+
+def open_stream(member, path, body, requires_leader=False):
+    link = http.client.HTTPConnection("127.0.0.1", member.client_port, timeout=40)
+    link.request("POST", path, json.dumps(body), {"Grpc-Metadata-Hasleader": "true"} if requires_leader else {})
+    return link
+
+
+def hold_consul_lock(client, key, **session):
+    """Returns the session, and the path of a blocking query for its lock."""
+    holder = client.put("session/create", {"LockDelay": "1ms", **session})["ID"]
+    assert client.put(f"kv/{key}?acquire={holder}") is True
+    return holder, f"kv/{key}?wait=40s&index={client.ask('GET', f'kv/{key}')[2]}"
+
+
+def wait_for_consul_lock(client, key):
+    rival = client.put("session/create", {"Checks": []})["ID"]
+    return lambda: time_when(lambda: client.ask("PUT", f"kv/{key}?acquire={rival}")[1] is True)
+
+
+def ask_and_time(client, path):
+    return client.ask("GET", path, timeout=60)[:2], time.monotonic()
+
+
+@pytest.mark.parametrize("fault", ["follower", "leader", "unheard"])
+def test_holders_are_told_before_their_locks_pass_on(cluster, pool, fault):
+    leader, follower, other = roles(cluster)
+    victim = leader if fault == "leader" else follower
+    consul = cluster.of(victim)
+
+    _, query = hold_consul_lock(consul, fault)
+    blocking, stale = (pool.submit(ask_and_time, consul, query + mode) for mode in ("", "&stale"))
+    consul_rival = wait_for_consul_lock(cluster.of(other), fault)
+
+    watch = {"create_request": {"key": encode(fault)}}
+    lease = victim.gateway.call("/v3/lease/grant", {"TTL": 600})["ID"]
+    victim.gateway.call("/v3/election/campaign", {"name": encode(f"{fault}-election"), "lease": lease})
+    plain, required, observer = (link.getresponse() for link in (
+        open_stream(victim, "/v3/watch", watch), open_stream(victim, "/v3/watch", watch, requires_leader=True),
+        open_stream(victim, "/v3/election/observe", {"name": encode(f"{fault}-election")})))
+    assert all(b"result" in stream.readline() for stream in (plain, required, observer))
+
+    short, moving = ZnodeLock(victim, f"/{fault}-short", 6), ZnodeLock(victim, f"/{fault}-moving", 20)
+    znode_rival = ZnodeLock(other, short.path, 40)
+    assert short.acquire() and moving.acquire()
+    short_told, moving_told = pool.submit(short.hold), pool.submit(moving.hold)
+
+    (cluster.network.drop_requests if fault == "unheard" else cluster.network.isolate)(victim)
+    # The node of a member that keeps following stays healthy, so its Consul session does not end.
+    consul_taken = None if fault == "unheard" else pool.submit(consul_rival)
+
+    assert moving_told.result(), "the ZooKeeper client is never disconnected"
+    with pytest.raises(Closed):
+        moving.connect(victim)
+    cluster.wait_ready(members=[other])
+    moving.connect(other)
+    assert not moving.acquire() and moving.ask("exists", moving.path, False)
+    znode_taken = time_when(znode_rival.acquire)
+    assert short_told.result() < znode_taken
+    # By then the client would have given up by itself, had the member frozen instead of disconnecting it.
+    assert short.last_response + short.seconds * 2 / 3 < znode_taken
+
+    response, told = blocking.result()
+    assert response == NO_LEADER
+    assert consul.ask("GET", f"kv/{fault}")[:2] == NO_LEADER
+    assert consul.ask("GET", f"kv/{fault}?stale")[0] == 200
+    assert not stale.done()
+    assert consul_taken is None or told < consul_taken.result()
+
+    assert b"no leader" in required.read() and b"no leader" in observer.read()
+    cluster.network.heal()
+    other.gateway.put(fault, "after")
+    assert encode("after").encode() in plain.readline()
+
+
+def test_an_election_costs_no_connection_and_no_query(cluster, pool):
+    leader, follower, _ = roles(cluster)
+    _, query = hold_consul_lock(cluster.of(follower), "election")
+    blocking = pool.submit(ask_and_time, cluster.of(follower), query)
+    lock = ZnodeLock(follower, "/election", 20)
+    assert lock.acquire()
+    leader.signal(signal.SIGSTOP)
+    frozen = time.monotonic()
+    told = pool.submit(lock.hold, 7)
+    cluster.wait_ready(members=[follower])
+    if time.monotonic() - frozen > 3.5:
+        pytest.skip("the machine is too busy for an ordinary election")
+    assert told.result() is None and not blocking.done()
+
+
+def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster):
+    leader, follower, _ = roles(cluster)
+    first, second = ({"name": encode("queue"), "lease": leader.gateway.call("/v3/lease/grant", {"TTL": 600})["ID"]}
+                     for _ in range(2))
+    held = leader.gateway.call("/v3/lock/lock", first)["key"]
+    waiter = open_stream(follower, "/v3/lock/lock", second, requires_leader=True)
+    until(60, lambda: follower.gateway.range("queue/", "queue0").get("count") == "2", "the waiter is not in the queue")
+    follower.gateway.range("queue")
+    cluster.network.isolate(follower)
+    assert b"no leader" in waiter.getresponse().read()
+    leader.gateway.call("/v3/lock/unlock", {"key": held})
+    key = leader.gateway.call("/v3/lock/lock", second)["key"]
+    cluster.network.heal()
+    # This write follows whatever the member has held back.
+    until(60, lambda: follower.gateway.put("healed", ""), "the member does not come back")
+    assert [entry["key"] for entry in leader.gateway.range("queue/", "queue0").get("kvs", [])] == [key]
+
+
+@contextlib.contextmanager
+def client_agent(cluster, name):
+    agent = Agent(cluster, name)
+    try:
+        yield agent.client
+    finally:
+        agent.stop(signal.SIGKILL)
+
+
+def test_a_client_agent_without_servers_fails_its_blocking_queries(cluster, pool):
+    with client_agent(cluster, "alone") as agent:
+        _, query = hold_consul_lock(agent, "alone")
+        blocking, stale = (pool.submit(ask_and_time, agent, query + mode) for mode in ("", "&stale"))
+        for member in cluster.members:
+            member.signal(signal.SIGSTOP)
+        assert blocking.result(20)[0][0] == 500
+        assert agent.ask("GET", "kv/alone", timeout=10)[0] == 500
+        assert not stale.done()
+
+
+def test_client_agents_move_their_queries_off_a_server_without_a_quorum(cluster, pool):
+    leader, follower, _ = roles(cluster)
+    _, query = hold_consul_lock(cluster.of(leader), "moved")
+    with contextlib.ExitStack() as stack:
+        # Agents with consecutive names prefer different servers.
+        agents = [stack.enter_context(client_agent(cluster, f"agent-{number}")) for number in range(3)]
+        queries = [pool.submit(ask_and_time, agent, query) for agent in agents]
+        cluster.network.drop_requests(follower)
+        assert cluster.of(follower).ask("GET", "kv/moved")[:2] == NO_LEADER
+        cluster.of(leader).put("kv/moved", "changed")
+        responses = [query.result()[0] for query in queries]
+        assert [(status, status == 200 and found[0]["Value"]) for status, found in responses] == [(200, encode("changed"))] * 3
