@@ -130,11 +130,11 @@ def unsecured_apis() -> None:
         gateway.call("/v3/auth/user/grant", {"user": "root", "role": "root"})
         gateway.call("/v3/auth/enable", {})
         token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
-        until(10, lambda: server.metric("quota_bytes", "consul") == 1_000_000, "Consul has no default quota")
-        for api in APIS[1:]:
-            expect((count := server.fill(api, 70)) == 9, f"{api} accepted {count} writes")
-        # The secured API can store more than the default quota of an unsecured one.
-        for number in range(12):
+        expect(30 <= (count := server.fill("consul", 70)) < 70, f"Consul accepted {count} writes")
+        for api in ("zookeeper", "chubby"):
+            expect(server.fill(api, 70) < 70, f"{api} is not refused")
+        # The secured API has a reserve.
+        for number in range(3):
             body = f'{{"key":"{encode(str(number))}","value":"{encode(VALUE)}"}}'
             gateway.connection.request("POST", "/v3/kv/put", body, {"Authorization": token})
             response = gateway.connection.getresponse()
@@ -152,7 +152,6 @@ def deletes_of_an_unsecured_api() -> None:
         gateway.call("/v3/auth/user/grant", {"user": "root", "role": "root"})
         gateway.call("/v3/auth/enable", {})
         token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
-        until(10, lambda: server.metric("quota_bytes", "chubby") > 0, "etcd does not count as secured")
 
         def transaction(verb: str, number: int) -> bool:
             keys = [f"{number}/{index}/{'n' * 200}" for index in range(128)]

@@ -111,10 +111,15 @@ def one_mix(mix, authority):
         expect(write_to_consul() == 200, "Consul's API takes no write")
         if mix.etcd == "users":
             server.enable_etcd_users(lambda path, body: locally(local, "POST", path, body))
+
+        def needs_administrator(name):
+            """etcd's history belongs to etcd alone, so an open etcd API may compact it."""
+            return bool(mix.secured) and not (mix.etcd == "open" and name in ("/v3/kv/compaction", "KV/Compact"))
+
         for operation in OPERATIONS:
             for token in ["", "guessed"] if mix.secured else [""]:
                 answer = ask(operation, token=token)
-                expect(is_refused(answer) == bool(mix.secured), f"{operation} with the token {token!r}: {answer[:2]}")
+                expect(is_refused(answer) == needs_administrator(operation[2]), f"{operation} with the token {token!r}: {answer[:2]}")
         if mix.etcd != "certificates":
             connection = http2.Connection("127.0.0.1", server.ports["etcd"])
             for call, message in CALLS:
@@ -123,7 +128,7 @@ def one_mix(mix, authority):
                     said = b""
                 except http2.CallError as error:
                     said = str(error).encode()
-                expect(is_refused((200, said)) == bool(mix.secured), f"{call} over gRPC: {said}")
+                expect(is_refused((200, said)) == needs_administrator(call), f"{call} over gRPC: {said}")
             connection.close()
         if mix.secured:
             expect(is_refused(ask(LEAVE)), "the member was stopped without credentials")

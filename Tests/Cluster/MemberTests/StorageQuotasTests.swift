@@ -1,6 +1,6 @@
-import Coordination
 import Testing
 
+@testable import Coordination
 @testable import Member
 
 @Suite("Storage quotas of the APIs") struct StorageQuotasTests {
@@ -24,16 +24,20 @@ import Testing
         #expect(!makeQuotas(secured: [.catalog], storeQuotaBytes: 0).isLimited(.tree))
     }
 
-    @Test("unsecured APIs divide half of the store quota, and etcd is secured while its authentication is on")
+    private func restricted(_ quotas: StorageQuotas) -> [Bool] {
+        [SpaceID.keyValue, .tree, .catalog, .cell].map(quotas.isLimited)
+    }
+
+    @Test("securing an API gives the others no quota, and etcd is secured while its authentication is on")
     func defaultQuotas() {
         var quotas = makeQuotas(secured: [.catalog])
-        #expect(limits(quotas) == [800, 800, nil, 800])
+        #expect(limits(quotas) == [nil, nil, nil, nil] && restricted(quotas) == [true, true, false, true])
         quotas.setAuthenticationEnabled(in: [.keyValue])
-        #expect(limits(quotas) == [nil, 1200, nil, 1200])
+        #expect(restricted(quotas) == [false, true, false, true])
         quotas.setAuthenticationEnabled(in: [])
-        #expect(limits(quotas) == [800, 800, nil, 800])
+        #expect(restricted(quotas) == [true, true, false, true])
         let configured = makeQuotas(secured: [.catalog], configured: [.catalog: 70, .tree: 0, .cell: 3000])
-        #expect(limits(configured) == [800, nil, 70, 3000])
+        #expect(limits(configured) == [nil, nil, 70, 3000])
     }
 
     @Test(
@@ -44,9 +48,9 @@ import Testing
             accounts: StorageUsage.accounts(of: Ledger.families), secured: [], partlySecured: [.tree],
             storeQuotaBytes: 4800
         ) { _ in nil }
-        #expect(limits(quotas) == [800, nil, 800, 800])
+        #expect(restricted(quotas) == [true, false, true, true])
         quotas.setAuthenticationEnabled(in: [.keyValue])
-        #expect(limits(quotas) == [nil, 800, 800, 800])
+        #expect(restricted(quotas) == [false, true, true, true])
     }
 
     @Test("commands without a result count against the quota, and upkeep may exceed it by a quarter")
@@ -65,19 +69,45 @@ import Testing
         #expect(admit(100, used: 4000, .exempt) == nil)
     }
 
-    @Test("the last eighth of the store is reserved for secured APIs")
+    @Test("unsecured APIs fill the store up to its quota, and secured APIs have an eighth beyond it")
     func reserve() {
         var quotas = makeQuotas(secured: [.keyValue], configured: [.keyValue: 4800, .tree: 0])
         func admit(_ bytes: Int, to account: SpaceID, _ demand: StorageDemand) -> StorageQuotas.Refusal? {
             quotas.admit(bytes: bytes, to: account, usedBytes: 0) { demand }
         }
-        quotas.noteStoreSize(bytes: 4100)
+        quotas.noteStoreSize(bytes: 4700)
         #expect(admit(100, to: .tree, .growth) == nil)
         #expect(admit(1, to: .catalog, .upkeep) == .storeReserve)
         quotas.finish(bytes: 100, of: .tree)
         #expect(admit(1, to: .tree, .growth) == .storeReserve)
         #expect(admit(1, to: .tree, .exempt) == nil)
         #expect(admit(300, to: .keyValue, .growth) == nil)
+    }
+
+    @Test("only what the secured APIs add beyond the quota uses up their reserve")
+    func alarmThreshold() {
+        func usage(etcd bytes: Int) -> StorageUsage {
+            var usage = StorageUsage()
+            [SpaceID.keyValue.rawValue, 0].withUnsafeBytes { key in
+                [UInt8](repeating: 0, count: bytes - 18).withUnsafeBytes {
+                    usage.addRows(1, key: key, value: $0, in: .index)
+                }
+            }
+            return usage
+        }
+        var quotas = makeQuotas(secured: [.keyValue])
+        func raisesAlarm(store bytes: Int, etcd: Int) -> Bool {
+            quotas.noteStoreSize(bytes: bytes, usage: usage(etcd: etcd))
+            return bytes - quotas.exemptBytes(ofStore: bytes, given: usage(etcd: etcd)) > 4800
+        }
+        let alarms: [Bool] = [(4800, 100), (9000, 100), (9000, 400), (9000, 401), (5400, 700), (5401, 700)]
+            .map(
+                raisesAlarm)
+        #expect(alarms == [false, false, false, true, false, true])
+        // After a restart, only the secured APIs' own size shows that they have filled the store.
+        quotas = makeQuotas(secured: [.keyValue])
+        #expect(raisesAlarm(store: 9000, etcd: 5401))
+        #expect(makeQuotas().exemptBytes(ofStore: 9000, given: usage(etcd: 100)) == 0)
     }
 
     @Test("commands that store data are recognized even if the NOSPACE alarm allows them")

@@ -107,6 +107,12 @@ package struct ChangeJournal: Sendable {
         bounds = next
     }
 
+    /// The bytes that the journal takes in the store.
+    package static func size(in reader: any OrderedReader) throws -> Int {
+        let bounds: Bounds = try readBounds(reader)
+        return Int(clamping: bounds.end - bounds.start)
+    }
+
     private static func readBounds(_ reader: any OrderedReader) throws -> Bounds {
         var bounds: Bounds = Bounds()
         try table.visit(in: reader) { key, _ in

@@ -3,12 +3,13 @@ import Coordination
 /// Decides whether an API may add a command to the store. The host asks before the command is proposed, so
 /// the result of applying a committed command does not depend on any quota.
 ///
-///     API quota      set by the operator; otherwise, while some API is secured, the unsecured APIs divide
-///                    half of the store quota equally
-///     store reserve  while some API is secured, the last eighth of the store quota is for secured APIs
+///     API quota      set by the operator
+///     store reserve  while some API is secured, the unsecured APIs can fill the store only up to its quota, and
+///                    the secured APIs can add an eighth to that before the NOSPACE alarm is raised
 ///
-/// The reserve covers the bytes that `StorageUsage` does not count, such as half-empty pages and overwritten
-/// values that are not yet flushed. Accounts are those of `StorageUsage`.
+/// The reserve lies beyond the store's quota, so securing one API takes no space from the others. It goes by the size
+/// of the store, which includes the bytes that `StorageUsage` does not count, such as half-empty pages and
+/// overwritten values that are not yet flushed. Accounts are those of `StorageUsage`.
 package struct StorageQuotas: Sendable {
     package enum Refusal: Hashable, Sendable {
         case apiQuota(bytes: Int)
@@ -17,11 +18,9 @@ package struct StorageQuotas: Sendable {
 
     private struct Account: Sendable {
         let id: SpaceID
-        /// The operator's setting; 0 turns the default quota off.
-        let configuredBytes: Int?
+        let quotaBytes: Int?
         let isSecuredByFlags: Bool
         let isPartlySecured: Bool
-        var quotaBytes: Int?
         var isKeptFromReserve: Bool = false
         /// The size of the commands that were admitted and have no result yet.
         var pendingBytes: Int = 0
@@ -32,6 +31,8 @@ package struct StorageQuotas: Sendable {
     private let storeQuotaBytes: Int
     /// The size of the store at the last measurement, plus all commands that have finished since.
     private var storeBytes: Int = 0
+    /// What the secured APIs held when the store was last within its quota, or else when it was first measured.
+    private var securedBytesAtQuota: Int?
 
     /// - Parameter partlySecured: the APIs that have authentication but also take writes without credentials.
     ///   They are protected from the open APIs, but count as open beside a fully secured one.
@@ -43,7 +44,8 @@ package struct StorageQuotas: Sendable {
         let partlySecured = partlySecured.map(StorageUsage.account(of:))
         self.accounts = accounts.map {
             Account(
-                id: $0, configuredBytes: configuredBytes($0), isSecuredByFlags: secured.contains($0),
+                id: $0, quotaBytes: configuredBytes($0).flatMap { $0 > 0 ? $0 : nil },
+                isSecuredByFlags: secured.contains($0),
                 isPartlySecured: partlySecured.contains($0))
         }
         self.storeQuotaBytes = storeQuotaBytes
@@ -54,34 +56,44 @@ package struct StorageQuotas: Sendable {
     package mutating func setAuthenticationEnabled(in enabled: [SpaceID]) {
         var isSecured = accounts.map { $0.isSecuredByFlags || enabled.contains($0.id) }
         if !isSecured.contains(true) { isSecured = accounts.map(\.isPartlySecured) }
-        let unsecuredCount = isSecured.count { !$0 }
-        let protects = storeQuotaBytes > 0 && unsecuredCount < accounts.count
-        for index in accounts.indices {
-            let isRestricted = protects && !isSecured[index]
-            accounts[index].isKeptFromReserve = isRestricted
-            if let configured = accounts[index].configuredBytes {
-                accounts[index].quotaBytes = configured > 0 ? configured : nil
-            } else {
-                accounts[index].quotaBytes = isRestricted ? storeQuotaBytes / 2 / unsecuredCount : nil
-            }
+        let protects = storeQuotaBytes > 0 && isSecured.contains(true)
+        for index in accounts.indices
+        where accounts[index].isKeptFromReserve != (protects && !isSecured[index]) {
+            accounts[index].isKeptFromReserve.toggle()
+            securedBytesAtQuota = nil
         }
     }
 
-    package mutating func noteStoreSize(bytes: Int) { storeBytes = bytes }
+    /// - Parameter usage: nil while it is unknown.
+    package mutating func noteStoreSize(bytes: Int, usage: StorageUsage? = nil) {
+        storeBytes = bytes
+        guard let usage else { return }
+        let secured = securedBytes(in: usage)
+        securedBytesAtQuota =
+            bytes <= storeQuotaBytes ? secured : min(secured, securedBytesAtQuota ?? secured)
+    }
+
+    private func securedBytes(in usage: StorageUsage) -> Int {
+        accounts.filter { !$0.isKeptFromReserve }.reduce(0) {
+            $0 + usage[$1.id] + usage.retainedBytes(of: $1.id)
+        }
+    }
 
     /// Whether some API is limited for the sake of a secured one.
     package var protectsSecuredAPIs: Bool { accounts.contains(where: \.isKeptFromReserve) }
 
     /// The bytes of the store that must not raise the NOSPACE alarm, which would stop the secured APIs too.
     ///
-    /// Deletes are never refused, yet they make the store grow by tombstones and history. An unsecured API
-    /// can therefore exceed any limit on its writes, by an amount that its earlier usage bounds. That amount
-    /// counts twice, because rows take up to twice their size in memory and in half-empty pages.
-    package func exemptBytes(given usage: StorageUsage) -> Int {
-        accounts.filter(\.isKeptFromReserve).reduce(0) { sum, account in
-            let excess = account.quotaBytes.map { max(0, usage[account.id] - $0) } ?? 0
-            return sum + 2 * (excess + max(0, usage.retainedBytes(of: account.id)))
-        }
+    /// These are the reserve, and whatever exceeds the quota without being the secured APIs' doing. An unsecured API
+    /// can make the store grow although its writes are refused: deletes leave tombstones and history, and rows can
+    /// take more space once they are flushed. What the secured APIs have added counts twice, because rows take up to
+    /// twice their size in memory and in half-empty pages.
+    package func exemptBytes(ofStore bytes: Int, given usage: StorageUsage) -> Int {
+        guard protectsSecuredAPIs else { return 0 }
+        let secured = securedBytes(in: usage)
+        let added = max(0, secured - (securedBytesAtQuota ?? secured))
+        let excess = max(0, bytes - storeQuotaBytes - 2 * added)
+        return storeQuotaBytes / 8 + min(excess, max(0, bytes - secured))
     }
 
     package func quotaBytes(of account: SpaceID) -> Int? { accounts.first { $0.id == account }?.quotaBytes }
@@ -109,7 +121,7 @@ package struct StorageQuotas: Sendable {
         }
         if accounts[index].isKeptFromReserve {
             let expectedBytes = accounts.reduce(storeBytes + bytes) { $0 + $1.pendingBytes }
-            if expectedBytes > storeQuotaBytes / 8 * 7, demand() != .exempt { return .storeReserve }
+            if expectedBytes > storeQuotaBytes, demand() != .exempt { return .storeReserve }
         }
         accounts[index].pendingBytes += bytes
         return nil

@@ -63,7 +63,7 @@ extension ReplicaThread {
                 "the write would exceed its quota of \(bytes, as: "quota-bytes") bytes. Delete data or raise --api-quota-bytes"
         case .storeReserve?:
             return
-                "the rest of the store is reserved for secured APIs. Delete data or raise --quota-backend-bytes"
+                "the store has reached its quota, and the rest is reserved for secured APIs. Delete data or raise --quota-backend-bytes"
         }
     }
 
@@ -100,9 +100,20 @@ extension ReplicaThread {
         quotaState.quotas.finish(bytes: command.bytes, of: command.account)
     }
 
+    /// The change history has a limit of its own, and takes none of the store's quota from the clients. It is measured
+    /// only when the store is large enough for that to matter.
+    func exemptHistoryBytes(ofStore bytesInUse: Int) -> Int {
+        guard options.limits.quotaBytes > 0, bytesInUse > options.limits.quotaBytes / 2 else { return 0 }
+        return (try? store.read { try ChangeJournal.size(in: $0) }) ?? 0
+    }
+
     /// Follows the size of the store, and which APIs have authentication enabled in it.
     func refreshQuotas(_ reading: StoreReading?) {
-        if let reading { quotaState.quotas.noteStoreSize(bytes: reading.bytesInUse) }
+        if let reading {
+            let usage = quotaState.quotas.protectsSecuredAPIs ? instruments.storage.measuredUsage : nil
+            quotaState.quotas.noteStoreSize(
+                bytes: reading.bytesInUse - exemptHistoryBytes(ofStore: reading.bytesInUse), usage: usage)
+        }
         let families = member.applier.ledger.families
         guard quotaState.authenticationSlot != member.applier.applied,
             let enabled = try? store.read({ view in

@@ -21,11 +21,15 @@ extension ReplicaThread {
         var reading = StoreReading(
             bytesInUse: store.size.inUse, bytesWrittenSincePoint: store.bytesWrittenSincePoint,
             isSpaceLow: store.isSpaceLow, isBehind: store.isBehind)
+        reading.exemptBytes = exemptHistoryBytes(ofStore: reading.bytesInUse)
         if quotaState.quotas.protectsSecuredAPIs {
+            let bytes = reading.bytesInUse - reading.exemptBytes
             // Until the store is measured, any part of it could belong to an unsecured API.
-            reading.exemptBytes =
-                instruments.storage.measuredUsage.map(quotaState.quotas.exemptBytes(given:))
-                ?? reading.bytesInUse
+            reading.exemptBytes +=
+                instruments.storage.measuredUsage.map {
+                    quotaState.quotas.exemptBytes(ofStore: bytes, given: $0)
+                }
+                ?? bytes
         }
         return reading
     }

@@ -64,8 +64,8 @@ let memberFlags: [ServerFlag] = [
         name: "api-quota-bytes", section: .member, kind: .text, standard: "",
         help: """
             Storage quotas for individual APIs, as API=BYTES separated by commas. The APIs are etcd, \
-            zookeeper, consul and chubby. While any API is secured, the unsecured APIs divide half of \
-            --quota-backend-bytes equally by default. API=0 removes the quota of that API.
+            zookeeper, consul and chubby. An API that is not listed, or is listed with 0, has no quota of \
+            its own.
             """),
     ServerFlag(
         name: "auto-disarm-nospace", section: .member, kind: .bool, standard: "false",

@@ -40,6 +40,8 @@ extension EtcdEndpoint {
             // command is then judged by the user it carries, so it runs as root, which always exists.
             return operation == .administratorSetup ? credential : .certificate("root")
         case .refused(let reason):
+            // Compaction discards only etcd's own history, so etcd's own rules suffice for it.
+            if operation == .compaction, ownRefusal == nil { return credential }
             throw ownRefusal ?? EtcdFault(.permissionDenied, "etcdserver: permission denied: \(reason)")
         }
     }
