@@ -164,6 +164,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
             ownFormation = try SoleSurvivor.beginAnew(
                 from: try recover(identity, acceptsLoss: true), in: directory, ownFormation, report)
         }
+        let secondCluster = try SecondClusterStop(
+            options, identity: identity, directory: directory, formation: ownFormation)
         let recovery = try recover(identity)
         let replayMarker = ReplayMarker(recovery, in: directory, report)
         store = recovery.store
@@ -202,7 +204,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
             deletions: DeletionMonitor(logDirectory: logDirectory) { folders.requiredPaths },
             metrics: integrityMetrics, report: report)
         network.exporter = exporter
-        network.admission = MemberAdmission(options, identity: identity, board: board, report: report)
+        network.admission = MemberAdmission(
+            options, identity: identity, secondCluster: secondCluster, board: board, report: report)
         do {
             try network.listen(
                 on: listenURLs, limit: options.peerConnectionLimit, sharing: options.peerPortSharing,
@@ -213,7 +216,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             directory.close()
             throw error
         }
-        startThreads(recovery, replayMarker, ownFormation, report)
+        startThreads(recovery, replayMarker, ownFormation, isRestored: first?.origin != nil, report)
         report(
             .info,
             "\(member: identity.memberID, as: "local-member-id") of cluster "
@@ -237,13 +240,14 @@ public final class Server: CoordinationService, @unchecked Sendable {
 
     private func startThreads(
         _ recovery: HostRecovery, _ replayMarker: ReplayMarker?, _ ownFormation: OwnFormation,
-        _ report: Reporter
+        isRestored: Bool, _ report: Reporter
     ) {
         var founding = Founding.Settings(
             process: identity.memberID, disk: ownFormation.disk ?? DiskID(0),
-            members: identity.members.filter { !$0.isLearner }.map(\.id), nonce: UInt64.random(in: 1 ... .max)
-        )
+            members: identity.members.filter { !$0.isLearner }.map(\.id),
+            nonce: FormationStamp.newNonce(isDeliberate: isRestored))
         founding.learners = identity.members.filter(\.isLearner).map(\.id)
+        founding.stampedAt = MonotonicClock.now()
         founding.isNew = !identity.isJoining
         let inbox = inbox
         let hub = UnsafeTransfer(
@@ -343,6 +347,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         logThread.stop()
         logDedicated?.join()
         logThread.takeDownBells()
+        network.admission?.secondCluster.finish()
         network.close()
         feed.mailbox.send(.stop)
         hubThread?.join()

@@ -12,7 +12,7 @@ package enum MembershipRules {
             self.isSecure = isSecure
         }
 
-        var isLoopback: Bool { ["localhost", "::1"].contains(host) || host.hasPrefix("127.") }
+        package var isLoopback: Bool { ["localhost", "::1"].contains(host) || host.hasPrefix("127.") }
     }
 
     /// Why a leader at the addresses `ours` does not add a member at `theirs`; nil if it does.

@@ -36,6 +36,8 @@ public struct Founding: Automaton, Hashable, Sendable {
         public var learners: [ProcessID] = []
         /// What the cluster is to be known by should this process form it: random.
         public var nonce: UInt64
+        /// When `nonce` got its `FormationStamp`. The stamp then advances to the moment at which the cluster forms.
+        package var stampedAt: Instant?
         /// Between two rounds of questions.
         public var interval: TimeSpan = .milliseconds(100)
         /// Whether the members are to form a new cluster. Where not, this process joins one that exists.
@@ -106,8 +108,8 @@ public struct Founding: Automaton, Hashable, Sendable {
         case .start:
             guard formation == nil else { return }
             ask(&outputs)
-            formIfAllAreThere(&outputs)
-        case .received(let message, let sender): onMessage(message, from: sender, &outputs)
+            formIfAllAreThere(at: now, &outputs)
+        case .received(let message, let sender): onMessage(message, from: sender, at: now, &outputs)
         case .timerFired:
             guard formation == nil else { return }
             for index in heard.indices { heard[index].age += 1 }
@@ -134,7 +136,7 @@ public struct Founding: Automaton, Hashable, Sendable {
     }
 
     private mutating func onMessage(
-        _ message: FormationMessage, from sender: ProcessID, _ outputs: inout [Output]
+        _ message: FormationMessage, from sender: ProcessID, at now: Instant, _ outputs: inout [Output]
     ) {
         switch message {
         case .question(let asking):
@@ -147,14 +149,14 @@ public struct Founding: Automaton, Hashable, Sendable {
             heard.removeAll { $0.process == sender }
             heard.append(Heard(process: sender, disk: disk))
             heard.sort { $0.process < $1.process }
-            formIfAllAreThere(&outputs)
+            formIfAllAreThere(at: now, &outputs)
         case .formed(let formation, let asking):
             guard asking == settings.disk, self.formation == nil else { return }
             record(formation, &outputs)
         }
     }
 
-    private mutating func formIfAllAreThere(_ outputs: inout [Output]) {
+    private mutating func formIfAllAreThere(at now: Instant, _ outputs: inout [Output]) {
         guard settings.isNew, formation == nil, settings.members.first == settings.process, missing.isEmpty
         else { return }
         var founders = heard.map { Configuration.MemberDisk($0.process, $0.disk) }
@@ -166,7 +168,8 @@ public struct Founding: Automaton, Hashable, Sendable {
         else {
             preconditionFailure("\(settings.quorums) does not fit \(settings.members), \(settings.learners)")
         }
-        record(Formation(nonce: settings.nonce, configuration: first), &outputs)
+        let nonce = FormationStamp.advance(settings.nonce, by: now.since(settings.stampedAt ?? now))
+        record(Formation(nonce: nonce, configuration: first), &outputs)
     }
 
     private mutating func record(_ formation: Formation, _ outputs: inout [Output]) {

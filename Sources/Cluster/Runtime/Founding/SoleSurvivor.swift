@@ -51,7 +51,8 @@ enum SoleSurvivor {
         let added = try applyAccepted(by: recovery.member, to: store)
         try store.synchronize()
 
-        let formation = Formation(nonce: .random(in: 1 ... .max), founders: [.init(me, disk)])
+        let formation = Formation(
+            nonce: FormationStamp.newNonce(isDeliberate: true), founders: [.init(me, disk)])
         try directory.formAnew(DataDirectory.Formation(formation))
 
         try store.write { transaction in

@@ -1,15 +1,18 @@
 import Glibc
+import Member
 import NIOCore
 import NIOPosix
 
-/// The peer port of a server that has no identity yet. It answers join requests, and closes every other
-/// connection that `PeerPortSharing` does not take.
+/// The peer port of a server that has no identity yet. It answers join requests, reports the members that
+/// connect, and closes every other connection that `PeerPortSharing` does not take.
 struct CandidateListener {
     private var channels: [any Channel] = []
 
-    /// `answer` runs on `loop`, and returns nil to close the connection. Throws `ServerError`.
+    /// Both closures run on `loop`. `contacted` also gets the remote address, and `answer` returns nil to close the
+    /// connection. Throws `ServerError`.
     init(
         _ options: ServerOptions, on loop: any EventLoop,
+        contacted: @escaping @Sendable (ClusterContact, String) -> Void,
         answer: @escaping @Sendable (JoinRequest) -> JoinAnswer?
     ) throws {
         let admission: PeerAdmission = PeerAdmission(options.peerConnectionLimit)
@@ -28,7 +31,8 @@ struct CandidateListener {
                     .childChannelInitializer { channel in
                         channel.eventLoop.makeCompletedFuture {
                             try admission.admit(channel) {
-                                try channel.pipeline.syncOperations.addHandler(JoinRequestHandler(answer))
+                                try channel.pipeline.syncOperations.addHandler(
+                                    JoinRequestHandler(contacted, answer))
                                 if url.isSecure { try encryption?.listening(channel) }
                                 try sharing?.add(to: channel)
                             }
@@ -51,12 +55,20 @@ struct CandidateListener {
 private final class JoinRequestHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
+    private let contacted: (ClusterContact, String) -> Void
     private let answer: (JoinRequest) -> JoinAnswer?
     private var reader: PeerFrameReader = PeerFrameReader()
     private var expected: PeerFrameKind? = .greeting
+    private var greeting: PeerGreeting?
     private var deadline: Scheduled<Void>?
 
-    init(_ answer: @escaping (JoinRequest) -> JoinAnswer?) { self.answer = answer }
+    init(
+        _ contacted: @escaping (ClusterContact, String) -> Void,
+        _ answer: @escaping (JoinRequest) -> JoinAnswer?
+    ) {
+        self.contacted = contacted
+        self.answer = answer
+    }
 
     func handlerAdded(context: ChannelHandlerContext) {
         let channel: any Channel = context.channel
@@ -72,11 +84,18 @@ private final class JoinRequestHandler: ChannelInboundHandler {
         do {
             while try reader.next(limit: JoinRequest.bytesLimit, { request = try decode($0, $1) }) {}
         } catch {
+            noteContact(with: nil, context)
             return errorCaught(context: context, error: error)
         }
         guard let request else { return }
+        noteContact(with: request, context)
         guard let response = answer(request) else { return context.close(promise: nil) }
         response.send(on: context.channel)
+    }
+
+    private func noteContact(with request: JoinRequest?, _ context: ChannelHandlerContext) {
+        guard let greeting, let contact = ClusterContact(greeting, request: request) else { return }
+        contacted(contact, context.remoteAddress?.ipAddress ?? "an unknown address")
     }
 
     private func decode(_ kind: PeerFrameKind, _ body: UnsafeRawBufferPointer) throws -> JoinRequest? {
@@ -85,7 +104,8 @@ private final class JoinRequestHandler: ChannelInboundHandler {
             expected = nil
             return try JoinRequest(decoding: body)
         }
-        guard try PeerGreeting(decoding: body).purpose == .join else {
+        greeting = try PeerGreeting(decoding: body)
+        guard greeting?.purpose == .join else {
             throw PeerProtocolError("a handshake for a member")
         }
         expected = .joinRequest

@@ -2,10 +2,14 @@ import Automata
 import Member
 import NIOCore
 import NIOPosix
+import PeerLinks
 import WriteAheadLog
 
 /// Finds the cluster of a server that starts with `JoinOptions` and an empty data directory. The server is either
 /// admitted to a running cluster, or agrees with other empty servers on a new one (`BootstrapAgreement`).
+///
+/// Before any bootstrap, also one from a list of initial members, the server listens for a cluster that has it as a
+/// member (`BootstrapGuard`), and joins that one instead.
 ///
 /// Each address has its own request, so a frozen server delays no other. The search writes nothing, and a crash only
 /// makes it start again. Its state belongs to one event loop.
@@ -13,6 +17,8 @@ package final class ClusterSearch: @unchecked Sendable {
     private enum Outcome: Sendable {
         case join(Joining.Place)
         case bootstrap([JoinCandidate])
+        /// The server goes on with the initial members that its options name.
+        case proceed
         case refused(String)
     }
 
@@ -26,6 +32,11 @@ package final class ClusterSearch: @unchecked Sendable {
     private let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
     private let list: JoinList
     private var agreement: BootstrapAgreement
+    private var bootstrapGuard: BootstrapGuard
+    /// Where the guard's contact came from.
+    private var contactAddress: String = ""
+    /// The cluster that has this server as a member, once that has prevented a bootstrap.
+    private var formerClusterID: UInt64?
     /// Of the running cluster, once one has answered.
     private var clusterID: UInt64 = 0
     private var outcome: Outcome?
@@ -35,14 +46,37 @@ package final class ClusterSearch: @unchecked Sendable {
     private var logged: [String: Instant] = [:]
     private var obstacle: (text: String?, since: Instant) = (nil, .zero)
 
-    private init(_ options: ServerOptions, _ join: JoinOptions) throws {
+    private init(_ options: ServerOptions) throws {
         self.options = options
         own = options.joinReport()
         report = Reporter(from: options.logThreshold, log: options.log)
         list = JoinList(
-            try join.urls.map(PeerURL.init),
+            try (options.join?.urls ?? []).map(PeerURL.init),
             prefersIPv6: try options.listenPeerURLs.allSatisfy { try PeerURL($0).host.contains(":") })
         agreement = BootstrapAgreement(own: own, listed: list.addresses, at: MonotonicClock.now())
+        let identity = try Identity(Self.asInitialMember(options), owner: nil)
+        let redialInterval: TimeSpan = LinkTimes(electionTimeout: options.electionTimeout).nextAttempt
+        bootstrapGuard = BootstrapGuard(
+            own: ClusterContact.Recipient(
+                clusterID: identity.clusterID, memberID: identity.memberID,
+                settings: options.contactSettings()),
+            initialMembers: identity.members.filter { !$0.isLearner && $0.id != identity.memberID }.map(\.id),
+            listeningTime: PeerReachability.canBeContacted(options)
+                ? BootstrapGuard.listeningTime(redialInterval: redialInterval) : .zero)
+    }
+
+    private static func asInitialMember(_ options: ServerOptions) -> ServerOptions {
+        var options: ServerOptions = options
+        options.clusterState = .new
+        return options
+    }
+
+    /// Whether this server would form a cluster from the initial members in its options, and could be contacted
+    /// first. `Founding` leaves that to the voter with the lowest ID, so the others need not listen.
+    private static func mustListen(_ options: ServerOptions) throws -> Bool {
+        guard options.clusterState == .new, PeerReachability.canBeContacted(options) else { return false }
+        let identity = try Identity(options, owner: nil)
+        return identity.members.first { !$0.isLearner }?.id == identity.memberID
     }
 
     /// Completes the options for `Server.start`. Blocks until the cluster is found, and throws if it refuses the server.
@@ -50,20 +84,21 @@ package final class ClusterSearch: @unchecked Sendable {
     /// - Parameter wait: waits for up to that many milliseconds, and returns false to cancel the search.
     /// - Returns: false if the search was canceled.
     package static func complete(_ options: inout ServerOptions, wait: (Int) -> Bool) throws -> Bool {
-        guard let join = options.join else { return true }
         guard !DataDirectory.isClaimed(options.dataDirectory) else {
             // The directory knows its cluster. The options name no other member, and must not bootstrap one.
-            options.clusterState = .existing
+            if options.join != nil { options.clusterState = .existing }
             return true
         }
+        guard try options.join != nil || mustListen(options) else { return true }
         // A server that could not start must not be added, and one that has lost only some files is not empty.
         let directory: DataDirectory = try DataDirectory.open(options.dataDirectory)
         defer { directory.close() }
         try DirectoryInventory(directory, logDirectory: options.logDirectory ?? directory.path(of: "log"))
             .judge()
 
-        switch try ClusterSearch(options, join).run(wait) {
+        switch try ClusterSearch(options).run(wait) {
         case nil: return false
+        case .proceed: break
         case .refused(let reason): throw ServerError(.badOptions, reason)
         case .join(let place):
             options.clusterState = .existing
@@ -76,7 +111,10 @@ package final class ClusterSearch: @unchecked Sendable {
     }
 
     private func run(_ wait: (Int) -> Bool) throws -> Outcome? {
-        let listener: CandidateListener = try CandidateListener(options, on: loop) { self.answer($0) }
+        let listener = try CandidateListener(
+            options, on: loop,
+            contacted: { if self.bootstrapGuard.receive($0) { self.contactAddress = $1 } },
+            answer: { self.answer($0) })
         defer { listener.close() }
         repeat {
             if let outcome = try loop.submit({ self.round() }).wait() { return outcome }
@@ -85,7 +123,8 @@ package final class ClusterSearch: @unchecked Sendable {
     }
 
     private func answer(_ request: JoinRequest) -> JoinAnswer? {
-        guard outcome == nil else { return nil }
+        // A server with initial members of its own takes no part in the bootstrap of others.
+        guard outcome == nil, options.join != nil || formerClusterID != nil else { return nil }
         let now: Instant = MonotonicClock.now()
         agreement.learn(request.report.candidate.peerURLs, at: now)
         return .empty(agreement.report(at: now))
@@ -94,19 +133,30 @@ package final class ClusterSearch: @unchecked Sendable {
     private func round() -> Outcome? {
         guard outcome == nil else { return outcome }
         let now: Instant = MonotonicClock.now()
+        let permission: BootstrapGuard.Decision = bootstrapGuard.decide(at: now)
+        if options.join == nil {
+            if permission == .proceed { outcome = .proceed }
+            guard case .rejoin(let contact) = permission else { return outcome }
+            formerClusterID = contact.clusterID
+        }
         list.add(options.addedJoinURLs().compactMap { try? PeerURL($0) })
         list.refresh(on: loop) { self.warn($0) }
         agreement.list(list.addresses)
         agreement.expire(at: now)
-        switch agreement.decision(at: now) {
-        case .commit(let members):
+        switch (agreement.decision(at: now), permission) {
+        case (.commit(let members), .proceed):
             report(.info, "bootstrapping a new cluster with \(Self.text(members), as: "members")")
             outcome = .bootstrap(members)
-        case .wait(let obstacle):
-            log(obstacle, at: now)
-            for address in agreement.addresses where !list.unresolved.contains(address) { ask(address) }
+            return outcome
+        // A contact counts only now, so that it cannot lead away from a cluster that the operator has listed.
+        case (.commit, .rejoin(let contact)):
+            formerClusterID = contact.clusterID
+            log(.clusterExists, at: now)
+        case (.commit, .listen): break
+        case (.wait(let obstacle), _): log(obstacle, at: now)
         }
-        return outcome
+        for address in agreement.addresses where !list.unresolved.contains(address) { ask(address) }
+        return nil
     }
 
     // MARK: Requests
@@ -114,10 +164,8 @@ package final class ClusterSearch: @unchecked Sendable {
     private func ask(_ address: String) {
         guard let url = try? PeerURL(address), pending.insert(address).inserted else { return }
         let now: Instant = MonotonicClock.now()
-        var encryption: PeerEncryption? = options.peerEncryption
-        if let name = list.name(of: address), !verifiedByAddress.contains(address), let plain = encryption {
-            encryption?.dialling = { channel, _ in try plain.dialling(channel, name) }
-        }
+        let encryption: PeerEncryption? = options.peerEncryption?.verifying(
+            verifiedByAddress.contains(address) ? nil : list.name(of: address))
         let request: JoinRequest = JoinRequest(report: agreement.report(at: now), clusterID: clusterID)
         PeerInquiry.join(request, asking: url, by: encryption, on: loop, within: Self.requestTimeout)
             .whenComplete { [self, encryption] result in
@@ -190,7 +238,7 @@ package final class ClusterSearch: @unchecked Sendable {
 
     /// Returns whether this is the cluster to join.
     private func found(cluster id: UInt64, at address: String, askedAt: Instant) -> Bool {
-        guard id == clusterID || isChosen(address) else { return false }
+        guard id == clusterID || id == formerClusterID || isChosen(address) else { return false }
         guard clusterID == 0 || clusterID == id else {
             outcome = .refused(
                 "--join leads to two clusters, \(hex(clusterID)) and \(hex(id)) (at \(address)); list only one"
@@ -228,7 +276,16 @@ package final class ClusterSearch: @unchecked Sendable {
     }
 
     private func text(_ obstacle: BootstrapAgreement.Obstacle) -> String? {
-        switch obstacle {
+        if let formerClusterID, clusterID == 0 {
+            return """
+                not bootstrapping: the data directory is empty, but a peer at \(contactAddress) expects this server \
+                in the running cluster \(hex(formerClusterID)). The server rejoins when a member tells it where to, \
+                which members before release 0.5 may not do. In that case list the members in --join, zoo.cfg or \
+                retry_join, or in --initial-cluster with --initial-cluster-state=existing. For a separate cluster, \
+                set another --initial-cluster-token
+                """
+        }
+        return switch obstacle {
         case .clusterExists, .listening: nil
         case .unanswered where own.expected == 0, .notExpected:
             "no running cluster has answered; retrying until one does. To start a new one, use --bootstrap-expect"

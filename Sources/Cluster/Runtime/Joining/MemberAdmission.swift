@@ -13,16 +13,18 @@ final class MemberAdmission: Sendable {
         case stop
     }
 
-    /// A server whose list names only itself listens for longer than this before it bootstraps.
-    private static let contactInterval: TimeSpan = .milliseconds(500)
-
+    let secondCluster: SecondClusterStop
     private let own: BootstrapAgreement.Report
     private let identity: Identity
     private let board: StatusBoard
     private let report: Reporter
     private let inbox: Mailbox<Message> = Mailbox(capacity: 32)
 
-    init(_ options: ServerOptions, identity: Identity, board: StatusBoard, report: Reporter) {
+    init(
+        _ options: ServerOptions, identity: Identity, secondCluster: SecondClusterStop, board: StatusBoard,
+        report: Reporter
+    ) {
+        self.secondCluster = secondCluster
         own = options.joinReport()
         self.identity = identity
         self.board = board
@@ -51,10 +53,15 @@ final class MemberAdmission: Sendable {
     /// Until `stop`.
     func run(_ server: Server, _ network: PeerNetwork) {
         var messages: [Message] = []
-        var nextContact: Instant? = server.options.join.map { _ in MonotonicClock.now() + Self.contactInterval
+        let contacts = MemberContacts(server.options)
+        let interval = TimeAmount(MemberContacts.interval)
+        let rounds: RepeatedTask = network.loop.scheduleRepeatedTask(initialDelay: interval, delay: interval)
+        { _ in
+            contacts.contact(through: network)
         }
+        defer { rounds.cancel() }
         while true {
-            inbox.take(into: &messages, until: nextContact)
+            inbox.take(into: &messages, until: nil)
             for message in messages {
                 guard case .request(let candidate, let channel) = message else { return }
                 guard channel.isActive else { continue }
@@ -63,10 +70,6 @@ final class MemberAdmission: Sendable {
                 } catch {
                     running(error.membershipReason).send(on: channel)
                 }
-            }
-            if let due = nextContact, due <= MonotonicClock.now() {
-                contactUnreachedMembers(server.status, network)
-                nextContact = MonotonicClock.now() + Self.contactInterval
             }
         }
     }
@@ -136,16 +139,5 @@ final class MemberAdmission: Sendable {
             return "the leader has no fixed peer port; restart it with --initial-advertise-peer-urls"
         }
         return MembershipRules.objection(toAdding: addresses(urls), by: addresses(own))
-    }
-
-    /// A member that has lost its disk may list no address but its own. This request tells it one.
-    private func contactUnreachedMembers(_ status: ServiceStatus, _ network: PeerNetwork) {
-        for member in status.members
-        where member.id != status.memberID && !status.reachedMembers.contains(member.id) {
-            guard let url = member.peerURLs.first.flatMap({ try? PeerURL($0) }) else { continue }
-            _ = PeerInquiry.join(
-                JoinRequest(report: own), asking: url, by: network.encryption, on: network.loop,
-                within: TimeAmount(BootstrapAgreement.listeningTime))
-        }
     }
 }

@@ -11,7 +11,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
 
     private enum Phase {
         case greeting
-        case joinRequest
+        case joinRequest(after: PeerGreeting)
         case adminRequest
         case messages(from: ProcessID)
         case checkpoint(CheckpointImport)
@@ -106,9 +106,10 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             guard let callBack else { throw PeerProtocolError("an unexpected frame") }
             throw PeerProtocolError(
                 "a refusal: \(try PeerGreetingAnswer(decoding: body).reason(for: callBack))")
-        case (.joinRequest, .joinRequest):
+        case (.joinRequest(let greeting), .joinRequest):
             let request: JoinRequest = try JoinRequest(decoding: body)
             phase = .ended
+            note(ClusterContact(greeting, request: request), context)
             network.admission?.receive(request, on: context.channel, isFormed: network.formation.known != nil)
         case (.adminRequest, .adminRequest):
             greetingTimer?.cancel()
@@ -136,7 +137,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     private func onGreeting(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) throws {
         if greeting.purpose == .join {
             // The timer keeps running, because the sender is not a member.
-            (phase, limit) = (.joinRequest, JoinRequest.bytesLimit)
+            (phase, limit) = (.joinRequest(after: greeting), JoinRequest.bytesLimit)
             return
         }
         if greeting.purpose != .administration { greetingTimer?.cancel() }
@@ -160,6 +161,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         }
         let written = context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)))
         guard answer.verdict == .welcome else {
+            note(ClusterContact(greeting), context)
             network.complain(
                 "refused a peer at \(remote(context), as: "remote-addr") that claims to be "
                     + "\(member: greeting.sender, as: "remote-member-id") of cluster "
@@ -201,6 +203,13 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
                 CheckpointImport(
                     from: greeting.sender, channel: context.channel, importer: network.checkpoints,
                     readingChanged: { [self] in watch.isReading = $0 }))
+        }
+    }
+
+    /// The contact may show that this member's cluster is a second one.
+    private func note(_ contact: ClusterContact?, _ context: ChannelHandlerContext) {
+        if let contact {
+            network.admission?.secondCluster.receive(contact, from: remote(context), in: network)
         }
     }
 

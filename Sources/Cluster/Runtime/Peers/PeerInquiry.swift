@@ -21,11 +21,11 @@ enum PeerInquiry {
     }
 
     static func join(
-        _ request: JoinRequest, asking url: PeerURL, by encryption: PeerEncryption?, on loop: any EventLoop,
-        within time: TimeAmount
+        _ request: JoinRequest,
+        after greeting: PeerGreeting = PeerGreeting(
+            purpose: .join, clusterID: 0, sender: ProcessID(0), receiver: ProcessID(0)),
+        asking url: PeerURL, by encryption: PeerEncryption?, on loop: any EventLoop, within time: TimeAmount
     ) -> EventLoopFuture<JoinAnswer> {
-        let greeting: PeerGreeting = PeerGreeting(
-            purpose: .join, clusterID: 0, sender: ProcessID(0), receiver: ProcessID(0))
         let frame: [UInt8] = PeerFrame.encoded(.joinRequest) { request.encode(into: &$0) }
         return ask(
             .dialling(url), greeting, followedBy: frame, by: encryption, on: loop, within: time,

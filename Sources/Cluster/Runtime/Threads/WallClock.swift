@@ -1,6 +1,6 @@
 import Glibc
 
-/// The time of day, for records that people read. No decision of the protocol depends on it.
+/// The time of day, for records that people read and for `FormationStamp`. Replication does not depend on it.
 enum WallClock {
     static var unixMilliseconds: Int64 {
         var now: timespec = timespec()

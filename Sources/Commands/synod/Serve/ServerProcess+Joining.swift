@@ -33,19 +33,11 @@ extension ServerProcess {
     ///
     /// - Returns: a signal that came meanwhile.
     func waitForPlace(_ options: inout ServerOptions, _ signals: Signals) throws -> Int32? {
-        if options.join != nil {
-            var signal: Int32?
-            let isFound: Bool = try ClusterSearch.complete(&options) { milliseconds in
-                signal = signals.wait(milliseconds: milliseconds)
-                return signal == nil
-            }
-            return isFound ? nil : signal
-        }
-        guard options.initialCluster.count > 1, !DataDirectory.isClaimed(options.dataDirectory) else {
-            return nil
-        }
+        guard options.join == nil, options.initialCluster.count > 1,
+            !DataDirectory.isClaimed(options.dataDirectory)
+        else { return try searchForCluster(&options, signals) }
         if options.clusterState == .new, !settings.joinsWhatRuns {
-            guard try Joining.isRequired(options) else { return nil }
+            guard try Joining.isRequired(options) else { return try searchForCluster(&options, signals) }
             options.clusterState = .existing
         }
         var told: Joining.Finding?
@@ -63,7 +55,7 @@ extension ServerProcess {
                 return nil
             case .nobody:
                 // They have yet to form their cluster, this process among them.
-                if options.clusterState == .new { return nil }
+                if options.clusterState == .new { return try searchForCluster(&options, signals) }
                 if told != finding {
                     log(
                         .warning,
@@ -87,5 +79,15 @@ extension ServerProcess {
             told = finding
             if let signal = signals.wait(milliseconds: 300) { return signal }
         }
+    }
+
+    /// - Returns: a signal that came meanwhile.
+    private func searchForCluster(_ options: inout ServerOptions, _ signals: Signals) throws -> Int32? {
+        var signal: Int32?
+        let isFound: Bool = try ClusterSearch.complete(&options) { milliseconds in
+            signal = signals.wait(milliseconds: milliseconds)
+            return signal == nil
+        }
+        return isFound ? nil : signal
     }
 }

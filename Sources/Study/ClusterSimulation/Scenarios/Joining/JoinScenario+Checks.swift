@@ -16,9 +16,12 @@ extension JoinScenario {
         }
         try require(members.contains(server.flags.candidate), "which exclude it")
         try require(server.process?.foundCluster == nil, "although it has found a running cluster")
+        try require(
+            !couldHaveBeenContacted(server) || members.count > 1,
+            "although a member of its cluster is running and can reach it")
         guard !commitments.contains(members) else { return }
         let flags: [BootstrapAgreement.Report] = members.compactMap { self.server(at: $0.peerURLs[0])?.flags }
-        let expected: Int = server.flags.expected
+        let expected: Int = server.startsAlone ? 1 : server.flags.expected
         try require(expected > 0 && members.count >= expected, "which are fewer than it expects")
         try require(Set(members.map(\.name)).count == members.count, "of which two have the same name")
         try require(flags.allSatisfy { $0.token == server.flags.token }, "of which one has another token")

@@ -9,9 +9,10 @@ extension JoinScenario {
     func beginAsMember(_ server: JoinServer) throws {
         let directory: JoinServer.Directory = server.directory
         guard let (cluster, id): (JoinServer.ClusterID, ProcessID) = directory.identity else { return }
-        let settings: Founding.Settings = Founding.Settings(
+        var settings = Founding.Settings(
             process: id, disk: directory.disk, members: cluster.urls.map(initialID),
-            nonce: scheduler.random.next())
+            nonce: newNonce(isDeliberate: false))
+        settings.stampedAt = scheduler.now
         server.process?.founding = Founding(settings: settings, formation: directory.cluster?.formation)
         if directory.cluster != nil { try beginServing(server) }
         try step(server, .start, causedAt: scheduler.now)
@@ -56,7 +57,7 @@ extension JoinScenario {
             let members: [Roster.Entry] = server.directory.initialMembers.map {
                 Roster.Entry(id: initialID(at: $0.peerURLs[0]), name: $0.name, peerURLs: $0.peerURLs)
             }
-            clusters.append(ModelCluster(formation, members: members))
+            clusters.append(ModelCluster(formation, members: members, at: scheduler.now))
             scheduler.statistics[.bootstraps] += 1
         }
         server.process?.isWritingFormation = true

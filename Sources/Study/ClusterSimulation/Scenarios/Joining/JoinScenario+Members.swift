@@ -38,7 +38,12 @@ extension JoinScenario {
                 && other.id == member.id
                 && Formation.admits(peerOf: cluster.formation.nonce, to: other.cluster?.formation)
                 && other.cluster?.members.contains { $0.id == id } == true
-            if isWelcome { try checkConnection(from: server, to: other) } else { ask(other.url, by: server) }
+            if isWelcome {
+                try checkConnection(from: server, to: other)
+            } else {
+                contact(member, at: other, from: server)
+                ask(other.url, by: server)
+            }
         }
         after(.milliseconds(500), at: server) { [self] in
             // By now a learner or a new disk has caught up, and the leader gives it its vote.

@@ -15,23 +15,33 @@ extension JoinScenario {
 
     func beginSearch(_ server: JoinServer) throws {
         server.process?.agreement = BootstrapAgreement(
-            own: server.flags, listed: commonList, at: scheduler.now)
+            own: server.flags, listed: server.startsAlone ? [] : commonList, at: scheduler.now)
+        server.process?.bootstrapGuard = BootstrapGuard(
+            own: recipient(server), initialMembers: [],
+            listeningTime: BootstrapGuard.listeningTime(redialInterval: .milliseconds(500)))
         try search(server)
     }
 
     private func search(_ server: JoinServer) throws {
-        guard var agreement: BootstrapAgreement = server.process?.agreement else { return }
+        guard var agreement: BootstrapAgreement = server.process?.agreement,
+            let permission = server.process?.bootstrapGuard?.decide(at: scheduler.now)
+        else { return }
         let listed: [String] = servers.map(\.url).filter {
-            commonList.contains($0) || scheduler.random.chance(extraAddressPPM)
+            commonList.contains($0) || !server.startsAlone && scheduler.random.chance(extraAddressPPM)
         }
         agreement.list(listed)
         agreement.expire(at: scheduler.now)
         server.process?.agreement = agreement
         server.process?.listed = listed
         if listed != [server.url] { server.process?.hasListedOthers = true }
-        if case .commit(let members) = agreement.decision(at: scheduler.now) {
+        let decision: BootstrapAgreement.Decision =
+            server.startsAlone ? .commit([server.flags.candidate]) : agreement.decision(at: scheduler.now)
+        switch (decision, permission) {
+        case (.commit(let members), .proceed):
             try checkCommitment(of: server, to: members)
             return try commit(server, to: members)
+        case (.commit, .rejoin(let contact)): server.process?.formerCluster = contact.clusterID
+        case (.commit, .listen), (.wait, _): break
         }
         for url: String in agreement.addresses { ask(url, by: server) }
         after(.milliseconds(200), at: server) { [self] in try search(server) }
@@ -73,6 +83,7 @@ extension JoinScenario {
     ) throws -> Answer? {
         guard server.process != nil else { return nil }
         guard let own: JoinServer.ClusterID = server.directory.identity?.cluster else {
+            guard !server.startsAlone || server.process?.formerCluster != nil else { return nil }
             server.process?.agreement?.learn(request.candidate.peerURLs, at: scheduler.now)
             return server.process?.agreement.map { .empty($0.report(at: scheduler.now)) }
         }
@@ -101,7 +112,7 @@ extension JoinScenario {
         case .bootstrapping(let members, let token):
             receive(.committed(token == server.flags.token ? members : []))
         case .running(let id, let leaderURLs):
-            guard id == found || isChosen else { return }
+            guard id == found || number(of: id) == server.process?.formerCluster || isChosen else { return }
             guard found == nil || found == id else { return server.stop() }
             server.process?.foundCluster = id
             receive(.running)

@@ -6,8 +6,9 @@ import Simulation
 
 /// Empty servers bootstrap a cluster under faults, and then an operator wipes, clones, adds and removes members.
 ///
-/// The decisions are those of the production cores: `BootstrapAgreement`, `Founding`, `JoinCandidate.verdict` and
-/// `MembershipRules`. The scenario calls them as the server's `ClusterSearch` and `MemberAdmission` do.
+/// The decisions are those of the production cores: `BootstrapAgreement`, `BootstrapGuard`, `Founding`,
+/// `ClusterContact`, `JoinCandidate.verdict` and `MembershipRules`. The scenario calls them as the server's
+/// `ClusterSearch`, `MemberAdmission` and `SecondClusterStop` do.
 final class JoinScenario {
     let scheduler: ScenarioScheduler
     /// A clone advertises the address of an earlier server, which gets the connections.
@@ -42,7 +43,13 @@ final class JoinScenario {
             addServer(scheme: scheme, expected: index > 0 && scheduler.random.chance(200_000) ? 0 : expected)
         }
         commonList = servers.prefix(scheduler.random.element([1, 2, count])).map(\.url)
-        if !hasInitialCluster, scheduler.random.chance(150_000) { misconfigure(servers[count - 1]) }
+        guard !hasInitialCluster else { return }
+        if scheduler.random.chance(250_000) {
+            (servers[0].startsAlone, commonList) = (true, [servers[0].url])
+            for server: JoinServer in servers { server.flags.expected = 0 }
+        } else if scheduler.random.chance(150_000) {
+            misconfigure(servers[count - 1])
+        }
     }
 
     func run() throws {
@@ -52,12 +59,13 @@ final class JoinScenario {
         hasCrashes = false
         // Delayed messages of the faulty phase may still arrive, but all new ones are prompt.
         healthySince = scheduler.now
-        guard try scheduler.run(atMost: .seconds(mustConverge ? 6 : 1), until: { isComplete }) else {
+        guard try scheduler.run(atMost: .seconds(mustConverge ? 7 : 1), until: { isComplete }) else {
             guard mustConverge else { return }
             throw Violation(.liveness, "the servers do not all become voters of one cluster")
         }
         mustConverge = false
         for _ in 0..<3 where !hasInitialCluster { try operate() }
+        if !hasInitialCluster, scheduler.random.coin() { try formSecondCluster() }
     }
 
     private var isComplete: Bool { servers.allSatisfy { $0.hasVote && $0.cluster === servers[0].cluster } }
@@ -96,7 +104,7 @@ final class JoinScenario {
 
     private func start(_ server: JoinServer, after span: TimeSpan) {
         after(span, at: server) { [self] in
-            guard !server.hasLeft else { return }
+            guard !server.hasLeft, !server.directory.isSuperseded else { return }
             scheduler.note("\(server) starts")
             server.process = JoinServer.Process(startedAt: scheduler.now)
             guard server.directory.identity == nil else { return try beginAsMember(server) }
@@ -104,7 +112,7 @@ final class JoinScenario {
         }
     }
 
-    private func restart(_ server: JoinServer, wiping: Bool, after span: TimeSpan) {
+    func restart(_ server: JoinServer, wiping: Bool, after span: TimeSpan) {
         scheduler.note("\(server) stops\(wiping ? " and loses its disk" : "")")
         mustConverge = false
         server.stop()

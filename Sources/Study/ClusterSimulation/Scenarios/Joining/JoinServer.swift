@@ -20,6 +20,8 @@ final class JoinServer: CustomStringConvertible {
         var initialMembers: [JoinCandidate] = []
         /// Set once the formation is durable.
         var cluster: ModelCluster?
+        /// The member has found that its cluster is a second one, and does not start again.
+        var isSuperseded: Bool = false
     }
 
     /// What the process loses when it stops.
@@ -27,6 +29,8 @@ final class JoinServer: CustomStringConvertible {
         let startedAt: Instant
         /// Nil once the server has an identity.
         var agreement: BootstrapAgreement?
+        var bootstrapGuard: BootstrapGuard?
+        var formerCluster: UInt64?
         var founding: Founding?
         var listed: [String] = []
         var hasListedOthers: Bool = false
@@ -46,6 +50,8 @@ final class JoinServer: CustomStringConvertible {
     var side: Int = 0
     var hasLeft: Bool = false
     var wasWiped: Bool = false
+    /// The server has no `--join`, and its initial cluster is itself.
+    var startsAlone: Bool = false
 
     init(_ flags: BootstrapAgreement.Report, _ directory: Directory) {
         self.flags = flags
@@ -73,11 +79,15 @@ final class JoinServer: CustomStringConvertible {
 /// A cluster that has formed. Its replication is taken for granted: a change takes effect at once if there is a leader.
 final class ModelCluster {
     let formation: Formation
+    let formedAt: Instant
+    /// Made by `--force-new-cluster`.
+    var isForced: Bool = false
     var members: [Roster.Entry]
     /// The disk with which each voter votes.
     var disks: [ProcessID: DiskID] = [:]
 
-    init(_ formation: Formation, members: [Roster.Entry]) {
+    init(_ formation: Formation, members: [Roster.Entry], at now: Instant) {
+        formedAt = now
         self.formation = formation
         self.members = members
         for founder: Configuration.MemberDisk in formation.founders { disks[founder.process] = founder.disk }
