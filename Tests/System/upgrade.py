@@ -1,23 +1,30 @@
 #!/usr/bin/env python3
 """A cluster of three under load is upgraded process by process, and loses nothing.
 
-    upgrade.py --from BINARY [--writers 8] [--seed N]
+    upgrade.py --from BINARY [--writers 8] [--seed N] [--secured-only]
 
 All three start as the earlier program. One after the other is stopped with SIGTERM, and started as the new one on the
 data that it left; puts go on at all of them, a lease is kept alive, and the history is compacted meanwhile. While both
 run, one of each is kept away for longer than the log reaches, and comes back by a checkpoint of the other program.
 Every acknowledged put must be there at its revision, the lease as well, and all processes must have the same HashKV.
+
+The upgrade is then repeated with each API secured in turn. After each step, every member must take writes to all four APIs
+and compact etcd's history, and an open API must keep the space that it had.
 """
 
 import argparse
 import os
 import random
+import subprocess
 import sys
+import tempfile
 import threading
 
+from harness.api_writes import MIXES, QUOTA_BYTES, APIWrites, make_authority
 from harness.gateway import GatewayError
 from harness.report import Report, expect
-from harness.servers import Cluster
+from harness.secured import Secured
+from harness.servers import Cluster, until
 from leader_faults import Load, hash_of_all, verify
 
 LEASE, SECONDS = 4711, 5
@@ -85,14 +92,35 @@ def upgrade(cluster, options):
     return f"{count} acknowledged puts all there; led after each step: {', '.join(led)}; {hash_of_all(cluster)}"
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--from", dest="earlier", required=True, metavar="BINARY")
-    parser.add_argument("--writers", type=int, default=8)
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
-    options = parser.parse_args()
-    print(f"upgrade from {options.earlier}, seed {options.seed}")
-    report = Report("upgrade")
+def upgrade_secured(mix, authority, earlier):
+    cluster = Secured(mix, authority, size=3, flags=[f"--quota-backend-bytes={QUOTA_BYTES}"])
+    for member in cluster.members:
+        member.binary = earlier
+        # Release 0.3 has no admin API.
+        member.flags = [flag for flag in member.flags if not flag.startswith("--listen-admin")]
+    with cluster:
+        first, writes = cluster.members[0], APIWrites(cluster)
+        writes.write_to_all(first)
+        # A member of release 0.4 gives an open API a sixth of the storage quota, and does not let it compact.
+        version = subprocess.run([earlier, "version"], capture_output=True, text=True, timeout=60, check=True).stdout
+        is_restricted = version.startswith("synod 0.4.")
+        writes.fill(first, QUOTA_BYTES * (0.1 if is_restricted else 0.3))
+        for upgraded in cluster.members:
+            expect(upgraded.stop() == 0, f"{upgraded.name} did not end cleanly")
+            upgraded.binary = None
+            upgraded.start()
+            for member in cluster.members:
+                until(60, lambda member=member: member.gateway.get("/readyz")[0] == 200, f"{member.name} is not ready")
+            for member in cluster.members:
+                writes.write_to_all(member)
+                if not (is_restricted and member.binary and mix.etcd == "open"):
+                    writes.compact(member)
+        writes.fill(first, QUOTA_BYTES * 0.6)
+        writes.verify(cluster.members[-1])
+        return f"{len(writes.written)} writes to each API; the open {writes.open_api} API holds {writes.filled_bytes} bytes"
+
+
+def check_under_load(report, options):
     flags = [f"--snapshot-count={SNAPSHOT_COUNT}", "--snapshot-catchup-entries=200"]
     cluster = Cluster("synod", 3, flags)
     for member in cluster.members:
@@ -102,6 +130,23 @@ def main():
         if report.failed:
             for member in cluster.members:
                 print(f"--- the end of the log of {member.name} ---\n{member.log_tail()}")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--from", dest="earlier", required=True, metavar="BINARY")
+    parser.add_argument("--writers", type=int, default=8)
+    parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
+    parser.add_argument("--secured-only", action="store_true", help="skip the upgrade under load")
+    options = parser.parse_args()
+    print(f"upgrade from {options.earlier}, seed {options.seed}")
+    report = Report("upgrade")
+    if not options.secured_only:
+        check_under_load(report, options)
+    with tempfile.TemporaryDirectory() as folder:
+        authority = make_authority(folder)
+        for mix in MIXES:
+            report.check(f"with {mix.secured[0]} secured", upgrade_secured, mix, authority, options.earlier)
     return report.close()
 
 
