@@ -97,7 +97,8 @@ extension WriteAheadLog {
                     in docs/operations/README.md
                     """)
             }
-            let block = try LogFile(path, in: options.files).contents(SegmentHeader.bytes)
+            let block = try SegmentContents(of: LogFile(path, in: options.files), count: SegmentHeader.bytes)
+                .buffer
             defer { block.deallocate() }
             let header = try SegmentHeader(UnsafeRawBufferPointer(block), file: path)
             guard header.identity == options.identity else {
@@ -121,9 +122,9 @@ extension WriteAheadLog {
     ) throws -> Segment {
         let path = "\(directory)/\(LogFileName.segment(header.number))"
         let file = try LogFile(path, in: options.files)
-        let contents = try file.contents()
-        defer { contents.deallocate() }
-        var walk = SegmentWalk(UnsafeRawBufferPointer(contents), header: header, file: path)
+        let contents = try SegmentContents(of: file)
+        defer { contents.buffer.deallocate() }
+        var walk = SegmentWalk(contents.bytes, header: header, file: path)
         try walk.run(body)
         recovery.provenRecords = recovery.records + (next == nil ? walk.provenRecords : walk.records)
         recovery.records += walk.records
@@ -152,6 +153,21 @@ extension WriteAheadLog {
         }
         if options.keepsUnreadableLastWrite, walk.mayHaveLostLastWrite(tail) {
             throw WriteAheadLogError.damaged(path, at: walk.end, "the last write cannot be read")
+        }
+        // A caller that can replace the segment does so even if the bad sector holds nothing yet.
+        if let block: Range<Int> = contents.unreadable.first,
+            options.keepsUnreadableLastWrite
+                || SegmentSalvage(after: walk).mayHaveLostEarlierWrites(nil, unreadable: contents.unreadable)
+        {
+            throw WriteAheadLogError.damaged(path, at: block.lowerBound, "the disk cannot read a sector")
+        }
+        if let end = EndMarker.read(for: header.layout, in: directory, options: options),
+            walk.frames < end.frames
+        {
+            if options.keepsUnreadableLastWrite || walk.frames < end.lastWrite {
+                throw WriteAheadLogError.damaged(path, at: walk.end, "writes that were fsynced are missing")
+            }
+            try EndMarker.discard(in: directory, options: options)
         }
         try segment.resume(behind: walk, options: options)
         return segment

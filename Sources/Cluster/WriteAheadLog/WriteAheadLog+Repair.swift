@@ -59,8 +59,9 @@ extension WriteAheadLog {
             .sorted()
         for position: Int in numbers.indices.dropFirst().reversed() {
             let file: String = path(numbers[position], in: directory)
-            let block: UnsafeMutableRawBufferPointer = try LogFile(file, in: options.files)
-                .contents(SegmentHeader.bytes)
+            let block: UnsafeMutableRawBufferPointer = try SegmentContents(
+                of: LogFile(file, in: options.files), count: SegmentHeader.bytes
+            ).buffer
             defer { block.deallocate() }
             if (try? SegmentHeader(UnsafeRawBufferPointer(block), file: file))?.replacesEarlier == true {
                 return Array(numbers[position...])
@@ -90,13 +91,14 @@ extension WriteAheadLog {
         _ record: (UnsafeRawBufferPointer) throws -> Void, _ gap: (LogGap) -> Void
     ) throws {
         let file: String = path(number, in: directory)
-        let contents: UnsafeMutableRawBufferPointer = try LogFile(file, in: options.files).contents()
-        defer { contents.deallocate() }
-        let bytes: UnsafeRawBufferPointer = UnsafeRawBufferPointer(contents)
+        let contents = try SegmentContents(of: LogFile(file, in: options.files))
+        defer { contents.buffer.deallocate() }
+        let bytes: UnsafeRawBufferPointer = contents.bytes
         let (layout, headerCheck) = try layoutOfSegment(number, bytes, file: file, options, gap)
         let lastCheck: UInt32? = isLast ? nil : try checkBefore(number + 1, in: directory, options)
         let found: SegmentSalvage = SegmentSalvage(
             bytes, layout: layout, headerCheck: headerCheck, lastCheck: lastCheck)
+        let end: EndMarker.End? = EndMarker.read(for: layout, in: directory, options: options)
         func report(_ range: Range<Int>, records: Int, wasFsynced: Bool) {
             gap(
                 LogGap(
@@ -131,7 +133,10 @@ extension WriteAheadLog {
             if case .damaged = walk.tail {
                 throw WriteAheadLogError.damaged(file, at: walk.end, "a record cannot be read")
             }
-        } else if isLast, found.hasUnreadableEnd || found.hasLaterHeader {
+        } else if isLast, found.mayHaveLostEarlierWrites(end, unreadable: contents.unreadable) {
+            report(rest, records: 2, wasFsynced: true)
+            report(rest, records: 1, wasFsynced: false)
+        } else if isLast, found.index < end?.frames ?? 0 || found.hasUnreadableEnd || found.hasLaterHeader {
             let earlier: SegmentSalvage.Gap? = found.fsyncedEnd
             if let earlier { report(earlier.range, records: earlier.count, wasFsynced: true) }
             report((earlier?.range.upperBound ?? found.offset)..<bytes.count, records: 1, wasFsynced: false)
@@ -168,10 +173,11 @@ extension WriteAheadLog {
         _ number: UInt64, in directory: String, _ options: Options
     ) throws -> UInt32 {
         let file: String = path(number, in: directory)
-        let block: UnsafeMutableRawBufferPointer = try LogFile(file, in: options.files)
-            .contents(SegmentHeader.bytes)
+        let block: UnsafeMutableRawBufferPointer = try SegmentContents(
+            of: LogFile(file, in: options.files), count: SegmentHeader.bytes
+        ).buffer
         defer { block.deallocate() }
-        guard block.count == SegmentHeader.bytes else {
+        guard block.count >= SegmentHeader.bytes else {
             throw WriteAheadLogError.damaged(file, at: 0, "the header is truncated")
         }
         return UnsafeRawBufferPointer(block).littleEndian(UInt32.self, at: 32)

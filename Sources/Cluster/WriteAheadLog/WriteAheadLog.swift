@@ -27,6 +27,8 @@ public final class WriteAheadLog: @unchecked Sendable {
         /// Makes `open` report an unreadable last write as damage instead of discarding it, for a caller that can
         /// `salvage` the log and ask its peers. Every segment after the first must have a preamble.
         package var keepsUnreadableLastWrite: Bool = false
+        /// Keeps an `EndMarker`, so that last writes which have vanished without a trace are reported as damage.
+        package var recordsEnd: Bool = false
         public init() {}
     }
 
@@ -37,6 +39,7 @@ public final class WriteAheadLog: @unchecked Sendable {
     /// The lowest segment that was not removed.
     var oldest: UInt64
     private var marker: NewestSegmentMarker
+    private var end: EndMarker?
     /// What opening found.
     public let recovery: Recovery
 
@@ -62,6 +65,7 @@ public final class WriteAheadLog: @unchecked Sendable {
         self.oldest = oldest
         self.marker = marker
         self.recovery = recovery
+        end = EndMarker(in: directory, options: options)
         self.marker.advance(to: segment.number)
         try takeUpLastBlock()
     }
@@ -122,6 +126,7 @@ public final class WriteAheadLog: @unchecked Sendable {
     }
 
     private func onDurable() {
+        end?.advance(to: segment)
         segment.batchStart = segment.frames
         keepReserve()
     }
