@@ -34,7 +34,7 @@ DOCUMENTED = '[Ss]ee "A lost disk" in docs/operations'
 # data directory, "." the data directory itself.
 TABLE = [
     # These are made again.
-    (r"peers", ".*", SERVES),
+    (r"peers|votes|origin|log/end", ".*", SERVES),
     (r"LOCK", "removed|emptied|garbage", SERVES),
     (r".*", "unreadable|another's", OWNER),
     (r".*", "a directory|a file", PLACE),

@@ -15,7 +15,7 @@ import Replica
 ///
 /// The parts: `ProposalTable` and `ReadTable` (what clients wait for), `LeaseKeeper`, `LeaderWatch` and
 /// `TransferDesk` (who leads, and handing over), `Room` and `LogBacklog` (space on the disks), `Applier`,
-/// `CompactionDesk`, `DurablePoint`, `ComparisonDesk`, `StoreRenewal` and `CheckpointDesk`.
+/// `CompactionDesk`, `DurablePoint`, `ComparisonDesk`, `StoreRenewal`, `CheckpointDesk` and `VoteMemory`.
 ///
 /// `nextBatch` changes nothing in the member; `.applied` follows only if the host commits. So another thread
 /// can make a batch from a copy of the applier, and a batch can be rolled back or fail for want of room.
@@ -93,6 +93,9 @@ public struct MemberCore: Automaton, Sendable {
     private var lastPublished = Instant.zero
     var nextLogRepairProposal: Instant = .zero
     var chosenAtLastBeat: Slot?
+    /// Set by the host before the start. Without it, the member behaves like one of release 0.4.
+    package var voteMemory: VoteMemory?
+    var nextVoteReminder: Instant = .zero
 
     var now: Instant
     private var replicaOutputs: [ReplicaOutput] = []
@@ -138,8 +141,12 @@ public struct MemberCore: Automaton, Sendable {
         case .start:
             endIfDivergent(&outputs)
             step(.start, &outputs)
+            reportVotes(&outputs)
             // Recovery may have dropped entries whose files are still there, and on a full disk no further trim comes.
             if replica.logFloor > .zero { outputs.append(.trim(before: replica.logFloor.next)) }
+        case .requested(_, let client) where hasLogConflict,
+            .changeRequested(_, let client) where hasLogConflict:
+            outputs.append(.answer(client, .failure(.corrupt)))
         case .requested(let request, let client): onRequest(request, client, &outputs)
         case .changeRequested(let change, let client): onChangeMembers(change, client, &outputs)
         case .received(let message, let sender): onMessage(message, sender, &outputs)
@@ -151,9 +158,13 @@ public struct MemberCore: Automaton, Sendable {
             replica.freeTrimmed()
             onBeat(reading, &outputs)
             lookAround()
-        case .reached(let processes): onReached(processes, &outputs)
+        case .reached(let processes):
+            onReached(processes, &outputs)
+            reportVotes(&outputs)
         case .absent(let process): step(.absent(process), &outputs)
-        case .understood(let versions): vocabulary.learn(versions)
+        case .understood(let versions):
+            vocabulary.learn(versions)
+            exemptEarlierReleases(versions)
         case .durable(let record): onDurable(record, &outputs)
         case .logFull(let isFull): onLogFull(isFull, &outputs)
         case .logSpaceLow(let isLow): onLogSpaceLow(isLow, &outputs)
@@ -192,6 +203,8 @@ public struct MemberCore: Automaton, Sendable {
     /// Steps the replica and follows what it wants, in order. What is followed may step the replica again: what comes
     /// of that comes after what is already wanted.
     mutating func step(_ input: ReplicaInput, _ outputs: inout [MemberOutput]) {
+        // The only voter needs no peer to choose what it proposes.
+        if case .proposed = input, hasLogConflict { return }
         replica.step(input, at: now, into: &replicaOutputs)
         guard !isCarryingOut else { return }
         isCarryingOut = true
@@ -208,17 +221,20 @@ public struct MemberCore: Automaton, Sendable {
         switch output {
         case .persist(let record):
             persisted += 1
+            voteMemory?.note(record)
             if backlog.note(record, number: persisted, at: now) {
                 outputs.append(.report(.logBehind(true, bytes: backlog.bytes)))
             }
             outputs.append(.persist(record))
         case .send(let message, let receiver, let record):
+            guard exchangesVotes(with: receiver) else { return }
             outputs.append(.send(.replica(message), to: receiver, after: record))
         case .setTimer(let timer, let range): outputs.append(.setTimer(timer, after: range))
         case .cancelTimer(let timer): outputs.append(.cancelTimer(timer))
         case .apply(let first, let entries):
             applier.awaited = .numbers(proposals.numbers, of: me)
             applier.enqueue(first: first, entries)
+            voteMemory?.noteChosen(entries, from: first)
         case .answerRead(let id, let slot): onReadConfirmed(id, slot, &outputs)
         case .refuseRead(let id, let refusal): onReadRefused(id, refusal, &outputs)
         case .refuseProposal(let id, let refusal): onProposalRefused(id, refusal, &outputs)
@@ -255,12 +271,14 @@ public struct MemberCore: Automaton, Sendable {
         pursueHandover(&outputs)
         leaveToQuickerDisk(&outputs)
         retryStore(&outputs)
+        reportVotes(&outputs)
     }
 
     private mutating func onDurable(_ record: RecordNumber, _ outputs: inout [MemberOutput]) {
         if backlog.onDurable(upTo: record.rawValue, at: now) {
             outputs.append(.report(.logBehind(false, bytes: backlog.bytes)))
         }
+        voteMemory?.onDurable(upTo: record)
         step(.durable(upTo: record), &outputs)
         // A host that writes its log itself goes on to what is chosen by that in the same turn.
         if applier.hasWork { lookAround() }
@@ -271,6 +289,7 @@ public struct MemberCore: Automaton, Sendable {
     ) {
         switch message {
         case .replica(let message):
+            guard exchangesVotes(with: sender) else { return }
             // While the store is full, what is chosen gathers here. Past the bound this process takes no more, as if
             // the network had lost it, and catches up later.
             if applier.queuedEntries > Self.queuedEntriesLimit, case .accept = message { return }
@@ -283,6 +302,7 @@ public struct MemberCore: Automaton, Sendable {
         case .renewals(let leases): if isLeading { renew(leases, &outputs) }
         case .farewell: onFarewell(from: sender, &outputs)
         case .farewellAnswer: onFarewellAnswer(from: sender, &outputs)
+        case .votes(let report): onVoteReport(report, from: sender, &outputs)
         }
     }
 

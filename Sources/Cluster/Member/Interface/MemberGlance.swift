@@ -38,7 +38,7 @@ extension MemberCore {
         glance.chosen = max(applier.applied, replica.chosenUpTo)
         glance.revision = applier.ledger.revision
         glance.compactRevision = applier.ledger.compactRevision
-        if glance.alarms != applier.ledger.alarms { glance.alarms = applier.ledger.alarms }
+        if glance.alarms != alarms { glance.alarms = alarms }
         glance.isReadOnly = applier.ledger.migration.isReadOnly
         glance.sourceClusterID = applier.ledger.migration.sourceClusterID
         glance.pendingProposals = proposals.count

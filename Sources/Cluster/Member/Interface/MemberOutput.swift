@@ -75,6 +75,10 @@ public enum MemberReport: Hashable, Sendable {
     case raisesDivergent(ProcessID?)
     /// All members have reported the same digest, or two have reported different ones.
     case storesCompared(at: Slot, areEqual: Bool)
+    /// The member has stopped serving. This is repeated as long as it runs.
+    case logConflict(LogConflict)
+    /// The data directory is a copy, and the member takes no part until these voters have vouched for it.
+    case copyAwaits([ProcessID])
     case storeFull
     case storeHasRoom
     /// After this error of a sync the store is made anew from its last durable point and the log.

@@ -52,4 +52,6 @@ public enum MemberFailure: Hashable, Sendable {
     case place(StoreError)
     /// Its store holds something else than those of most members.
     case divergent
+    /// It has forgotten votes that the witness remembers. The host gives its disk a new ID and starts it again.
+    case wentBack(witness: ProcessID)
 }

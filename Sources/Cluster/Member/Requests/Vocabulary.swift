@@ -8,8 +8,14 @@ public struct MemberVersions: Hashable, Sendable {
     public var commands: CommandVersions
     /// Whether the member stays safe when a configuration gives a voter another disk.
     public var supportsDiskReplacement: Bool
+    /// Whether the member exchanges `VoteReport`s.
+    public var remembersVotes: Bool
 
-    public init(_ process: ProcessID, _ commands: CommandVersions, supportsDiskReplacement: Bool = false) {
+    public init(
+        _ process: ProcessID, _ commands: CommandVersions, supportsDiskReplacement: Bool = false,
+        remembersVotes: Bool = false
+    ) {
+        self.remembersVotes = remembersVotes
         self.supportsDiskReplacement = supportsDiskReplacement
         self.process = process
         self.commands = commands

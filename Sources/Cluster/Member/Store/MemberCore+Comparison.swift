@@ -88,6 +88,8 @@ extension MemberCore {
 
     /// An outvoted member stops serving until its store has been replaced.
     mutating func endIfDivergent(_ outputs: inout [MemberOutput]) {
+        // After a fork of the log, the majority may be the side that has lost writes.
+        guard !hasLogConflict else { return }
         guard !isStopping, applier.ledger.alarms.contains(ownDivergenceAlarm),
             !applier.lineage.inheritedAlarms.contains(me.rawValue)
         else { return }

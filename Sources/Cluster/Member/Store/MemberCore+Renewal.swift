@@ -204,6 +204,8 @@ extension MemberCore {
             return
         }
         guard !isStopping else { return outputs.append(.refuseCheckpoint(id, .isStopping)) }
+        // The store may hold the only copy of acknowledged writes.
+        guard !hasLogConflict else { return outputs.append(.refuseCheckpoint(id, .isStopping)) }
         guard applier.applied < slot else { return outputs.append(.refuseCheckpoint(id, .isOld)) }
         checkpoints.begin(id)
         outputs.append(.installCheckpoint(id))

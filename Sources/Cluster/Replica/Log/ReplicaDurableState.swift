@@ -84,6 +84,14 @@ public struct ReplicaDurableState: Hashable, Sendable {
         }
     }
 
+    /// Makes the replica report that any of its latest acceptances may be missing, until it has caught up.
+    package mutating func doubtLastWrites() {
+        lostVotes = LostVotes(includesLastWrite: true).merged(with: lostVotes)
+    }
+
+    /// Makes the next start take a number above this one.
+    package mutating func skipIncarnations(upTo number: UInt64) { incarnation = max(incarnation, number) }
+
     private mutating func hint(_ slot: Slot) throws(ReplicaRecoveryError) {
         guard slot <= max(acceptor.accepted.last, storedUpTo) else {
             throw ReplicaRecoveryError(

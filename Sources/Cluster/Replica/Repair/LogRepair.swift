@@ -155,6 +155,14 @@ package struct LogRepair: Sendable {
         return .replace(records + [.chosen(upTo: chosen), marker])
     }
 
+    /// Like `finish`, for a member that never votes with this disk ID in this cluster again, and so needs no promise.
+    package mutating func finishWithoutVote(process: ProcessID, incarnationFloor: UInt64, acceptsLoss: Bool)
+        -> Verdict
+    {
+        isPromiseUnknown = false
+        return finish(process: process, incarnationFloor: incarnationFloor, acceptsLoss: acceptsLoss)
+    }
+
     private func hasPeers(_ process: ProcessID) -> Bool {
         guard state.configuration.voters == [process] else { return true }
         let log: AcceptedLog = state.recoveredAcceptor.accepted

@@ -8,17 +8,17 @@ import WriteAheadLog
 /// questions about it are answered from here.
 final class OwnFormation: Sendable {
     private struct State {
+        var disk: DiskID?
         var formation: Formation?
         var isRecording = false
     }
 
     /// `nil` in a directory that was made before disks had names.
-    let disk: DiskID?
+    var disk: DiskID? { state.withLock { $0.disk } }
     private let state: Mutex<State>
 
     init(disk: DiskID?, formation: Formation?) {
-        self.disk = disk
-        state = Mutex(State(formation: formation))
+        state = Mutex(State(disk: disk, formation: formation))
     }
 
     /// As the directory, which has an owner, says.
@@ -35,10 +35,24 @@ final class OwnFormation: Sendable {
 
     /// From now on this process says no more that it knows of none.
     func beginRecording(_ formation: Formation) {
-        state.withLock { $0 = State(formation: formation, isRecording: true) }
+        state.withLock { $0 = State(disk: $0.disk, formation: formation, isRecording: true) }
     }
 
     func endRecording() { state.withLock { $0.isRecording = false } }
+
+    /// Gives the directory a new disk ID, durably. To Paxos the member is then another acceptor, which has no vote until a
+    /// configuration names it. A replica that was created with the old ID must not go on.
+    func replaceDisk(in directory: DataDirectory) throws {
+        // In a directory of the first format, only the lack of an ID says that the cluster is formed.
+        if directory.identity?.formation == nil, let known {
+            try directory.record(DataDirectory.Formation(known))
+        }
+        let new = DiskID(.random(in: 1 ... .max))
+        try directory.name(disk: new.rawValue)
+        state.withLock { $0.disk = new }
+        // A copy has no votes to miss any more.
+        DirectoryOrigin.record(in: directory)
+    }
 
     /// `nil` while there is nothing to be said for certain.
     func answer(to asking: DiskID) -> FormationMessage? {

@@ -1,4 +1,5 @@
 import Automata
+import Member
 import Replica
 
 /// The way of one thread's messages to the peers' links. A message that goes to several members is encoded
@@ -45,6 +46,17 @@ struct Outbox {
         encoded = nil
         isBulk = false
         PeerFrame.encode(.renewals, into: &frame) { renewals.encode(into: &$0) }
+        enqueue(on: link)
+    }
+
+    mutating func send(_ report: VoteReport, to receiver: ProcessID) {
+        // A report is repeated anyway, so one that finds no connection does not count as a failed send.
+        guard let link = network.link(to: receiver), link.connection(isBulk: false).isConnected,
+            link.connection(isBulk: false).version >= 6
+        else { return }
+        encoded = nil
+        isBulk = false
+        PeerFrame.encode(.votes, into: &frame) { report.encode(into: &$0) }
         enqueue(on: link)
     }
 

@@ -40,6 +40,8 @@ enum PeerFrameKind: UInt8, Sendable {
     /// See `AdminRelay`.
     case adminRequest = 18
     case adminResponse = 19
+    /// One `VoteReport`, to a member of peer protocol version 6 or later.
+    case votes = 24
 }
 
 /// How a peer broke the protocol.

@@ -51,7 +51,8 @@ struct PeerGreeting: Hashable, Sendable {
     ///     4   a member calls back when it is asked to
     ///     5   the answer to a greeting names its sender's disk, and a configuration may replace a voter's disk;
     ///         a promise may say that its sender has lost votes to damage in its WAL
-    static let latestVersion: UInt16 = 5
+    ///     6   members exchange `VoteReport`s
+    static let latestVersion: UInt16 = 6
 
     var version = PeerGreeting.baseVersion
     /// The sender's `latestVersion`. It stands where an inquiry has its disk, which members that speak nothing later

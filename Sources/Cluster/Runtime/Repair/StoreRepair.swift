@@ -38,6 +38,8 @@ struct StoreRepair {
         if options.forcesNewCluster, try directory.read(SoleSurvivor.mark) == nil {
             try OutvotedStore.remove(from: directory)
         }
+        // After a fork of the log, even a damaged store may hold the only copy of acknowledged writes.
+        if VoteFile.read(from: directory)?.conflict != nil { return try recover() }
         let outvoted: OutvotedStore? = OutvotedStore.read(from: directory)
         let cause: String
         do {

@@ -38,18 +38,22 @@ struct HostRecovery {
         logOptions.synchronises = options.synchronises
         logOptions.files = options.logFiles
         logOptions.identity = HostRecovery.logIdentity(identity)
+        logOptions.recordsEnd = true
+        // Only a server that is going to take part marks its store.
+        let takesPart: Bool = marksOlderStore && !acceptsLoss
         let recovered: RecoveredLog
         do {
             recovered = try RecoveredLog.open(
                 logDirectory, options: logOptions,
                 stored: ReplicaDurableState(storedUpTo: Slot(applied.slot), applied.configuration),
-                member: identity.memberID, acceptsLoss: acceptsLoss, report: report)
+                member: identity.memberID, acceptsLoss: acceptsLoss, report: report,
+                giveUpVote: takesPart ? { try ownFormation.replaceDisk(in: directory) } : nil)
         } catch let error as ReplicaRecoveryError {
             throw ServerError(
                 storeBehindWAL: "the WAL in \(logDirectory) does not match the store in "
                     + "\(directory.path(of: folders.current.name)): \(error)")
         }
-        let durable: ReplicaDurableState = recovered.durable
+        var durable: ReplicaDurableState = recovered.durable
         if ownFormation.known == nil, durable.acceptor.promised > .none {
             throw ServerError(
                 .damaged,
@@ -94,14 +98,22 @@ struct HostRecovery {
         settings.catchUpBytes = Int(Double(settings.catchUpBytes) * factor)
         settings.catchUpEntries = options.catchUpEntries
         settings.leaseReadsClockDriftPPM = options.leaseReadsClockDriftPPM
+        var voteMemory: VoteMemory?
+        if takesPart {
+            voteMemory = VoteMemory(
+                stored: VoteFile.read(from: directory), settings: settings, run: .random(in: .min ... .max),
+                isCopy: DirectoryOrigin.state(of: directory) == .copy, recovered: &durable)
+        }
         let replica = Replica(settings: settings, recovered: durable)
         member = try store.read { reader in
             var applier = try Applier(options.families, from: reader)
             applier.recording = ChangeRecording(
                 retention: options.historyRetention, keepsCommands: options.archive != nil)
-            return try MemberCore(
+            var member = try MemberCore(
                 settings: HostRecovery.memberSettings(options, identity), replica: replica,
                 applier: applier, from: reader, now: MonotonicClock.now())
+            member.voteMemory = voteMemory
+            return member
         }
     }
 

@@ -15,16 +15,19 @@ struct RecoveredLog {
 
     /// Throws `WriteAheadLogError` or `ServerError` for damage that peers cannot repair, and `ReplicaRecoveryError` if
     /// the WAL does not match the store, whose state is `stored`.
+    ///
+    /// - Parameter giveUpVote: Replaces the member's disk ID. Without it, damage that may hide a promise is refused.
     static func open(
         _ directory: String, options: WriteAheadLog.Options, stored: ReplicaDurableState, member: ProcessID,
-        acceptsLoss: Bool, report: Reporter
+        acceptsLoss: Bool, report: Reporter, giveUpVote: (() throws -> Void)? = nil
     ) throws -> RecoveredLog {
         var strict: WriteAheadLog.Options = options
         strict.keepsUnreadableLastWrite = true
         do {
             return try RecoveredLog(directory, strict, stored)
         } catch let error as WriteAheadLogError where error.code == .damaged {
-            let wasReplaced: Bool = try repair(directory, options, stored, member, acceptsLoss, report)
+            let wasReplaced: Bool = try repair(
+                directory, options, stored, member, acceptsLoss, report, giveUpVote)
             var recovered: RecoveredLog = try RecoveredLog(directory, options, stored)
             recovered.wasReplaced = wasReplaced
             return recovered
@@ -53,7 +56,7 @@ struct RecoveredLog {
     /// Returns whether the WAL was replaced.
     private static func repair(
         _ directory: String, _ options: WriteAheadLog.Options, _ stored: ReplicaDurableState,
-        _ member: ProcessID, _ acceptsLoss: Bool, _ report: Reporter
+        _ member: ProcessID, _ acceptsLoss: Bool, _ report: Reporter, _ giveUpVote: (() throws -> Void)?
     ) throws -> Bool {
         var repair: LogRepair = LogRepair(storedUpTo: stored.storedUpTo, stored.configuration)
         var gaps: [LogGap] = []
@@ -63,7 +66,23 @@ struct RecoveredLog {
             gaps.append(gap)
             repair.noteGap(records: gap.records, bytes: gap.bytes, wasFsynced: gap.wasFsynced)
         }
-        switch repair.finish(process: member, incarnationFloor: UInt64(time(nil)), acceptsLoss: acceptsLoss) {
+        let clock = UInt64(time(nil))
+        var verdict: LogRepair.Verdict = repair.finish(
+            process: member, incarnationFloor: clock, acceptsLoss: acceptsLoss)
+        if case .refuse = verdict, acceptsLoss || giveUpVote != nil {
+            verdict = repair.finishWithoutVote(
+                process: member, incarnationFloor: clock, acceptsLoss: acceptsLoss)
+            if case .replace = verdict, let giveUpVote {
+                try giveUpVote()
+                report(
+                    .error,
+                    """
+                    the damage in the WAL may hide this member's latest promise. It gives up its vote until it has \
+                    caught up, like a member that has lost its disk; see docs/operations/damage.md
+                    """)
+            }
+        }
+        switch verdict {
         case .discardLastWrite:
             for gap: LogGap in gaps.prefix(1) {
                 report(

@@ -92,6 +92,7 @@ extension ReplicaThread {
         case .place(let error):
             onFailure("cannot switch to the rebuilt store: \(error)")
         case .divergent: onOutvoted()
+        case .wentBack(let witness): onWentBack(witness: witness)
         }
     }
 }

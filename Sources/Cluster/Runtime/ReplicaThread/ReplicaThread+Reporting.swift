@@ -10,7 +10,9 @@ extension ReplicaThread {
         let links = network.links
         let versions: [MemberVersions] = links.compactMap { link in
             link.welcome.map {
-                MemberVersions(link.peer, $0.commands ?? .base, supportsDiskReplacement: $0.version >= 5)
+                MemberVersions(
+                    link.peer, $0.commands ?? .base, supportsDiskReplacement: $0.version >= 5,
+                    remembersVotes: $0.version >= 6)
             }
         }
         tell(.understood(versions))
@@ -67,6 +69,8 @@ extension ReplicaThread {
                     right one; see docs/operations/disaster.md
                     """))
         case .storesCompared(let slot, let areEqual): onStoresCompared(at: slot, areEqual: areEqual)
+        case .logConflict(let conflict): say(conflict)
+        case .copyAwaits(let voters): sayCopyAwaits(voters)
         case .storeFull: report(.error, "the store's disk is full: \(lackOfRoom, as: "error")")
         case .storeHasRoom: report(.info, "the store's disk has free space again")
         case .storeSuspended(let error):

@@ -30,6 +30,7 @@ final class ReplicaThread {
     let report: Reporter
     let applyThread: ApplyThread
     let hasher: StoreHasher = StoreHasher()
+    let voteWriter: VoteWriter
 
     var member: MemberCore
     private var outputs: [MemberOutput] = []
@@ -82,6 +83,7 @@ final class ReplicaThread {
         ownFormation: OwnFormation, founding: Founding, report: Reporter
     ) {
         self.directory = directory
+        voteWriter = VoteWriter(directory, report: report)
         self.ownFormation = ownFormation
         self.options = options
         self.identity = identity
@@ -114,6 +116,8 @@ final class ReplicaThread {
     /// The body of the replica thread.
     func run() {
         board.update { $0.configuration = member.replica.configuration }
+        let voteThread = DedicatedThread(name: "synod-votes") { [voteWriter] in voteWriter.run() }
+        storeVotes()
         do {
             onStoreRead()
             tell(.start)
@@ -130,6 +134,8 @@ final class ReplicaThread {
             onFailure("\(error)")
         }
         finish()
+        storeVotesAndStop()
+        voteThread.join()
     }
 
     /// A turn on the thread of who brings the input, while the replica thread sleeps: for what is short. Returns until when
@@ -231,6 +237,7 @@ final class ReplicaThread {
         watch(.timerFired)
         watch(.beat)
         measureLinks()
+        storeVotes()
         instruments.logRepair.update(
             isRepairing: member.replica.isRepairingLog, hasLeader: member.replica.leader != nil, at: now,
             report)
@@ -297,6 +304,7 @@ final class ReplicaThread {
         case .send(.renewals(let leases), let receiver, _): outbox.send(PeerRenewals(leases), to: receiver)
         case .send(.farewell, let receiver, _): outbox.send(.farewell, to: receiver)
         case .send(.farewellAnswer, let receiver, _): outbox.send(.farewellAnswer, to: receiver)
+        case .send(.votes(let report), let receiver, _): outbox.send(report, to: receiver)
         case .setTimer(let timer, let range): timers.set(timer, after: range, now: now)
         case .cancelTimer(let timer): timers.cancel(timer)
         case .answer(let client, let result): answer(client, result)

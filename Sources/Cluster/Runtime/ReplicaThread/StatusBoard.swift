@@ -13,6 +13,8 @@ final class StatusBoard: Sendable {
         var isLearner = false
         var epoch: UInt64 = 0
         var isRunning = true
+        /// The member has stopped to take a new disk ID.
+        var needsRestart: Bool = false
     }
 
     private let state = Mutex(State())

@@ -7,10 +7,13 @@ extension AdminServer {
             throw AdminFailure.invalid("the alarm must be NOSPACE or CORRUPT")
         }
         // The CORRUPT alarm stops reads, and can be cleared all the same.
-        do { try await call(.linearizableRead) } catch ServiceError.corrupt {}
+        var isRefused: Bool = false
+        do { try await call(.linearizableRead) } catch ServiceError.corrupt { isRefused = true }
         let alarms: [Alarm] = try service.read { try LedgerReader($0).alarms() }.filter {
             $0.kind.adminName == name
         }
+        // The alarm for a fork of the log is not in the store, and only a new cluster ends it.
+        if name == "CORRUPT", alarms.isEmpty, isRefused { throw AdminFailure(ServiceError.corrupt) }
         for alarm in alarms { try await call(.command(LedgerCommand.setAlarm(alarm, raised: false).command)) }
         let members: [ClusterSurvey.Member] = name == "NOSPACE" ? await survey().members : []
         let full: [ClusterSurvey.Member] = members.filter {

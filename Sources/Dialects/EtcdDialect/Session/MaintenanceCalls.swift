@@ -60,6 +60,12 @@ extension UnaryCall {
 
     private func onAlarm(_ request: EtcdAlarmRequest) throws(EtcdFault) {
         switch request.action {
+        case .get where endpoint.refreshStatus().alarms.contains(where: { $0.kind == .corrupt }):
+            // Members whose logs have forked confirm no read, and hold this alarm outside their stores.
+            let alarms: [Alarm] = endpoint.refreshStatus().alarms.filter {
+                request.alarm == .none || $0.kind.wire == request.alarm
+            }
+            readLocally(.other { call, reader in try call.respond(alarms, revision: try reader.revision()) })
         case .get:
             readLinearizably(
                 .other { call, reader in
