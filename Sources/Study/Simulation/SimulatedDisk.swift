@@ -89,6 +89,18 @@ public struct SimulatedDisk: Sendable {
         }
     }
 
+    /// A disk with the same contents that shares nothing with this one.
+    package func copied() -> SimulatedDisk {
+        var copy: SimulatedDisk = self
+        (copy.cachedFiles, copy.pendingCells) = (cachedFiles.copied(), [])
+        return copy
+    }
+
+    /// Changes a cell durably, while no process uses the disk.
+    package mutating func overwrite(cell number: UInt64, with bytes: [UInt8]) {
+        replace(Cell(number: number, bytes: bytes))
+    }
+
     private mutating func replace(_ cell: Cell) {
         let index = cells.firstIndex { $0.number >= cell.number } ?? cells.count
         if index < cells.count, cells[index].number == cell.number {

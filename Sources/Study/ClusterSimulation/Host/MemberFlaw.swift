@@ -24,4 +24,6 @@ public enum MemberFlaw: String, Hashable, Sendable, CaseIterable {
     case startsWithoutLog
     /// A batch applies its first and its last entry in each other's place.
     case appliesOutOfOrder
+    /// A member votes from an old copy of its disk, because no peer remembers its votes.
+    case trustsOldCopies
 }

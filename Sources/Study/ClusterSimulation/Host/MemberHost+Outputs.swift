@@ -80,6 +80,8 @@ extension MemberHost {
             outputs.append(.report(.contradicted(by: process, at: slot)))
         case .report(.storesCompared(let slot, _)):
             outputs.append(.report(.compared(.counted(member!.witnesses, at: slot))))
+        case .report(.logConflict(let conflict)):
+            outputs.append(.report(.violated(Violation(.agreement, "it stops because of \(conflict)"))))
         case .report(.storeHasRoom): pass(.storeHasRoom, &outputs)
         case .report(.raisesNoSpace): pass(.noSpaceRaised, &outputs)
         case .report(.leaseRenewed): pass(.leaseRenewed, &outputs)
@@ -96,6 +98,9 @@ extension MemberHost {
             isRetired = true
             outputs.append(.report(.retired))
         case .fail(.divergent): endAsOutvoted(&outputs)
+        case .fail(.wentBack):
+            hasFailed = true
+            outputs.append(.report(.wentBack))
         case .fail:
             pass(.storeFailed, &outputs)
             hasFailed = true

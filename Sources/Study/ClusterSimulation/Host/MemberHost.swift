@@ -42,6 +42,8 @@ struct MemberHost: SimulatedProcess {
         var spotsProtocolPoints = false
         /// Nil in a run without a `DivergencePlan`.
         var origins: StoreOrigins?
+        /// Nil if the members have no `VoteMemory`.
+        var voteFiles: VoteFiles?
     }
 
     private static let beat = TimeSpan.milliseconds(100)
@@ -85,6 +87,7 @@ struct MemberHost: SimulatedProcess {
     var unhashedCopySource: ProcessID?
     /// The last step of the member has confirmed its copied store.
     var hasConfirmedCopy: Bool = false
+    var nextVoteStoring: Instant = .zero
 
     // Points and checkpoints.
     var keeper: SimulatedKeeper
@@ -145,12 +148,14 @@ struct MemberHost: SimulatedProcess {
         found = records
         var own = settings.replica
         own.disk = settings.flaw == .emptyMembersVote ? nil : identity.disk
+        let voteMemory: VoteMemory? = recoverVotes(own, &durable)
         let replica = Replica(settings: own, recovered: durable)
         member = try candidate.layers.read { reader in
             try MemberCore(
                 settings: settings.member, replica: replica, applier: Applier(from: reader), from: reader,
                 now: .zero)
         }
+        member!.voteMemory = voteMemory
         watchers = SimulatedWatchers(settings.watches, revision: member!.applier.ledger.revision)
     }
 
@@ -214,9 +219,10 @@ struct MemberHost: SimulatedProcess {
         outputs.append(.setTimer(.beat, after: Self.beat...Self.beat))
         tell(.start, &outputs)
         let others = settings.processes.filter { $0 != settings.replica.process }
-        tell(
-            .understood(others.map { MemberVersions($0, CommandVersions(), supportsDiskReplacement: true) }),
-            &outputs)
+        let versions: [MemberVersions] = others.map {
+            MemberVersions($0, CommandVersions(), supportsDiskReplacement: true, remembersVotes: true)
+        }
+        tell(.understood(versions), &outputs)
         tell(.reached(others), &outputs)
         watchPlace(.membersChanged, &outputs)
         watchPlace(.start, &outputs)
@@ -235,6 +241,7 @@ struct MemberHost: SimulatedProcess {
                         bytesInUse: layers.size.inUse, bytesWrittenSincePoint: layers.bytesWrittenSincePoint,
                         isSpaceLow: layers.isSpaceLow, isBehind: layers.isBehind)), &outputs)
             watchPlace(.beat, &outputs)
+            storeVotes()
         case .storeRepair: break
         case .apply:
             isWriteAsked = false
@@ -305,6 +312,7 @@ struct MemberHost: SimulatedProcess {
         case .ofFormation(let nonce, let message):
             if Formation.admits(peerOf: nonce, to: identity.formation) { onMessage(message, from, &outputs) }
         case .formation(let bytes): onFormationMessage(bytes, from: from, &outputs)
+        case .votes(let bytes): onVoteReport(bytes, from: from, &outputs)
         case .transfer(let message): onTransferMessage(message, from, into: &outputs)
         case .other(let message):
             if case .question = message { pass(.leaseAsked, &outputs) }

@@ -17,10 +17,17 @@ enum MemberMessage: TraceValue {
     case store([UInt8])
     case transfer(TransferMessage)
     case formation([UInt8])
+    case votes([UInt8])
     /// Only members of the formation with this nonce read the message, as the server's handshake ensures.
     indirect case ofFormation(UInt64, MemberMessage)
 
     init(_ message: PeerMessage) {
+        if case .votes(let report) = message {
+            var bytes: [UInt8] = []
+            report.encode(into: &bytes)
+            self = .votes(bytes)
+            return
+        }
         guard case .replica(let message) = message else {
             self = .other(message)
             return
@@ -32,7 +39,8 @@ enum MemberMessage: TraceValue {
 
     func trace(into hash: inout StableHash) {
         switch self {
-        case .replica(let bytes, _), .formation(let bytes), .store(let bytes): hash.combine(bytes)
+        case .replica(let bytes, _), .formation(let bytes), .store(let bytes), .votes(let bytes):
+            hash.combine(bytes)
         case .transfer(let message): message.trace(into: &hash)
         case .ofFormation(_, let message): message.trace(into: &hash)
         case .checkpoint(let number, let image):
@@ -49,6 +57,8 @@ enum MemberMessage: TraceValue {
         case .replica(let bytes, _):
             (try? bytes.withUnsafeBytes { try ReplicaMessage(decoding: $0) }).map { "\($0)" } ?? "unreadable"
         case .other(let message): "\(message)"
+        case .votes(let bytes):
+            (try? bytes.withUnsafeBytes { try VoteReport(decoding: $0) }).map { "\($0)" } ?? "unreadable"
         case .transfer(let message): message.traceText
         case .formation(let bytes):
             (try? bytes.withUnsafeBytes { try FormationMessage(decoding: $0) }).map { "\($0)" }
@@ -68,7 +78,7 @@ enum MemberMessage: TraceValue {
         case .other, .checkpointEnded, .storeRequest: Parcel(bytes: 32, lane: .urgent)
         case .checkpoint(_, let image), .store(let image): Parcel(bytes: image.count, lane: .transfer)
         case .transfer(let message): Parcel(bytes: message.size, lane: .transfer)
-        case .formation(let bytes): Parcel(bytes: bytes.count, lane: .urgent)
+        case .formation(let bytes), .votes(let bytes): Parcel(bytes: bytes.count, lane: .urgent)
         case .ofFormation(_, let message): message.parcel
         }
     }
@@ -212,6 +222,8 @@ enum MemberNews: TraceValue {
     case toldRemoved
     /// It ends because others hold something else.
     case differs
+    /// It ends because a peer remembers votes that it has forgotten.
+    case wentBack
     case compared(WitnessJudge.Event)
     case sampled(LineageChecker.Sample, isWrong: Bool)
     /// A comparison among these members has confirmed the member's copied store.

@@ -23,6 +23,7 @@ struct MemberPlan {
     var hasQuota: Bool
     var troubles: MemberTroubles
     var divergence: DivergencePlan?
+    var rollbacks: RollbackPlan?
     /// Whether the run makes a `TrialStart` now and then.
     var makesTrialStarts: Bool
     /// Whether the seed also runs a `JoinScenario` and a `ReplacementScenario`.
@@ -41,6 +42,7 @@ struct MemberPlan {
         troubles = MemberTroubles(seed: options.seed, voters: count, &mix)
         divergence = options.processes == nil ? DivergencePlan(seed: options.seed, voters: count) : nil
         divergence?.adjust(&troubles)
+        rollbacks = RollbackPlan(options, voters: count, troubles, isDivergent: divergence != nil)
         makesTrialStarts = options.processes == nil
         simulatesJoins = options.processes == nil
         simulatesReplacements = options.processes == nil

@@ -112,6 +112,9 @@ public struct MemberRun {
     /// The damage to the end of each member's WAL since its last start.
     var tailDamage: [ProcessID: [LogDamage.Kind]] = [:]
     var unmounted: UnmountedDisks = UnmountedDisks()
+    var rollbacks: Rollbacks = Rollbacks()
+    /// Nil if the members have no `VoteMemory`.
+    let voteFiles: VoteFiles?
     var areFaultsOver: Bool = false
     let disks: DiskNames
     let startClock: StartClock
@@ -196,6 +199,8 @@ public struct MemberRun {
         (self.origins, lineage) = (origins, origins.map(LineageChecker.init))
         trials = plan.makesTrialStarts ? TrialSchedule(seed: options.seed, plan) : nil
         roster = MemberRoster(plan)
+        let voteFiles: VoteFiles? = plan.rollbacks == nil || options.flaw != nil ? nil : VoteFiles()
+        self.voteFiles = voteFiles
         let names = DiskNames(seed: options.seed)
         for process in plan.processes { _ = names.disk(of: process) }
         disks = names
@@ -214,6 +219,7 @@ public struct MemberRun {
             settings.watches = watches.plan
             settings.keeper = plan.keeper
             settings.origins = origins
+            settings.voteFiles = voteFiles
             settings.member.name = "\(process)"
             settings.member.firstNumber = draws.next() >> 1 + 1
             settings.member.clientURLs = ["http://\(process)"]

@@ -1,0 +1,32 @@
+import Automata
+import Member
+import Paxos
+import Replica
+import Simulation
+
+// The host's part in noticing forgotten votes.
+extension MemberHost {
+    /// As in the server, what a member remembers reaches its disk up to this much later.
+    private static let storingInterval: TimeSpan = .seconds(1)
+
+    func recoverVotes(_ own: Replica.Settings, _ durable: inout ReplicaDurableState) -> VoteMemory? {
+        guard let files: VoteFiles.Files = settings.voteFiles?[identity.disk] else { return nil }
+        return VoteMemory(
+            stored: files.record, settings: own, run: lastNumber, isCopy: files.isCopy, recovered: &durable)
+    }
+
+    mutating func storeVotes() {
+        guard nextVoteStoring <= now, let memory: VoteMemory = member?.voteMemory else { return }
+        nextVoteStoring = now + Self.storingInterval
+        settings.voteFiles?[identity.disk] = VoteFiles.Files(
+            record: memory.record, isCopy: memory.isUnconfirmedCopy)
+        member?.voteMemory?.isRunStored = true
+    }
+
+    mutating func onVoteReport(_ bytes: [UInt8], from sender: ProcessID, _ outputs: inout [Output]) {
+        guard let report = try? bytes.withUnsafeBytes({ try VoteReport(decoding: $0) }) else {
+            preconditionFailure("\(settings.replica.process) cannot read \(bytes) from \(sender)")
+        }
+        tell(.received(.votes(report), from: sender), &outputs)
+    }
+}
