@@ -367,6 +367,9 @@ public final class Server: CoordinationService, @unchecked Sendable {
         store.checksumDamage != nil || OutvotedStore.read(from: directory) != nil
     }
 
+    /// Whether the member has stopped to take a new disk ID, with which the next start continues.
+    package var hasNewDiskID: Bool { board.current.needsRestart }
+
     /// How the cluster was formed, once that is known.
     var formation: Formation? { network.formation.known }
 

@@ -123,6 +123,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             let answer = try PeerAnswer(decoding: body)
             batch.append(.answer(answer.content, to: answer.number))
         case (.messages, .renewals): batch.append(.renewals(try PeerRenewals(decoding: body).leases))
+        case (.messages, .votes): batch.append(.votes(try VoteReport(decoding: body)))
         case (.messages, .farewell), (.messages, .farewellAnswer):
             try PeerBodyReader(body).end()
             batch.append(kind == .farewell ? .farewell : .farewellAnswer)

@@ -204,9 +204,11 @@ struct ServerProcess: Sendable {
         }
         scheduler?.stop()
         follower.stop()
-        let restarts: Bool = signal == failure && server.hasDamagedStore
+        let restarts: Bool = signal == failure && (server.hasDamagedStore || server.hasNewDiskID)
         if restarts {
-            log(.warning, "restarting to repair the store")
+            log(
+                .warning, server.hasNewDiskID ? "restarting without a vote" : "restarting to repair the store"
+            )
         } else if signal == failure, rejoins.load(ordering: .acquiring) {
             log(
                 .warning,

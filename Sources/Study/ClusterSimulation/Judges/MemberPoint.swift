@@ -1,6 +1,9 @@
 /// A place that a run can come by and that is worth coming by.
 public enum MemberPoint: String, Hashable, Sendable, CaseIterable {
     case tornTail = "torn tail repaired"
+    case rolledBackToSnapshot = "member rolled back to a snapshot of its disk"
+    case rolledBackToCopy = "member rolled back to a copy of its files"
+    case rollbackNoticed = "member gave up its vote after a rollback"
     case logFailed = "process ended because its log could not be written"
     case logFoundNoRoom = "sync of a log repeated as the disk had no room"
     case storeFailed = "process ended because its store could not be relied on"

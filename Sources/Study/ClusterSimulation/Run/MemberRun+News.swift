@@ -21,6 +21,7 @@ extension MemberRun {
     mutating func onNews() throws(Violation) {
         // The last reports of a member that leaves are read before it is stopped.
         var leaving: [ProcessID] = []
+        var wentBack: [ProcessID] = []
         for (process, news) in cluster.takeReports() {
             trials?.note(news, of: process, at: cluster.now)
             switch news {
@@ -59,9 +60,11 @@ extension MemberRun {
                 try judgeVotes(of: process, writing: record)
                 disturbVoteRestoration(process, record)
                 considerDamage(after: record, of: process)
+                noteRepairOfCopy(process, writing: record)
             case .promised(let epoch, let reportsLostVotes):
                 try witness.checkPromise(of: process, epoch: epoch)
                 try votes.check(process, reportsLostVotes: reportsLostVotes)
+                try checkPromise(ofCopy: process, reportsLostVotes: reportsLostVotes)
             case .madeDurable(let record):
                 witness.onDurable(process, upTo: record)
                 votes.onDurable(process, upTo: record)
@@ -122,9 +125,11 @@ extension MemberRun {
                 try lineage?.onConfirmed(process, in: configuration)
                 statistics.note(.copyConfirmed)
             case .differs: try onOutvoted(process)
+            case .wentBack: wentBack.append(process)
             }
         }
         for process in leaving { try onRetired(process) }
+        for process in wentBack { try onWentBack(process) }
         try runDueTrials()
     }
 }
