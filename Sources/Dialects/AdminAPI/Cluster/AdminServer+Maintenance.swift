@@ -17,9 +17,10 @@ extension AdminServer {
         for alarm in alarms { try await call(.command(LedgerCommand.setAlarm(alarm, raised: false).command)) }
         let members: [ClusterSurvey.Member] = name == "NOSPACE" ? await survey().members : []
         let full: [ClusterSurvey.Member] = members.filter {
-            $0.report["storeBytesInUse"].integer ?? 0 >= $0.report["quotaBytes"].integer ?? .max
+            $0.report?.storeBytesInUse ?? 0 >= $0.report?.quotaBytes ?? .max
         }
-        return ["alarm": name, "cleared": alarms.count, "membersOverQuota": full.map(\.member.label)]
+        return ClearedAlarms(alarm: name, cleared: alarms.count, membersOverQuota: full.map(\.member.label))
+            .json
     }
 
     /// Discards etcd's revisions before the given one, and waits until this member has removed them.
@@ -42,6 +43,8 @@ extension AdminServer {
         case .refused(.ledger(let refusal), _): throw AdminFailure(refusal: refusal)
         default: throw AdminFailure.conflict("the compaction was refused: \(outcome)")
         }
-        return ["compactRevision": Int(try service.read { try KeyValueReader($0).compactRevision() })]
+        return CompactedHistory(
+            compactRevision: Int(try service.read { try KeyValueReader($0).compactRevision() })
+        ).json
     }
 }
