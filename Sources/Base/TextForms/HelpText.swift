@@ -10,7 +10,7 @@ public enum HelpText {
         text.split(separator: "\n", omittingEmptySubsequences: false).map { (line: Substring) -> String in
             let content: Substring = line.drop { $0 == " " }
             guard !content.isEmpty else { return "" }
-            let margin: String = String(repeating: " ", count: indent + line.count - content.count)
+            let margin = String(repeating: " ", count: indent + line.count - content.count)
             return lines(content, columns: width - margin.count).map { margin + $0 }.joined(separator: "\n")
         }.joined(separator: "\n")
     }

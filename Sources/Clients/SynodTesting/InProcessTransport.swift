@@ -63,7 +63,7 @@ final class InProcessTransport: CallTransport {
     }
 
     func openStream(_ head: CallHead, first message: [UInt8]) -> any CallStream {
-        let stream: InProcessStream = InProcessStream(ServerStream(head.path, from: caller), to: host.cluster)
+        let stream = InProcessStream(ServerStream(head.path, from: caller), to: host.cluster)
         host.cluster.server.withLock { server in
             if let obstacle { return stream.end.finish(obstacle) }
             server.open(stream.end)

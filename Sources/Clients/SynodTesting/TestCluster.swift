@@ -40,7 +40,7 @@ public final class TestCluster: Sendable {
     public static func run<Result: Sendable>(
         seed: UInt64? = nil, _ body: @Sendable (TestCluster) async throws -> Result
     ) async throws -> Result {
-        let cluster: TestCluster = try TestCluster(seed: seed)
+        let cluster = try TestCluster(seed: seed)
         return try await withTaskExecutorPreference(cluster.clock.timers.tasks) { try await body(cluster) }
     }
 

@@ -12,12 +12,12 @@ final class TestExecutor: TaskExecutor {
     }
 
     private let state: Mutex<State>
-    private let queue: DispatchQueue = DispatchQueue(label: "SynodTesting")
+    private let queue = DispatchQueue(label: "SynodTesting")
 
     init(seed: UInt64?) { state = Mutex(State(random: seed)) }
 
     func enqueue(_ job: consuming ExecutorJob) {
-        let job: UnownedJob = UnownedJob(job)
+        let job = UnownedJob(job)
         let wasRunning: Bool = state.withLock { state in
             state.jobs.append(job)
             return exchange(&state.isRunning, with: true)
@@ -44,7 +44,7 @@ final class TestExecutor: TaskExecutor {
                     return (nil, exchange(&state.idleWaiters, with: []))
                 }
                 if state.random != nil {
-                    let offset: Int = Int(Self.next(&state.random) % UInt64(state.jobs.count))
+                    let offset = Int(Self.next(&state.random) % UInt64(state.jobs.count))
                     state.jobs.swapAt(state.jobs.startIndex, state.jobs.startIndex + offset)
                 }
                 return (state.jobs.popFirst(), [])

@@ -25,7 +25,7 @@ public final class TestHost: Sendable {
 
     /// Settings with which an `EtcdClient` or a `Cell` runs on this host. Their endpoints and encryption are not used.
     public var settings: ClientSettings {
-        var settings: ClientSettings = ClientSettings(endpoints: [])
+        var settings = ClientSettings(endpoints: [])
         // It counts real time, so a slow machine or a breakpoint would otherwise make calls fail.
         settings.timeout = .seconds(86_400)
         settings.environment = Environment(host: self)

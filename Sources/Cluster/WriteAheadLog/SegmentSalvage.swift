@@ -53,14 +53,14 @@ struct SegmentSalvage {
     }
 
     private mutating func nextFrame() -> Frame? {
-        if let frame: Frame = Frame(at: offset, in: bytes, layout: layout), frame.index == index,
+        if let frame = Frame(at: offset, in: bytes, layout: layout), frame.index == index,
             frame.previous == check
         {
             return frame
         }
         guard case .drawn = layout else { return nil }
         for start: Int in stride(from: offset + 8, to: bytes.count, by: 8) where isLaterHeader(at: start) {
-            guard let frame: Frame = Frame(at: start, in: bytes, layout: layout) else { continue }
+            guard let frame = Frame(at: start, in: bytes, layout: layout) else { continue }
             parts.append(.gap(Gap(index: index, count: Int(frame.index - index), range: offset..<start)))
             return frame
         }
@@ -138,7 +138,7 @@ struct SegmentSalvage {
 extension SegmentWalk {
     /// Whether something was written after the last readable frame, other than a write that an earlier start discarded.
     func mayHaveLostLastWrite(_ tail: Tail) -> Bool {
-        let rest: SegmentSalvage = SegmentSalvage(after: self)
+        let rest = SegmentSalvage(after: self)
         let hasLostPreamble: Bool = frames < WriteAheadLog.minimumPreambleRecords && header.number > 1
         return hasLostPreamble || rest.hasUnreadableEnd || tail != .clean && rest.hasLaterHeader
     }

@@ -96,7 +96,7 @@ extension WriteAheadLog {
         let bytes: UnsafeRawBufferPointer = contents.bytes
         let (layout, headerCheck) = try layoutOfSegment(number, bytes, file: file, options, gap)
         let lastCheck: UInt32? = isLast ? nil : try checkBefore(number + 1, in: directory, options)
-        let found: SegmentSalvage = SegmentSalvage(
+        let found = SegmentSalvage(
             bytes, layout: layout, headerCheck: headerCheck, lastCheck: lastCheck)
         let end: EndMarker.End? = EndMarker.read(for: layout, in: directory, options: options)
         func report(_ range: Range<Int>, records: Int, wasFsynced: Bool) {
@@ -127,7 +127,7 @@ extension WriteAheadLog {
             }
             report(rest, records: 2, wasFsynced: true)
         } else if isLast, case .numbered = layout {
-            var walk: SegmentWalk = SegmentWalk(
+            var walk = SegmentWalk(
                 bytes, header: try SegmentHeader(bytes, file: file), file: file)
             try walk.run { _ in }
             if case .damaged = walk.tail {
@@ -155,7 +155,7 @@ extension WriteAheadLog {
             guard error.code == .damaged, bytes.count >= SegmentHeader.bytes + 32 else { throw error }
             let layout: FrameLayout = .drawn(
                 nonce: bytes.littleEndian(UInt64.self, at: SegmentHeader.bytes + 24))
-            guard let first: Frame = Frame(at: SegmentHeader.bytes, in: bytes, layout: layout),
+            guard let first = Frame(at: SegmentHeader.bytes, in: bytes, layout: layout),
                 first.index == 0
             else { throw error }
             gap(LogGap(file: file, offset: 0, bytes: SegmentHeader.bytes, records: 0, wasFsynced: true))

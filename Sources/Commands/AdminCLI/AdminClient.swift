@@ -51,7 +51,7 @@ package struct AdminClient {
             throw UsageError(message: "--endpoint and --data-dir cannot be used together", exitCode: 2)
         }
         let wantsTLS: Bool = ["cacert", "cert", "key"].contains { flags[$0] != nil }
-        let url: ServerURL = try ServerURL(
+        let url = try ServerURL(
             endpoint.contains("://") ? endpoint : "\(wantsTLS ? "https" : "http")://\(endpoint)")
         guard url.isEncrypted || !wantsTLS else {
             throw UsageError(message: "--cacert, --cert and --key need an https endpoint", exitCode: 2)
@@ -123,7 +123,7 @@ package struct AdminClient {
                 throw UsageError(message: "the response is too large")
             }
         }
-        guard let response: AdminJSON = AdminJSON(decoding: body), case .object = response else {
+        guard let response = AdminJSON(decoding: body), case .object = response else {
             throw notAdminAPI
         }
         return response
@@ -176,7 +176,7 @@ package struct AdminClient {
             }
             for socket in sockets {
                 guard let descriptor: Int32 = socket.connect() else { continue }
-                var call: MemberCall = MemberCall(url: ServerURL(host: "localhost", port: 0), encryption: nil)
+                var call = MemberCall(url: ServerURL(host: "localhost", port: 0), encryption: nil)
                 call.connectedSocket = descriptor
                 return call
             }

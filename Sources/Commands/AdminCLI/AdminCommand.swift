@@ -5,10 +5,10 @@ import TextForms
 
 /// `synod admin` or `synod migrate`.
 package struct AdminCommand: Sendable {
-    package static let admin: AdminCommand = AdminCommand(
+    package static let admin = AdminCommand(
         program: "admin", abstract: "Inspect and maintain a cluster, whichever APIs it serves.",
         all: AdminSubcommand.all)
-    package static let migrate: AdminCommand = AdminCommand(
+    package static let migrate = AdminCommand(
         program: "migrate",
         abstract: "Follow a running etcd, ZooKeeper, Consul or Synod cluster, and take over from it.",
         all: AdminSubcommand.migration)

@@ -139,7 +139,7 @@ extension AdminInvocation {
 
     func top() throws -> Int32 {
         _ = try client.send(.GET, "status")
-        guard let period: Int64 = Int64(flags["seconds"] ?? "5"), (1...300).contains(period) else {
+        guard let period = Int64(flags["seconds"] ?? "5"), (1...300).contains(period) else {
             throw UsageError(message: "--seconds must be a number from 1 to 300")
         }
         if !wantsJSON { progress("counting requests for \(period) s") }

@@ -17,7 +17,7 @@ final class ChubbyJobLock: Sendable {
     private static let pollInterval: Duration = .milliseconds(50)
 
     private let state: Mutex<State> = Mutex(State())
-    private let status: LockStatus = LockStatus()
+    private let status = LockStatus()
     /// Finishes when no job runs any more, so that the lock may be released.
     private let jobEnd: (stream: AsyncStream<Never>, continuation: AsyncStream<Never>.Continuation) =
         AsyncStream.makeStream()

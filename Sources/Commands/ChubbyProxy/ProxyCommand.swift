@@ -72,7 +72,7 @@ package struct ProxyCommand: ParsableCommand {
             var cell = try await options.connect()
             writeAll("Serving /ls/\(cell.name) on \(server.localAddresses[0].hostAndPort)\n", to: 1)
             while true {
-                let pool: SessionPool = SessionPool(first: cell) { try await options.connect() }
+                let pool = SessionPool(first: cell) { try await options.connect() }
                 try await CellProxy(of: pool, for: desk).serve { try await server.accept() }
                 guard !Task.isCancelled else { return }
                 writeAll(

@@ -163,7 +163,7 @@ actor SessionPool {
         lastID += 1
         openEntries.insert(lastID)
         sessions[session]?.handles += 1
-        let entry: Entry = Entry(
+        let entry = Entry(
             handle: handle, id: lastID, session: session, instance: answer.stat?.instance,
             rights: request.rights)
         return (entry, answer)
@@ -218,7 +218,7 @@ actor SessionPool {
     /// A handle for the same node with the same permissions. Nil if the master refuses it, as after a
     /// change of the ACLs, which does not affect the original handle.
     private static func reopen(_ entry: Entry, in cell: Cell) async throws -> Handle? {
-        var request: CellRequest = CellRequest()
+        var request = CellRequest()
         (request.path, request.rights) = (entry.handle.path, entry.rights)
         guard let (handle, answer) = try? await cell.open(request) else { return nil }
         guard answer.stat?.instance != entry.instance else { return handle }

@@ -18,9 +18,9 @@ package enum PointInTime: Equatable, Sendable {
 
     package init(_ given: String, now: Int64 = PointInTime.nowUnixMilliseconds) throws(UsageError) {
         let text: String = trimmed(given)
-        let duration: String = String(
+        let duration = String(
             (text.hasSuffix(" ago") ? text.dropLast(4) : text[...]).trimmingPrefix("-"))
-        if let revision: Int64 = Int64(text), revision > 0 {
+        if let revision = Int64(text), revision > 0 {
             self = .revision(revision)
         } else if Int64(text) == nil, let span: Int64 = GoDuration.nanoseconds(duration), span >= 0 {
             self = .time(unixMilliseconds: max(0, now - span / 1_000_000))
@@ -53,7 +53,7 @@ package enum PointInTime: Equatable, Sendable {
         var milliseconds: Int64 = 0
         if skip(".,") {
             let digits: Substring = rest.prefix(while: \.isNumber)
-            guard !digits.isEmpty, let fraction: Int64 = Int64((digits + "00").prefix(3)) else { return nil }
+            guard !digits.isEmpty, let fraction = Int64((digits + "00").prefix(3)) else { return nil }
             (milliseconds, rest) = (fraction, rest.dropFirst(digits.count))
         }
         var calendar: tm = tm()

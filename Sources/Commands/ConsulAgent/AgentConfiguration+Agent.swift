@@ -85,7 +85,7 @@ extension AgentConfiguration {
     }
 
     package func localSettings(node: String) -> LocalAgent.Settings {
-        var settings: LocalAgent.Settings = LocalAgent.Settings(node: node)
+        var settings = LocalAgent.Settings(node: node)
         (settings.directory, settings.scripts) = (nonEmptyText("data_dir"), scripts)
         settings.persistsTokens = isTrue("acl.enable_token_persistence")
         settings.syncsOutputAtOnce = text("check_update_interval").flatMap(GoDuration.nanoseconds) == 0
@@ -93,7 +93,7 @@ extension AgentConfiguration {
     }
 
     func tokenResolution() throws(UsageError) -> TokenResolver.Settings {
-        var settings: TokenResolver.Settings = TokenResolver.Settings()
+        var settings = TokenResolver.Settings()
         settings.expectsACLs = usesACLs
         if let ttl: String = nonEmptyText("acl.token_ttl", "acl_ttl") {
             guard let nanoseconds: Int64 = GoDuration.nanoseconds(ttl) else {

@@ -46,7 +46,7 @@ extension AgentConfiguration {
 
     func recursors() throws(UsageError) -> [RecursorAddress] {
         try texts("recursors").map { (text: String) throws(UsageError) -> RecursorAddress in
-            guard let address: RecursorAddress = RecursorAddress(text) else {
+            guard let address = RecursorAddress(text) else {
                 throw UsageError(message: "recursors: expected HOST or HOST:PORT, found \(text)")
             }
             return address
@@ -61,7 +61,7 @@ extension AgentConfiguration {
             }
         }
         _ = (try block("dns_config"), try block("dns_config.soa"))
-        var dns: DNSSettings = DNSSettings(domain: domain, alternativeDomain: nonEmptyText("alt_domain"))
+        var dns = DNSSettings(domain: domain, alternativeDomain: nonEmptyText("alt_domain"))
         for pair: JSONValue.Member in try block("dns_config.service_ttl") {
             guard let ttl: UInt32 = Self.ttl(pair.value.word) else {
                 throw invalid("dns_config.service_ttl.\(pair.name)", Self.aDuration)

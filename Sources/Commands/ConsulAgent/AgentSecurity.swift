@@ -88,13 +88,13 @@ package struct AgentSecurity {
     /// Mutual TLS between the agents that know the `encrypt` key; nil without a key.
     var sharedKeySettings: TLSSettings? {
         guard let gossipKey else { return nil }
-        var settings: TLSSettings = TLSSettings(identity: .sharedKey(gossipKey), authorities: nil)
+        var settings = TLSSettings(identity: .sharedKey(gossipKey), authorities: nil)
         settings.versions = .tls13 ... .tls13
         return settings
     }
 
     func tlsSettings(_ options: TLSOptions) throws(UsageError) -> TLSSettings {
-        var settings: TLSSettings = TLSSettings(
+        var settings = TLSSettings(
             identity: options.certFile.map {
                 .stored(.init(path: $0), key: options.keyFile.map { .init(path: $0) })
             } ?? .anonymous,

@@ -24,13 +24,13 @@ package enum ValidateCommand {
     package static func run(_ arguments: [String], names: (String) throws(UsageError) -> [String]) -> Int32 {
         do throws(UsageError) {
             let (given, paths) = try GoSyntax.parseAll(arguments, flags: flags)
-            let line: VerbLine = VerbLine(given: given, words: paths)
+            let line = VerbLine(given: given, words: paths)
             guard !paths.isEmpty else { throw UsageError(message: "name at least one file or directory") }
             let sources: [String] = paths.map {
                 (try? names($0)) == nil ? "-config-file=\($0)" : "-config-dir=\($0)"
             }
             let all: [String] = sources + line.texts("config-format").map { "-config-format=\($0)" }
-            let configuration: AgentConfiguration = try AgentConfiguration(
+            let configuration = try AgentConfiguration(
                 all, read: ProcessInput.contents, names: names)
             let notices: [String] = try configuration.validate()
             try configuration.validateDefinitions(

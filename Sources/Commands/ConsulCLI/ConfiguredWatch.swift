@@ -48,13 +48,13 @@ package struct ConfiguredWatch: Sendable {
     package func start(
         against address: String, header: (String, String), warn: @escaping @Sendable (String) -> Void
     ) {
-        let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+        let thread = NIOThreadPool(numberOfThreads: 1)
         thread.start()
         thread.submit { _ in
-            let line: VerbLine = VerbLine(given: options + [("http-addr", address)], words: command)
+            let line = VerbLine(given: options + [("http-addr", address)], words: command)
             func report(_ reason: String) { warn("the \(line.text("type") ?? "") watch failed: \(reason)") }
             do {
-                var caller: ConsulCaller = try ConsulCaller(line, environment: [:])
+                var caller = try ConsulCaller(line, environment: [:])
                 caller.headers.append(header)
                 try WatchVerb.follow(line, from: nil, caller, warn: report) { result in
                     do throws(UsageError) {

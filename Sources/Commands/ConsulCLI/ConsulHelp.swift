@@ -49,7 +49,7 @@ package enum ConsulHelp {
         let prefix: String = group.isEmpty ? "" : group + " "
         var summaries: [String: String] = others
         for verb: ConsulVerb in ConsulVerb.all where verb.name.hasPrefix(prefix) {
-            let word: String = String(verb.name.dropFirst(prefix.count).prefix { $0 != " " })
+            let word = String(verb.name.dropFirst(prefix.count).prefix { $0 != " " })
             summaries[word] = groups[prefix + word] ?? verb.abstract
         }
         let column: Int = (summaries.keys.map(\.count).max() ?? 0) + 4

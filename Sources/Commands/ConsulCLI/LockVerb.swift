@@ -75,7 +75,7 @@ enum LockVerb {
         say("Setting up lock at path: \(prefix)/.lock")
         let failure = "Lock acquisition failed"
         let timeout: Int64 = (line.text("timeout") ?? line.text("try")).flatMap(GoDuration.nanoseconds) ?? 0
-        let watchdog: AcquisitionWatchdog = AcquisitionWatchdog(
+        let watchdog = AcquisitionWatchdog(
             timeout: timeout > 0 ? .nanoseconds(timeout) : nil, message: abandoned)
         let created = try caller.ask(
             "session/create", .PUT, body: request.encoded(), doing: "\(failure): failed to create session")
@@ -170,8 +170,8 @@ private final class LockWatch: Sendable {
     private let caller: ConsulCaller
     private let retries: Int
     private let isOver: Mutex<Bool> = Mutex(false)
-    private let threads: NIOThreadPool = NIOThreadPool(numberOfThreads: 2)
-    let status: LockStatus = LockStatus()
+    private let threads = NIOThreadPool(numberOfThreads: 2)
+    let status = LockStatus()
 
     init(_ holders: any LockHolders, _ session: String, _ caller: ConsulCaller, retries: Int) {
         (self.holders, self.session, self.caller, self.retries) = (holders, session, caller, retries)

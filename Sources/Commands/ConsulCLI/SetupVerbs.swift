@@ -53,7 +53,7 @@ enum SetupVerbs {
         }
         let stem: String = "\(domain)-agent-ca"
         guard isFree(stem) else { throw UsageError(message: "\(stem).pem or its key already exists.") }
-        let authority: IssuedCertificate = try IssuedCertificate(
+        let authority = try IssuedCertificate(
             subject: ("CN", line.text("common-name") ?? "Consul Agent CA \(UInt64.random(in: 0 ... .max))"),
             .authority(domains: line.has("name-constraint") ? [domain, "localhost"] + more : []),
             days: days(line, default: 1_825), issuer: nil)
@@ -75,10 +75,10 @@ enum SetupVerbs {
         var names: [String] = [name, "localhost"] + (line.has("cli") ? [] : ["127.0.0.1"])
         names += line.texts("node").map { "\($0).\(name)" }
         names += line.texts("additional-dnsname") + line.texts("additional-ipaddress")
-        let authority: IssuedCertificate = IssuedCertificate(
+        let authority = IssuedCertificate(
             certificate: try ProcessInput.bytes(of: line.text("ca") ?? "\(domain)-agent-ca.pem"),
             key: try ProcessInput.bytes(of: line.text("key") ?? "\(domain)-agent-ca-key.pem"))
-        let issued: IssuedCertificate = try IssuedCertificate(
+        let issued = try IssuedCertificate(
             subject: ("CN", name), .endpoint(names: names), days: days(line, default: 365), issuer: authority)
         let prefix: String = "\(datacenter)-\(roles[0])-\(domain)"
         var number: Int = 0
@@ -87,7 +87,7 @@ enum SetupVerbs {
     }
 
     private static func days(_ line: VerbLine, default standard: Int) throws(UsageError) -> Int {
-        guard let days: Int = Int(line.text("days") ?? "\(standard)"), (1...maxDays).contains(days) else {
+        guard let days = Int(line.text("days") ?? "\(standard)"), (1...maxDays).contains(days) else {
             throw UsageError(message: "-days must be from 1 to \(maxDays)")
         }
         return days

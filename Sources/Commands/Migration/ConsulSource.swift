@@ -28,7 +28,7 @@ final class ConsulSource: SourceConnection {
     private let needsTokens: Bool
     private let token: String
     private var url: ServerURL
-    private var accessPolls: Interval = Interval(.seconds(5))
+    private var accessPolls = Interval(.seconds(5))
     /// The server that was still the leader after too many others had stopped.
     private var lastLeader: ServerURL?
     /// The leader's Raft configuration during a cutover, and the fewest voters that it has had.
@@ -54,9 +54,9 @@ final class ConsulSource: SourceConnection {
     )
         throws -> Response
     {
-        var call: MemberCall = MemberCall(url: url, encryption: try source.encryption(for: url))
+        var call = MemberCall(url: url, encryption: try source.encryption(for: url))
         call.patienceSeconds = seconds
-        var response: Response = Response()
+        var response = Response()
         var index: String?
         do {
             index = try call.send(
@@ -110,7 +110,7 @@ final class ConsulSource: SourceConnection {
     ) {
         let response: Response = try get(path, from: server, seconds: 120)
         do {
-            let id: UniqueID = UniqueID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
+            let id = UniqueID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
             return (try ConsulSnapshotCopy(response.body, needsTokens: needsTokens, id: id), response.index)
         } catch { throw MigrationFailure(error.text) }
     }
@@ -128,7 +128,7 @@ final class ConsulSource: SourceConnection {
             throw MigrationFailure(
                 "the source has ACLs enabled, but this server has not, so it would expose the data")
         }
-        var batch: MigrationBatch = MigrationBatch(
+        var batch = MigrationBatch(
             try stage(try snapshot("snapshot", from: url).copy), position: -1)
         batch.accessVersion = access
         try target.apply(batch)
@@ -149,7 +149,7 @@ final class ConsulSource: SourceConnection {
     /// The names whose value or flags are not the same in the store, in order.
     private func differingNames(_ keys: [[UInt8]: Key]) throws -> [(name: [UInt8], isStored: Bool)] {
         try target.scan { (reader: any OrderedReader) in
-            let catalog: CatalogReader = CatalogReader(reader)
+            let catalog = CatalogReader(reader)
             var names: [(name: [UInt8], isStored: Bool)] = []
             for (name, key) in keys {
                 let stored: CatalogKey? = try catalog.key(name)
@@ -170,7 +170,7 @@ final class ConsulSource: SourceConnection {
             source.keys[name].map { .put(name, value: $0.value, flags: $0.flags, .none) }
                 ?? .delete(name, index: nil)
         }
-        var batch: MigrationBatch = MigrationBatch(
+        var batch = MigrationBatch(
             operations.map { MigrationItem(CatalogCommand.key($0, fence: nil).command) },
             position: source.index)
         batch.endsLoading = target.record.phase == .loading
@@ -182,7 +182,7 @@ final class ConsulSource: SourceConnection {
     func verify() throws -> MigrationResult {
         try follow()
         let (index, source): (Int64, (keys: [[UInt8]: Key], index: Int64)) = (target.position, try keys())
-        var differences: Differences = Differences()
+        var differences = Differences()
         for (name, isStored) in try differingNames(source.keys)
         where source.keys[name]?.modified ?? source.index <= index {
             differences.add(name, isOnSource: source.keys[name] != nil, isOnTarget: isStored)
@@ -231,7 +231,7 @@ final class ConsulSource: SourceConnection {
             throw MigrationFailure("--source must list the HTTP addresses of all \(voters) servers")
         }
         // Consul takes no snapshot while its last log entry is a change of the configuration. This write changes nothing.
-        var call: MemberCall = MemberCall(
+        var call = MemberCall(
             url: leader, encryption: try target.record.source.encryption(for: leader))
         call.patienceSeconds = 1
         _ = try? call.send(.DELETE, "/v1/kv/synod-migration?cas=1", headers: [("X-Consul-Token", token)]) {

@@ -27,10 +27,10 @@ package final class MigrationFollower: Sendable {
             while server.withLock({ $0 != nil }) {
                 if (try? work(of: started)) != nil {
                     // A thread of its own, because a stalled source must not hold up large reads.
-                    let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+                    let thread = NIOThreadPool(numberOfThreads: 1)
                     thread.start()
                     try? await thread.runIfActive { [self] in
-                        let run: FollowerRun = FollowerRun(
+                        let run = FollowerRun(
                             started, consul: consul, log: log)
                         while let record: MigrationRecord = try work(of: started) { run.step(record) }
                     }
@@ -64,12 +64,12 @@ private final class FollowerRun {
     private let server: Server
     private let consul: ConsulSettings
     private let log: Reporter
-    private var planner: MigrationPlanner = MigrationPlanner()
+    private var planner = MigrationPlanner()
     private var target: MigrationTarget?
     private var source: (any SourceConnection)?
     private var closing: (attempt: UInt64, changes: ClosingChanges)?
     private var failures: Int = 0
-    private var warnings: Interval = Interval(.seconds(30))
+    private var warnings = Interval(.seconds(30))
     private var lastWarning: String = ""
 
     init(_ server: Server, consul: ConsulSettings, log: Reporter) {
@@ -86,7 +86,7 @@ private final class FollowerRun {
         do {
             planner.onOutcome(try perform(action, record), of: action, at: now)
         } catch {
-            let cause: String = String(MigrationFailure(error).description.prefix(Self.maxProblemCharacters))
+            let cause = String(MigrationFailure(error).description.prefix(Self.maxProblemCharacters))
             let reason: String = cause + remedy(for: cause, record)
             (target, source, failures) = (nil, nil, failures + 1)
             planner.onOutcome(.failed(reason), of: action, at: now)
@@ -151,7 +151,7 @@ private final class FollowerRun {
         _ action: MigrationCommand.Action, _ result: MigrationResult, _ record: MigrationRecord,
         to target: MigrationTarget
     ) throws {
-        var command: MigrationCommand = MigrationCommand(action)
+        var command = MigrationCommand(action)
         command.record.result = result
         guard action == .finish else { return try target.propose(command) }
         let changes: ClosingChanges =

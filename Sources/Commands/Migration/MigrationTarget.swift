@@ -21,12 +21,12 @@ final class MigrationTarget {
     private var sourcePosition: Int64 = 0
     private var currentUnixMilliseconds: Int64
     private var hasCaughtUp: Bool = false
-    private var reports: Interval = Interval(.seconds(1))
+    private var reports = Interval(.seconds(1))
 
     init(_ server: Server, _ record: MigrationRecord, problem: String) throws {
         (self.server, self.record) = (server, record)
         currentUnixMilliseconds = record.report.currentUnixMilliseconds
-        var command: MigrationCommand = MigrationCommand(.claim)
+        var command = MigrationCommand(.claim)
         command.record.report.problem = problem
         try propose(command)
     }
@@ -55,7 +55,7 @@ final class MigrationTarget {
     func apply(_ batch: MigrationBatch, by command: MigrationCommand = MigrationCommand(.apply)) throws {
         var (rest, last): (ArraySlice<UInt8>, MigrationCommand) = (batch.encoded[...], command)
         while rest.count > Self.partBytes {
-            var part: MigrationCommand = MigrationCommand(.stage, number: last.number)
+            var part = MigrationCommand(.stage, number: last.number)
             part.bytes = Array(rest.prefix(Self.partBytes))
             try propose(part)
             (rest, last.number) = (rest.dropFirst(Self.partBytes), last.number + 1)
@@ -103,7 +103,7 @@ final class MigrationTarget {
 
     func reportIfDue() throws {
         guard problem != record.report.problem || reports.isDue() else { return }
-        var command: MigrationCommand = MigrationCommand(.report)
+        var command = MigrationCommand(.report)
         command.record.report.behind = max(0, sourcePosition - position)
         command.record.report.currentUnixMilliseconds = currentUnixMilliseconds
         command.record.report.problem = problem

@@ -9,7 +9,7 @@ final class PrimarySource: SourceConnection {
     private let target: MigrationTarget
     private let client: AdminClient
     private var acknowledged: Int64 = 0
-    private var acknowledgments: Interval = Interval(.seconds(1))
+    private var acknowledgments = Interval(.seconds(1))
 
     init(_ target: MigrationTarget, offset: Int) throws {
         let source: MigrationSource = target.record.source
@@ -58,13 +58,13 @@ final class PrimarySource: SourceConnection {
 
     func verify() throws -> MigrationResult {
         let theirs: AdminJSON = try client.send(.GET, "standby/digests", patienceSeconds: 600)
-        let last: Int64 = Int64(theirs["last"].integer ?? 0)
+        let last = Int64(theirs["last"].integer ?? 0)
         guard last >= target.position else {
             throw MigrationFailure("the primary's member is behind the standby")
         }
         while target.position < last { try copy(through: last, waits: false) }
         return try target.scan { (reader: any OrderedReader) in
-            var differences: Differences = Differences()
+            var differences = Differences()
             for (name, hash) in try StandbySlot.digests(of: reader) where theirs["digests"][name].text != hash
             {
                 differences.add(Array(name.utf8), "the hashes differ")

@@ -80,7 +80,7 @@ extension MigrationSource {
     /// An address without a scheme uses TLS if a certificate file is given.
     package func urls() throws(UsageError) -> [ServerURL] {
         try endpoints.split(separator: ",").map { (text: Substring) throws(UsageError) in
-            let url: ServerURL = try ServerURL(
+            let url = try ServerURL(
                 text.contains("://") ? String(text) : "\(usesTLS ? "https" : "http")://\(text)")
             guard url.isEncrypted || !usesTLS else {
                 throw UsageError(

@@ -23,7 +23,7 @@ package enum StandbySeed {
         }
         let attached: AdminResponse<AttachedStandby> = try client.request(
             .POST, "standby/attach", ["limit-bytes": backlogBytes])
-        var record: MigrationRecord = MigrationRecord()
+        var record = MigrationRecord()
         (record.source, record.phase, record.isSeed) = (source, .following, true)
         // The secret replaces the administrator's password.
         (record.source.user, record.source.passwordFile, record.source.secret) = ("", "", attached.secret)

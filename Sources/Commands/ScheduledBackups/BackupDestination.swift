@@ -27,7 +27,7 @@ package struct DirectoryDestination: BackupDestination {
     }
 
     package func store(_ name: String, from next: () throws -> [UInt8]?) throws {
-        let file: BackupFile = try BackupFile("\(path)/\(name)")
+        let file = try BackupFile("\(path)/\(name)")
         do {
             while let piece: [UInt8] = try next() { try file.write(piece) }
             try file.commit()
@@ -42,7 +42,7 @@ package struct DirectoryDestination: BackupDestination {
     }
 
     package func read(_ name: String, into receive: @escaping ([UInt8]) throws -> Void) throws {
-        let source: BackupSource = try BackupSource("\(path)/\(name)")
+        let source = try BackupSource("\(path)/\(name)")
         while case let chunk = try source.read(), !chunk.isEmpty { try receive(chunk) }
     }
 

@@ -36,7 +36,7 @@ package struct BackupSeries: Sendable {
             separator: "-r")
         guard name.hasSuffix(Self.suffix), parts.count == 2,
             let time: Int = UTCTime.unixSeconds(compact: parts[0]),
-            let revision: Int64 = Int64(parts[1])
+            let revision = Int64(parts[1])
         else { return nil }
         return Entry(name: name, unixSeconds: time, revision: revision)
     }
@@ -57,7 +57,7 @@ package struct BackupSeries: Sendable {
         var unixSeconds: Int = unixSeconds
         while higher.contains(unixSeconds) { unixSeconds += 1 }
         let name: String = "\(prefix)\(UTCTime(unixSeconds: unixSeconds).compact)-r\(revision)\(Self.suffix)"
-        var writer: CheckpointWriter = try CheckpointWriter(of: view)
+        var writer = try CheckpointWriter(of: view)
         try destination.store(name) {
             try checkCancellation()
             return try writer.next()?.enveloped

@@ -114,7 +114,7 @@ package struct S3Destination: BackupDestination {
     {
         let caller: TLSCaller? =
             endpoint.isEncrypted ? try TLSCaller(authorities: caFile, certificate: nil, key: nil) : nil
-        var call: MemberCall = MemberCall(url: endpoint, encryption: caller)
+        var call = MemberCall(url: endpoint, encryption: caller)
         call.patienceSeconds = 120
         let isDefaultPort: Bool = endpoint.port == (endpoint.isEncrypted ? 443 : 80)
         let host: String = isDefaultPort ? endpoint.host : String(endpoint.text.split(separator: "://")[1])

@@ -29,12 +29,12 @@ package final class AdminServer: Sendable {
 
     let service: any CoordinationService
     let host: any AdminHost
-    let downloads: ReadPool = ReadPool(.singleton, limit: 2)
-    let standbyReads: ReadPool = ReadPool(.singleton, limit: 1)
+    let downloads = ReadPool(.singleton, limit: 2)
+    let standbyReads = ReadPool(.singleton, limit: 1)
     private let authorizer: ClusterAuthorizer
     /// One scan of the store and one password hash run at a time, so that they cannot crowd out client requests.
-    private let scans: ReadPool = ReadPool(.singleton, limit: 1)
-    private let logins: ReadPool = ReadPool(.singleton, limit: 1)
+    private let scans = ReadPool(.singleton, limit: 1)
+    private let logins = ReadPool(.singleton, limit: 1)
     private let pendingLogins: Atomic<Int> = Atomic(0)
 
     package init(service: any CoordinationService, host: any AdminHost, authorizer: ClusterAuthorizer) {
@@ -47,14 +47,14 @@ package final class AdminServer: Sendable {
 
     /// Adds the handlers to an accepted connection. Call it on the connection's event loop.
     package func configure(_ channel: any Channel, of listener: Listener) throws {
-        let origin: ClientOrigin = ClientOrigin(of: channel, isEncrypted: false)
+        let origin = ClientOrigin(of: channel, isEncrypted: false)
         var hasTrustedCertificate: Bool = false
         switch listener {
         case .localSocket:
             guard origin.localAdministrator != nil else { throw ChannelError.ioOnClosedChannel }
         case .network(let requiresCertificates): hasTrustedCertificate = requiresCertificates
         }
-        let client: AdminClient = AdminClient(origin: origin, hasTrustedCertificate: hasTrustedCertificate)
+        let client = AdminClient(origin: origin, hasTrustedCertificate: hasTrustedCertificate)
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
         try channel.pipeline.syncOperations.addHandler(
             HTTPConnection(
@@ -71,8 +71,8 @@ package final class AdminServer: Sendable {
             throw AdminFailure(status: 403, "the admin API does not accept requests from web pages")
         }
         let route: AdminRoute = try AdminRoute.find(head)
-        var arguments: AdminArguments = try AdminArguments(uri: head.uri, allowing: route.parameters)
-        var event: AuditEvent = AuditEvent(
+        var arguments = try AdminArguments(uri: head.uri, allowing: route.parameters)
+        var event = AuditEvent(
             api: "admin", action: route.path + arguments.summary, address: client.origin.address)
         do {
             if route.operation == .replication {
@@ -88,7 +88,7 @@ package final class AdminServer: Sendable {
             if route.isAudited { authorizer.audit.succeeded(event) }
             return response
         } catch {
-            let failure: AdminFailure = AdminFailure(error)
+            let failure = AdminFailure(error)
             if route.isAudited || failure.status == 403 {
                 authorizer.audit.failed(event, because: failure.message)
             }

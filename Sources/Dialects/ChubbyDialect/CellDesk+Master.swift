@@ -23,7 +23,7 @@ extension CellDesk {
 }
 
 extension CellRefusal {
-    static let rateLimited: CellRefusal = CellRefusal(.overLimit, "rate limit exceeded, try again later")
+    static let rateLimited = CellRefusal(.overLimit, "rate limit exceeded, try again later")
 
     static func notMaster(but master: String) -> CellRefusal {
         CellRefusal(.unavailable, "\(CellRefusal.notMaster.description); the master is at \(master)")

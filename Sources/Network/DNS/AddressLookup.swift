@@ -8,7 +8,7 @@ package struct AddressLookup: Sendable {
     package let packet: [UInt8]
 
     package init(_ name: DomainName, type: RecordType, id: UInt16) {
-        var writer: RecordWriter = RecordWriter()
+        var writer = RecordWriter()
         for field: UInt16 in [id, 0x100, 1, 0, 0, 0] { writer.write(field) }
         writer.write(name)
         for field: UInt16 in [type.rawValue, 1] { writer.write(field) }
@@ -43,7 +43,7 @@ package struct AddressLookup: Sendable {
     private static func name(in packet: [UInt8], at start: Int) -> (name: DomainName, end: Int)? {
         var (offset, end, labels, size): (Int, Int?, [String], Int) = (start, nil, [], 0)
         for _ in 0..<maxNameSteps where offset < packet.count {
-            let length: Int = Int(packet[offset])
+            let length = Int(packet[offset])
             guard length > 0 else { return (DomainName(labels), end ?? offset + 1) }
             if length >= 0xC0, offset + 1 < packet.count {
                 end = end ?? offset + 2

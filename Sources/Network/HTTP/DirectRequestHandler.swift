@@ -39,7 +39,7 @@ final class DirectRequestHandler: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard let connection else { return context.fireChannelRead(data) }
         let input: ByteBuffer = unwrapInboundIn(data)
-        guard unanswered == nil, let request: SimpleRequest = SimpleRequest(input) else {
+        guard unanswered == nil, let request = SimpleRequest(input) else {
             fallBack()
             return context.fireChannelRead(data)
         }

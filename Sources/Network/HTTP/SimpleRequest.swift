@@ -16,7 +16,7 @@ struct SimpleRequest {
     init?(_ input: ByteBuffer) {
         guard input.readableBytes <= Self.byteLimit else { return nil }
         let parsed: (head: HTTPRequestHead, bodyStart: Int)? = input.withUnsafeReadableBytes {
-            var scanner: Scanner = Scanner(bytes: $0)
+            var scanner = Scanner(bytes: $0)
             return Self.head(&scanner).map { ($0, scanner.position) }
         }
         guard let parsed else { return nil }

@@ -59,7 +59,7 @@ package struct IssuedCertificate: Sendable {
         else { throw TLSFailure(description: "a certificate's name must have 1 to 64 characters") }
         try must(X509_set_issuer_name(draft, X509_get_subject_name(authority ?? draft)))
         try must(X509_set_pubkey(draft, pair))
-        var context: X509V3_CTX = X509V3_CTX()
+        var context = X509V3_CTX()
         X509V3_set_ctx(&context, authority ?? draft, draft, nil, nil, 0)
         let identifiers: [(Int32, String)] = [
             (NID_subject_key_identifier, "hash"),

@@ -16,10 +16,10 @@ package struct SharedKeyIdentity: Sendable {
     let key: NIOSSLPrivateKey
 
     init(secret: [UInt8]) throws(TLSFailure) {
-        let issuer: IssuedCertificate = try IssuedCertificate(
+        let issuer = try IssuedCertificate(
             subject: ("CN", "Synod shared key CA"), .authority(domains: []), days: Self.validDays,
             issuer: nil, isBackdated: true, seed: Self.derive("CA key", from: secret))
-        let own: IssuedCertificate = try IssuedCertificate(
+        let own = try IssuedCertificate(
             subject: ("CN", Self.name), .endpoint(names: [Self.name]), days: Self.validDays, issuer: issuer,
             isBackdated: true)
         do {

@@ -6,7 +6,7 @@ import Testing
 @testable import Member
 
 @Suite("A member that was downgraded") struct DowngradeTests {
-    private let learner: ProcessID = ProcessID(2)
+    private let learner = ProcessID(2)
     private let put: Command = CatalogCommand.key(.put([97], value: [1], flags: 0, .none), fence: nil).command
 
     /// A leader with one learner, both of the current release, that has applied the command.

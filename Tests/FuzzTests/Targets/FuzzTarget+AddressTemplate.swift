@@ -1,7 +1,7 @@
 @testable import ConsulAgent
 
 extension FuzzTarget {
-    static let addressTemplate: FuzzTarget = FuzzTarget(
+    static let addressTemplate = FuzzTarget(
         name: "address-template",
         texts: [
             "::1 {{- GetPrivateIPs -}} {{ GetInterfaceIP `eth0|x` }}",

@@ -2,7 +2,7 @@
 
 extension FuzzTarget {
     /// The first line of the input is the URL of a check, and each further line is the `Location` of a redirect.
-    static let checkURL: FuzzTarget = FuzzTarget(
+    static let checkURL = FuzzTarget(
         name: "check-url",
         texts: [
             "http://user:p%40ss@example.com:8080/a b/é?x=1#part\n../c/./d?y\n//other:81",

@@ -16,7 +16,7 @@ extension FuzzTarget {
             (try? JSONReader.value(in: value.encoded(isPretty: true))) == value, "JSON does not round-trip")
     }
 
-    static let hcl: FuzzTarget = FuzzTarget(
+    static let hcl = FuzzTarget(
         name: "hcl",
         texts: [
             "key_prefix \"a/\" { policy = \"list\" } # one\nservice \"b\" { policy = \"read\", intentions = \"deny\" }",
@@ -30,7 +30,7 @@ extension FuzzTarget {
         _ = try AccessRules(text)
     }
 
-    static let filter: FuzzTarget = FuzzTarget(
+    static let filter = FuzzTarget(
         name: "filter",
         texts: [
             #"Node == "n\u0031" and not (Port != 80 or "a" in Tags)"#, #"Meta["a.b"] is not empty"#,
@@ -44,7 +44,7 @@ extension FuzzTarget {
         _ = try Filter(text, of: element).takes(element)
     }
 
-    static let pattern: FuzzTarget = FuzzTarget(
+    static let pattern = FuzzTarget(
         name: "pattern",
         texts: [#"(?i)^(?P<n>a|b+?)[^\d\-x-z]{1,3}\b.*$"#, #"(?:\x41\x{e9})*[[:alpha:]]\.(c{2})?\z"#]
     ) { text in
@@ -81,7 +81,7 @@ extension FuzzTarget {
     }
 
     /// Go's durations and RFC 3339 timestamps.
-    static let duration: FuzzTarget = FuzzTarget(
+    static let duration = FuzzTarget(
         name: "duration",
         texts: ["1h2m3.5s", "-9223372036854775808ns", "+.25µs", "2026-01-31T08:05:09.5+01:30"]
     ) { text in

@@ -11,7 +11,7 @@ extension FuzzTarget {
             + #"{"request_put":{"key":"Yw\n==","prev_kv":true}}],"unknown":[1]}"#,
     ]
 
-    private static let transcoder: Transcoder = Transcoder(EtcdTxnRequest.self, EtcdTxnResponse.self)
+    private static let transcoder = Transcoder(EtcdTxnRequest.self, EtcdTxnResponse.self)
 
     /// Each hand-written request reader gets the same bytes.
     static let etcdProtobuf: FuzzTarget = FuzzTarget(name: "etcd-protobuf") {

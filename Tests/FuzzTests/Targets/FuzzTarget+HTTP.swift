@@ -6,7 +6,7 @@ import NIOHTTP1
 @testable import HTTP
 
 extension FuzzTarget {
-    static let httpTarget: FuzzTarget = FuzzTarget(
+    static let httpTarget = FuzzTarget(
         name: "http-target",
         texts: [
             "/v1/kv/a%2Fb?recurse&index=7&wait=1s", "http://host:80/v1/../v1//health/service/web/?tag=a+b%21",

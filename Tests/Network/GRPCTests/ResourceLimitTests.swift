@@ -32,8 +32,8 @@ import Testing
         }
     }
 
-    private let first: Listener = Listener()
-    private let second: Listener = Listener()
+    private let first = Listener()
+    private let second = Listener()
 
     @Test("the defaults follow from the descriptors and the memory")
     func defaults() throws {

@@ -25,7 +25,7 @@ struct Instance: Sendable {
     }
 
     func writeReports(with token: FencingToken) async throws {
-        let config: ConfigReader = ConfigReader(provider: provider)
+        let config = ConfigReader(provider: provider)
         while true {
             try await etcd.update("report", initial: Report(), fencedBy: token) { report in
                 report.number += 1

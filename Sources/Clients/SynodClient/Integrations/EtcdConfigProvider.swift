@@ -31,7 +31,7 @@
             async throws
         {
             (self.client, self.prefix) = (client, prefix)
-            var snapshot: EtcdConfigSnapshot = EtcdConfigSnapshot(prefix: prefix, secrets: secrets)
+            var snapshot = EtcdConfigSnapshot(prefix: prefix, secrets: secrets)
             for try await page in client.pages(of: .prefix(prefix)) { snapshot.add(page.entries) }
             state = Mutex(State(snapshot: snapshot))
         }

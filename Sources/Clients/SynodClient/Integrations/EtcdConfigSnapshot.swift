@@ -43,7 +43,7 @@
         private static func content(of bytes: [UInt8], as type: ConfigType) -> ConfigContent? {
             guard type != .bytes else { return .bytes(bytes) }
             guard
-                let whole: String = String(
+                let whole = String(
                     validating: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self)
             else { return nil }
             let text: String = trimmed(whole[...])

@@ -42,7 +42,7 @@ struct Telemetry: Sendable {
         async throws -> Result
     {
         #if Metrics || Tracing
-            let measurement: Measurement = Measurement(of: path, by: self)
+            let measurement = Measurement(of: path, by: self)
             do {
                 #if Tracing
                     let result: Result = try await ServiceContext.$current.withValue(measurement.span.context)

@@ -23,7 +23,7 @@ struct Contender: Sendable {
     ) async throws -> Contender? {
         var isRetry: Bool = false
         while true {
-            var key: LeasedKey = LeasedKey(seconds: seconds, of: client)
+            var key = LeasedKey(seconds: seconds, of: client)
             do {
                 if let (token, lease) = try await key.create(
                     name, suffix: suffix, value: value, if: conditions)
@@ -105,7 +105,7 @@ struct Contender: Sendable {
         async throws -> Result
     {
         guard let limit else { return try await wait() }
-        let timedOut: ClientError = ClientError(.timedOut, "\"\(name)\" did not become available in time")
+        let timedOut = ClientError(.timedOut, "\"\(name)\" did not become available in time")
         guard client.clock.now < limit else { throw timedOut }
         return try await client.clock.race(wait) {
             try await client.clock.wait(until: limit)
@@ -142,7 +142,7 @@ extension EtcdClient {
         for name: String, _ count: Int, order: RangeRequest.Order, createdUpTo: Int64 = 0,
         where counts: (Entry) -> Bool = { _ in true }
     ) async throws -> Page {
-        var request: RangeRequest = RangeRequest(
+        var request = RangeRequest(
             keys: .prefix(name + "/"), limit: count, order: order, createdUpTo: createdUpTo)
         while true {
             var page: Page = try await range(request)

@@ -32,7 +32,7 @@ extension EtcdClient {
     private static func sum(_ entry: Entry?, _ amount: Int64) throws(ClientError) -> Int64 {
         guard let entry else { return amount }
         let words: [Substring] = entry.text.split(whereSeparator: \.isWhitespace)
-        guard words.count == 1, let value: Int64 = Int64(words[0]) else {
+        guard words.count == 1, let value = Int64(words[0]) else {
             throw ClientError(
                 .undecodable, "the value of \(entry.name.debugDescription) is not a decimal number")
         }
@@ -48,8 +48,8 @@ extension EtcdClient {
         async throws -> TransactionResult
     {
         let writerKey: String = name + "/.last-writer"
-        let writer: String = String(UInt64.random(in: 0 ... .max), radix: 16)
-        let swap: Transaction = Transaction(if: conditions) {
+        let writer = String(UInt64.random(in: 0 ... .max), radix: 16)
+        let swap = Transaction(if: conditions) {
             Put(name, "\(value)", lease: lease)
             Put(writerKey, writer, lease: lease)
         } else: {
@@ -77,7 +77,7 @@ extension EtcdClient {
 
     /// Unlike a plain read of a watch, it ends at the deadline.
     private func firstChange(of key: String, after revision: Int64) async throws -> Entry {
-        let reader: WatchReader = WatchReader(
+        let reader = WatchReader(
             of: .one(key), from: revision + 1, withPrevious: false, by: self)
         return try await reader.next(until: settings.deadline)[0].entry
     }

@@ -33,7 +33,7 @@ extension EtcdClient {
             try await registered.value()
             return try await body()
         } until: {
-            var backoff: Backoff = Backoff()
+            var backoff = Backoff()
             while true {
                 do {
                     try await self.withLease(seconds: leaseSeconds) { lease in

@@ -37,7 +37,7 @@ extension EtcdClient {
     ) async throws -> Result {
         let value: [UInt8] = value.storedBytes
         return try await withRequiredResult(of: body, isolation: isolation) { body in
-            var backoff: Backoff = Backoff()
+            var backoff = Backoff()
             while true {
                 do {
                     return try await self.hold(election, value: value, seconds: ttl.leaseSeconds, body)

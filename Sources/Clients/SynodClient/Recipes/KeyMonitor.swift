@@ -29,7 +29,7 @@ final class KeyMonitor: Sendable {
     /// Returns true after the change, and false if the watch has ended without it.
     func wait(for change: Change, of client: EtcdClient) async throws -> Bool {
         let head: CallHead = try await client.head(EtcdClient.watchPath, isRepeatable: true)
-        let waiter: Waiter = Waiter(onlyDeletions: change.onlyDeletions)
+        let waiter = Waiter(onlyDeletions: change.onlyDeletions)
         let id: Int64 = state.withLock { state in
             state.lastID += 1
             state.waiters[state.lastID] = waiter
@@ -91,7 +91,7 @@ enum WaitStep<Value> {
 extension EtcdClient {
     /// Repeats `check` after each change that it names, through any outage, until it is done.
     func waitUntil<Value>(_ check: () async throws -> WaitStep<Value>) async throws -> Value {
-        var backoff: Backoff = Backoff()
+        var backoff = Backoff()
         while true {
             switch try await persistently(check) {
             case .done(let value): return value
@@ -126,7 +126,7 @@ extension EtcdClient {
 
     /// Repeats `body` for as long as no server responds or history is compacted under it. It must be safe to repeat.
     func persistently<Result>(_ body: () async throws -> Result) async throws -> Result {
-        var backoff: Backoff = Backoff()
+        var backoff = Backoff()
         while true {
             do {
                 return try await Deadline.$current.withValue(nil, operation: body)

@@ -27,7 +27,7 @@ struct LeasedKey: Sendable {
             "\(name)/\(String(id.rawValue, radix: 16))\(suffix)", in: lease)
         self.key = key
         // A second attempt finds the key of the first.
-        let creation: Transaction = Transaction(if: [.absent(.one(key))] + conditions) {
+        let creation = Transaction(if: [.absent(.one(key))] + conditions) {
             Put(key, value, lease: id)
         } else: {
             Get(.one(key))
@@ -41,7 +41,7 @@ struct LeasedKey: Sendable {
 
     private mutating func run(_ creation: Transaction) async throws -> TransactionResult {
         let deadline: NIODeadline = client.settings.deadline
-        var backoff: Backoff = Backoff()
+        var backoff = Backoff()
         while true {
             do {
                 return try await Deadline.$current.withValue(deadline) { [client] in

@@ -55,7 +55,7 @@ extension Contender {
                     ? .init(keys: .one(earlier[0].key), after: revision)
                     : .init(keys: .prefix(name + "/"), after: revision, onlyDeletions: true))
         }
-        let mark: Transaction = Transaction(if: [.holding(token)]) { Put(token.key, value, lease: leaseID) }
+        let mark = Transaction(if: [.holding(token)]) { Put(token.key, value, lease: leaseID) }
         guard try await client.run(mark, isRepeatable: true).succeeded else { throw superseded }
         return .done(())
     }

@@ -15,7 +15,7 @@ extension EtcdClient {
     ) async throws -> Int64 {
         let key: [UInt8] = key.storedBytes
         return try await compareAndSwap(key, fencedBy: token, isolation: isolation) { entry, _, conditions in
-            let swap: Transaction = try Transaction(
+            let swap = try Transaction(
                 conditions, [Put(key, transform(entry), lease: entry?.lease).request],
                 [Get(.one(key)).request])
             return try await self.run(swap, isRepeatable: false)

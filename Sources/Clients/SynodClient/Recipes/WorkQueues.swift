@@ -49,7 +49,7 @@ extension EtcdClient {
         try await claim.supervise {
             guard let entry: Entry = try await self.get(key) else { return false }
             try await body(QueueItem(entry: entry, token: claim.token))
-            let deletion: Transaction = Transaction(if: [.holding(claim.token)]) { Delete(.one(key)) }
+            let deletion = Transaction(if: [.holding(claim.token)]) { Delete(.one(key)) }
             guard
                 try await self.clock.regardless({ try await self.run(deletion, isRepeatable: true) })
                     .succeeded
@@ -94,7 +94,7 @@ extension EtcdClient {
         let items: Page = try await range(
             RangeRequest(keys: .prefix(itemPrefix), limit: claimed.count + 1, withoutValues: true))
         for item in items.entries where !claimed.contains(item.key.dropFirst(itemPrefix.utf8.count)) {
-            let id: String = String(decoding: item.key.dropFirst(itemPrefix.utf8.count), as: UTF8.self)
+            let id = String(decoding: item.key.dropFirst(itemPrefix.utf8.count), as: UTF8.self)
             guard !id.utf8.contains(UInt8(ascii: "/")), (itemPrefix + id).storedBytes == item.key else {
                 throw ClientError(
                     .invalid, "the key \(item.name.debugDescription) is not an item of the queue; delete it")
@@ -106,7 +106,7 @@ extension EtcdClient {
     }
 
     private static func padded(_ number: UInt64) -> String {
-        let digits: String = String(number, radix: 16)
+        let digits = String(number, radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 }

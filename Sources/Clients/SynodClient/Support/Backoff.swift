@@ -12,7 +12,7 @@ struct Backoff {
 
     /// Drawn from the upper half, so that clients which failed together do not come back together.
     mutating func next() -> TimeAmount {
-        let limit: Int64 = Int64(nextLimit().nanoseconds)
+        let limit = Int64(nextLimit().nanoseconds)
         return .nanoseconds(.random(in: limit / 2...limit))
     }
 

@@ -12,7 +12,7 @@ public struct EncodedJSON: BytesConvertible, Hashable, Sendable {
     public let storedBytes: [UInt8]
 
     public init(_ value: some Encodable) throws {
-        let encoder: JSONEncoder = JSONEncoder()
+        let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         encoder.dateEncodingStrategy = .iso8601
         storedBytes = Array(try encoder.encode(value))
@@ -20,7 +20,7 @@ public struct EncodedJSON: BytesConvertible, Hashable, Sendable {
 
     /// - Parameter source: names the key or file in an error.
     static func decode<Value: Decodable>(_ bytes: [UInt8], from source: String) throws(ClientError) -> Value {
-        let decoder: JSONDecoder = JSONDecoder()
+        let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .iso8601
         do { return try decoder.decode(Value.self, from: Data(bytes)) } catch {
             throw ClientError(

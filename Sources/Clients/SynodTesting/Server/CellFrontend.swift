@@ -6,7 +6,7 @@ import SynodClient
 /// Runs the server's `CellMaster` for the Chubby clients of a test cluster.
 final class CellFrontend {
     private let member: InProcessMember
-    private let settings: MasterSettings = MasterSettings(member: 1, key: CellKey(1, 2))
+    private let settings = MasterSettings(member: 1, key: CellKey(1, 2))
     private var master: CellMaster
     private var calls: [(number: UInt64, call: PendingCall, method: CellMethod)] = []
     private var links: [(number: UInt64, stream: ServerStream)] = []
@@ -65,7 +65,7 @@ final class CellFrontend {
 
     func endSessions(of host: Int) {
         for session in sessions where session.host == host {
-            var farewell: KeepAlive = KeepAlive()
+            var farewell = KeepAlive()
             (farewell.caller, farewell.ends) = (session.caller, true)
             farewell.caller.epoch = master.epoch ?? session.caller.epoch
             lastNumber += 1

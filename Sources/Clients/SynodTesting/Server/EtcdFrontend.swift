@@ -38,7 +38,7 @@ final class EtcdFrontend {
         let number: Int64 = request.number(1)
         switch path {
         case "/etcdserverpb.KV/Range":
-            let query: RangeQuery = RangeQuery(request)
+            let query = RangeQuery(request)
             if let refusal: KeyValueRefusal = query.refusal { throw refusal }
             return EtcdResponse.encode(
                 .range(try member.service.read { try KeyValueReader($0).range(query) }))
@@ -47,7 +47,7 @@ final class EtcdFrontend {
         case "/etcdserverpb.KV/DeleteRange":
             return try write(.delete(DeleteOperation(request)), unless: DeleteOperation(request).refusal)
         case "/etcdserverpb.KV/Txn":
-            let transaction: KeyValueTransaction = try KeyValueTransaction(request)
+            let transaction = try KeyValueTransaction(request)
             return try write(
                 .transaction(transaction),
                 unless: transaction.refusal(maximumOperations: limits.transactionOperations))

@@ -14,7 +14,7 @@ final class InProcessMember {
     private(set) var service: MemoryService
     private(set) var port: any ServicePort
     private let timers: VirtualTimers
-    private let inbox: Inbox = Inbox()
+    private let inbox = Inbox()
 
     init(_ timers: VirtualTimers) throws {
         self.timers = timers
@@ -34,7 +34,7 @@ final class InProcessMember {
     private static func start(on store: MemoryStore, _ timers: VirtualTimers, _ inbox: Inbox) throws
         -> (MemoryService, any ServicePort)
     {
-        let service: MemoryService = try MemoryService(store: store) { timers.now }
+        let service = try MemoryService(store: store) { timers.now }
         return (service, service.openPort { deliveries in inbox.deliveries.withLock { $0 += deliveries } })
     }
 

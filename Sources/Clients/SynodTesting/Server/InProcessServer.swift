@@ -59,7 +59,7 @@ final class InProcessServer {
     }
 
     func call(_ path: String, _ request: [UInt8], from caller: Connection) -> PendingCall {
-        let call: PendingCall = PendingCall(from: caller)
+        let call = PendingCall(from: caller)
         if let method: CellMethod = CellMethod.allCases.first(where: { $0.path == path }) {
             cell.take(call, method, request)
         } else {

@@ -51,7 +51,7 @@ final class WatchFrontend {
                 writer.write(isEmpty ? "mvcc: watcher range is empty" : "", as: 6)
             })
         guard !isEmpty else { return }
-        var specification: WatchSpecification = WatchSpecification(
+        var specification = WatchSpecification(
             range: range, startRevision: request.number(3) == 0 ? revision + 1 : request.number(3))
         specification.wantsPrevious = request.number(6) != 0
         lastNumber += 1

@@ -6,7 +6,7 @@ struct WireMessage {
     private var fields: [ProtobufReader.Field] = []
 
     init(_ bytes: ArraySlice<UInt8>) throws(MalformedMessage) {
-        var reader: ProtobufReader = ProtobufReader(bytes)
+        var reader = ProtobufReader(bytes)
         while let field: ProtobufReader.Field = try reader.next() { fields.append(field) }
     }
 

@@ -10,7 +10,7 @@ import ProtobufWire
 public struct RestoredNumbers {
     /// Above the highest revision that an import with `--bump-revision` can produce, and far from overflow.
     static let counterLimit: UInt64 = 3 << 61
-    static let secondsLimit: UInt64 = UInt64(Ledger.longestLeaseSeconds)
+    static let secondsLimit = UInt64(Ledger.longestLeaseSeconds)
 
     let reader: any OrderedReader
 

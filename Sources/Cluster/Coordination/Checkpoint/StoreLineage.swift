@@ -44,7 +44,7 @@ package struct StoreLineage: Hashable, Sendable {
 
     /// Call this when the store holds a complete checkpoint from `sender`, before it is flushed.
     package static func recordCopy(from sender: UInt64, in transaction: any OrderedTransaction) throws {
-        var lineage: StoreLineage = try StoreLineage(from: transaction)
+        var lineage = try StoreLineage(from: transaction)
         if let sources = lineage.sources, !sources.contains(sender) {
             lineage.sources = sources.count < sourceLimit ? sources + [sender] : nil
         }

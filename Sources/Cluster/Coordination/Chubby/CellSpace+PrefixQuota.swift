@@ -7,7 +7,7 @@ extension CellSpace: PrefixQuotaSpace {
     ) -> Bool {
         guard table == .family, CellTable.nodes.has(key) || CellTable.contents.has(key) else { return false }
         // A zero byte is stored in place of the last slash. The slash of the root is kept too.
-        let slash: UInt8 = UInt8(ascii: "/")
+        let slash = UInt8(ascii: "/")
         let name: Slice<UnsafeRawBufferPointer> = key[2...].starts(with: [slash, 0]) ? key[3...] : key[2...]
         return name.starts(with: prefix) { $0 == $1 || $0 == 0 && $1 == slash }
     }

@@ -39,10 +39,10 @@ extension UndoPlan {
     }
 
     fileprivate mutating func planCellNodes(in view: any OrderedReader) throws {
-        let reader: CellReader = CellReader(view)
+        let reader = CellReader(view)
         let start: UndoPlan = self
         for change in try changedKeys(of: .cell, in: view, matching: { start.concerns(path: $0) }) {
-            let path: CellPath = CellPath(bytes: change.key)
+            let path = CellPath(bytes: change.key)
             let now: CellStat? = try reader.stat(of: path)
             // A parent of the prefix is only ever created.
             guard now == nil || !request.restoresOnlyDeleted && change.key.starts(with: request.prefix) else {
@@ -110,8 +110,8 @@ extension UndoPlan {
     fileprivate static func node(savedAs saved: [UInt8]) throws -> SavedNode {
         try StoreError.reading("a Chubby node in the change history") {
             try saved.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
-                var decoder: CommandDecoder = CommandDecoder(bytes)
-                let node: CellNode = try CellNode(stored: try decoder.borrowedString())
+                var decoder = CommandDecoder(bytes)
+                let node = try CellNode(stored: try decoder.borrowedString())
                 return SavedNode(stat: node.stat, contents: [UInt8](decoder.rest()))
             }
         }
@@ -145,7 +145,7 @@ extension Tenure {
         } else if try !reader.holds(of: restoration.path, limit: 1).isEmpty {
             return answer(call, .failure(CellRefusal(.conflict, "a client holds the node's lock")))
         }
-        let write: NodeWrite = NodeWrite(
+        let write = NodeWrite(
             path: restoration.path, instance: instance, change: restoration.change)
         begin(PendingWrite(write, for: .change(call: call)))
     }

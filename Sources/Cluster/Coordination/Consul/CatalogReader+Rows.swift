@@ -47,7 +47,7 @@ extension CatalogReader {
         }
         let prefix: [UInt8] = CatalogNames.key(node)
         try CatalogTable.sessionsOfNodes.visit(from: prefix, in: reader) { key, _ in
-            let id: UniqueID = try UniqueID(tableKey: UnsafeRawBufferPointer(rebasing: key[prefix.count...]))
+            let id = try UniqueID(tableKey: UnsafeRawBufferPointer(rebasing: key[prefix.count...]))
             try CatalogTable.sessions.withValue(of: id.tableKey, in: reader) {
                 try body(id, try SessionRow($0))
             }

@@ -28,13 +28,13 @@ package struct StoredList {
     }
 
     package mutating func nextString() -> UnsafeRawBufferPointer {
-        var decoder: CommandDecoder = CommandDecoder(bytes)
+        var decoder = CommandDecoder(bytes)
         defer { bytes = decoder.rest() }
         return (try? decoder.borrowedString()) ?? UnsafeRawBufferPointer(start: nil, count: 0)
     }
 
     package mutating func nextNumber() -> Int64 {
-        var decoder: CommandDecoder = CommandDecoder(bytes)
+        var decoder = CommandDecoder(bytes)
         defer { bytes = decoder.rest() }
         return (try? decoder.signedNumber()) ?? 0
     }
@@ -58,7 +58,7 @@ package struct NodeRow {
     }
 
     private init(decoding stored: UnsafeRawBufferPointer) throws {
-        var decoder: CommandDecoder = CommandDecoder(stored)
+        var decoder = CommandDecoder(stored)
         self.stored = stored
         name = try decoder.borrowedString()
         id = try decoder.borrowedString()
@@ -96,7 +96,7 @@ package struct ServiceRow {
     }
 
     private init(decoding stored: UnsafeRawBufferPointer) throws {
-        var decoder: CommandDecoder = CommandDecoder(stored)
+        var decoder = CommandDecoder(stored)
         self.stored = stored
         id = try decoder.borrowedString()
         name = try decoder.borrowedString()
@@ -139,7 +139,7 @@ package struct CheckRow {
     }
 
     private init(decoding stored: UnsafeRawBufferPointer) throws {
-        var decoder: CommandDecoder = CommandDecoder(stored)
+        var decoder = CommandDecoder(stored)
         self.stored = stored
         id = try decoder.borrowedString()
         name = try decoder.borrowedString()
@@ -176,7 +176,7 @@ package struct KeyRow {
     }
 
     private init(decoding stored: UnsafeRawBufferPointer) throws {
-        var decoder: CommandDecoder = CommandDecoder(stored)
+        var decoder = CommandDecoder(stored)
         created = try decoder.signedNumber()
         modified = try decoder.signedNumber()
         lockIndex = try decoder.number()
@@ -211,7 +211,7 @@ package struct SessionRow {
     }
 
     private init(decoding stored: UnsafeRawBufferPointer) throws {
-        var decoder: CommandDecoder = CommandDecoder(stored)
+        var decoder = CommandDecoder(stored)
         name = try decoder.borrowedString()
         node = try decoder.borrowedString()
         behavior = try decoder.flags(below: 2) == 0 ? .release : .delete
@@ -221,7 +221,7 @@ package struct SessionRow {
         _ = try decoder.number()
         nodeChecks = try StoredList(required: &decoder, strings: 1)
         let hasServiceChecks: Bool = try decoder.flags(below: 2) == 1
-        let checks: StoredList = try StoredList(required: &decoder, strings: 2)
+        let checks = try StoredList(required: &decoder, strings: 2)
         serviceChecks = hasServiceChecks ? checks : nil
         created = try decoder.signedNumber()
     }

@@ -37,7 +37,7 @@ private struct StagedSnapshot {
     }
 
     private mutating func add(_ staged: UnsafeRawBufferPointer, at number: UInt64) throws {
-        var reader: CommandDecoder = CommandDecoder(staged)
+        var reader = CommandDecoder(staged)
         guard try reader.byte() == SnapshotRow.keysTable else {
             return addOther(try Self.row(in: staged), at: number)
         }
@@ -97,9 +97,9 @@ private struct StagedSnapshot {
     private func matches(_ number: UInt64, _ known: KeyRow, in turn: Turn) throws -> Bool {
         let key: [UInt8] = Self.tableKey(of: number, in: id)
         return try CatalogTable.arriving.withValue(of: key, in: turn.transaction) { value in
-            var reader: CommandDecoder = CommandDecoder(value)
+            var reader = CommandDecoder(value)
             _ = (try reader.byte(), try reader.borrowedString())
-            let wanted: KeyRow = try KeyRow(reader.rest())
+            let wanted = try KeyRow(reader.rest())
             return known.session == nil && known.flags == wanted.flags && known.lockIndex >= wanted.lockIndex
                 && compareBytes(known.value, wanted.value) == 0
         } ?? false
@@ -111,7 +111,7 @@ extension CatalogSpace {
         if part.number == 0 { try removeArrived(in: turn.transaction) }
         // Row numbers that wrap around leave a gap, so the last part refuses the snapshot.
         var number = part.number
-        var encoder: CommandEncoder = CommandEncoder(capacity: 256)
+        var encoder = CommandEncoder(capacity: 256)
         for row in part.rows {
             encoder.reset()
             encoder.write(row.table)

@@ -6,7 +6,7 @@ extension CatalogSpace {
 
     /// Has the effect of the same operation in a transaction.
     mutating func deleteTree(_ prefix: [UInt8], in turn: inout Turn) throws {
-        var tombstones: TombstoneWriter = TombstoneWriter(in: turn)
+        var tombstones = TombstoneWriter(in: turn)
         guard let deleted: [DeletedKey] = try removeKeys(below: prefix, listingAll: true, in: &turn) else {
             return
         }
@@ -20,7 +20,7 @@ extension CatalogSpace {
 
     /// The floor takes the place of tombstones. Only a key that has been locked gets one, which keeps its `lockIndex`.
     mutating func apply(_ deletion: BulkTreeDeletion, in turn: inout Turn) throws {
-        var tombstones: TombstoneWriter = TombstoneWriter(in: turn)
+        var tombstones = TombstoneWriter(in: turn)
         guard let locks: [DeletedKey] = try removeKeys(below: deletion.prefix, listingAll: false, in: &turn)
         else { return }
         var buffer: [UInt8] = []
@@ -48,7 +48,7 @@ extension CatalogSpace {
                 }
                 try turn.allowance?.spend(2)
                 try turn.allowance?.spend(bytes: value.count)
-                let row: KeyRow = try KeyRow(value)
+                let row = try KeyRow(value)
                 name.replaceSubrange(1..., with: key)
                 turn.journalDraft?.add(.delete, name, of: .catalog, at: revision, previous: .value(value))
                 if let session: UniqueID = row.session { held.append(session.tableKey + key) }

@@ -26,7 +26,7 @@ extension UndoPlan {
                 try skip(key, .lock)
             } else if try mayWrite(key, lastChanged: change.lastChanged) {
                 replacedBytes += now?.value.count ?? 0
-                let index: UInt64 = UInt64(now?.modified ?? 0)
+                let index = UInt64(now?.modified ?? 0)
                 let operation: KeyOperation =
                     before.map { .put(key, value: $0.value, flags: $0.flags, .index(index)) }
                     ?? .delete(key, index: index)

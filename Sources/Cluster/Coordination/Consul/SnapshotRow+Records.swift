@@ -1,7 +1,7 @@
 /// Rows for data that comes from another system. A restore assigns their indexes.
 extension SnapshotRow {
     package init(key: [UInt8], value: [UInt8], flags: UInt64, lockIndex: UInt64) {
-        var record: CatalogKey = CatalogKey(value: value)
+        var record = CatalogKey(value: value)
         (record.flags, record.lockIndex) = (flags, lockIndex)
         self.init(table: 1, key: key, value: record.tableValue)
     }
@@ -19,7 +19,7 @@ extension SnapshotRow {
     package init(_ query: CatalogQuery) { self.init(table: 5, key: [], value: query.tableValue) }
 
     package init(_ document: CatalogDocument) {
-        var encoder: CommandEncoder = CommandEncoder(capacity: 32 + document.text.utf8.count)
+        var encoder = CommandEncoder(capacity: 32 + document.text.utf8.count)
         encoder.write(row: document)
         self.init(table: 6, key: CatalogDocument.row(document.kind, document.name), value: encoder.bytes)
     }

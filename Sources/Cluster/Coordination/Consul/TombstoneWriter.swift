@@ -64,7 +64,7 @@ struct TombstoneWriter {
 
     /// From now on, the older half of the tombstones is dropped little by little.
     private func raiseFloor(_ state: inout CatalogState) throws {
-        var remaining: Int = Int(Self.limit / 2)
+        var remaining = Int(Self.limit / 2)
         try CatalogTable.deletions.visit(atOrAfter: oldest, in: transaction) { row, _ in
             remaining -= 1
             if remaining == 0 { state.goneFloor = max(state.goneFloor, row.bigEndian(Int64.self, at: 0)) }

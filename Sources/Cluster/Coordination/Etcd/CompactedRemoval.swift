@@ -55,7 +55,7 @@ struct CompactedRemoval {
         let cursor: any OrderedCursor = try transaction.sharedCursor(in: .history)
         var stands: Bool = try next.withHistoryKey { try cursor.seek(atOrAfter: $0) }
         while stands, work < limit {
-            let position: HistoryPosition = try HistoryPosition(historyKey: cursor.key)
+            let position = try HistoryPosition(historyKey: cursor.key)
             guard position.revision <= target else { break }
             work += 1
             let record: UnsafeRawBufferPointer = cursor.value

@@ -12,7 +12,7 @@ extension KeyValueSpace: UndoableSpace {
 extension UndoPlan {
     /// etcd's earlier values come from its own history, so they reach back to the last compaction.
     fileprivate mutating func planKeys(in view: any OrderedReader) throws {
-        let reader: KeyValueReader = KeyValueReader(view)
+        let reader = KeyValueReader(view)
         let mirror: [UInt8] = try TreeReader(view).mirror()
         var changed: [[UInt8]] = []
         var last: [UInt8]?
@@ -36,8 +36,8 @@ extension UndoPlan {
             } else if !mirror.isEmpty, key.starts(with: mirror + TreePath.root) {
                 try skip(key, .managed)
             } else if try mayWrite(key, lastChanged: newest.position.revision) {
-                let range: KeyRange = KeyRange(key: key)
-                let isUnchanged: Compare = Compare(
+                let range = KeyRange(key: key)
+                let isUnchanged = Compare(
                     range: range, relation: .equal, operand: .modRevision(now?.modRevision ?? 0))
                 let operation: KeyValueTransaction.Operation =
                     before.map { .put(PutOperation(key: key, value: $0.value)) }

@@ -11,7 +11,7 @@ package struct ChangeJournal: Sendable {
         package let bytes: Int
 
         /// Records nothing, and removes what was recorded earlier.
-        package static let off: Retention = Retention(milliseconds: 0, bytes: 0)
+        package static let off = Retention(milliseconds: 0, bytes: 0)
 
         package init(milliseconds: Int64, bytes: Int) {
             (self.milliseconds, self.bytes) = (milliseconds, bytes)
@@ -25,7 +25,7 @@ package struct ChangeJournal: Sendable {
         var oldestTime: Int64 = 0
     }
 
-    static let table: FamilyTable = FamilyTable(1, of: .ledger)
+    static let table = FamilyTable(1, of: .ledger)
     /// For a row's key and its place in a page.
     private static let rowOverheadBytes: Int = 32
     private static let rowsPerTrim: Int = 256
@@ -85,7 +85,7 @@ package struct ChangeJournal: Sendable {
                 || bounds.oldestTime < expiry - min(retention.milliseconds / 16, 60_000)
         else { return }
         var removed: [UInt64] = []
-        var next: Bounds = Bounds(start: bounds.end, end: bounds.end, oldestTime: now)
+        var next = Bounds(start: bounds.end, end: bounds.end, oldestTime: now)
         try Self.table.visit(atOrAfter: Self.key(bounds.start), in: transaction) { key, value in
             let (offset, time): (UInt64, Int64) = (
                 try Self.offset(of: key), try JournalRow(value).unixMilliseconds
@@ -114,7 +114,7 @@ package struct ChangeJournal: Sendable {
     }
 
     private static func readBounds(_ reader: any OrderedReader) throws -> Bounds {
-        var bounds: Bounds = Bounds()
+        var bounds = Bounds()
         try table.visit(in: reader) { key, _ in
             bounds.start = try offset(of: key)
             return false

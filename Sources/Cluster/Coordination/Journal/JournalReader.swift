@@ -14,7 +14,7 @@ package struct JournalReader {
 
     /// - Parameter revision: the search ends as soon as it is known to be covered.
     package func coverage(downTo revision: Int64 = 0) throws -> Coverage {
-        var coverage: Coverage = Coverage(after: try LedgerReader(reader).revision(), unixMilliseconds: nil)
+        var coverage = Coverage(after: try LedgerReader(reader).revision(), unixMilliseconds: nil)
         _ = try walkBack { (row: JournalRow) in
             guard row.through == coverage.after else { return false }
             coverage = Coverage(after: row.after, unixMilliseconds: row.unixMilliseconds)
@@ -45,7 +45,7 @@ package struct JournalReader {
         let start: [UInt8] = try walkBack { $0.after > revision || $0.through > revision } ?? []
         var covered: Int64 = revision
         try ChangeJournal.table.visit(atOrAfter: start, in: reader) { _, value in
-            let row: JournalRow = try JournalRow(value)
+            let row = try JournalRow(value)
             guard row.through > revision else { return true }
             if row.after > covered { try onGap(covered + 1...row.after) }
             try row.visit { if $0.revision > revision { try body($0) } }

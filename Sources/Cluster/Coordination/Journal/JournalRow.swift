@@ -12,10 +12,10 @@ struct JournalRow {
     struct Flags: OptionSet {
         let rawValue: UInt8
 
-        static let isDeletion: Flags = Flags(rawValue: 1)
-        static let hasOrigin: Flags = Flags(rawValue: 2)
-        static let hasPrevious: Flags = Flags(rawValue: 4)
-        static let omitsPrevious: Flags = Flags(rawValue: 8)
+        static let isDeletion = Flags(rawValue: 1)
+        static let hasOrigin = Flags(rawValue: 2)
+        static let hasPrevious = Flags(rawValue: 4)
+        static let omitsPrevious = Flags(rawValue: 8)
     }
 
     static let headerBytes: Int = 24
@@ -36,8 +36,8 @@ struct JournalRow {
     }
 
     func visit(_ body: (JournalEntry) throws -> Void) throws {
-        var decoder: CommandDecoder = CommandDecoder(changes)
-        var origin: UnsafeRawBufferPointer = UnsafeRawBufferPointer(start: nil, count: 0)
+        var decoder = CommandDecoder(changes)
+        var origin = UnsafeRawBufferPointer(start: nil, count: 0)
         while decoder.remaining > 0 {
             try body(try StoreError.reading("the change history") { try next(&decoder, &origin) })
         }
@@ -46,8 +46,8 @@ struct JournalRow {
     private func next(_ decoder: inout CommandDecoder, _ origin: inout UnsafeRawBufferPointer) throws
         -> JournalEntry
     {
-        let flags: Flags = Flags(rawValue: try decoder.byte())
-        let space: SpaceID = SpaceID(rawValue: try decoder.byte())
+        let flags = Flags(rawValue: try decoder.byte())
+        let space = SpaceID(rawValue: try decoder.byte())
         let revision: Int64 = after &+ (try decoder.signedNumber())
         if flags.contains(.hasOrigin) { origin = try decoder.borrowedString() }
         let key: UnsafeRawBufferPointer = try decoder.borrowedString()

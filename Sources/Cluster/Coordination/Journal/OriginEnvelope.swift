@@ -73,12 +73,12 @@ package enum OriginEnvelope {
     /// `start` is the offset of the command, in the form of `EntryPayload`.
     package static func open(_ entry: UnsafeRawBufferPointer) -> (contents: Contents, start: Int) {
         guard isActing(entry) else { return (.none, 0) }
-        var decoder: CommandDecoder = CommandDecoder(UnsafeRawBufferPointer(rebasing: entry[3...]))
+        var decoder = CommandDecoder(UnsafeRawBufferPointer(rebasing: entry[3...]))
         guard let name: UnsafeRawBufferPointer = try? decoder.borrowedString(),
             let marker: UInt8 = name.first,
             marker >= listMarker, (try? decoder.byte()) == 0
         else { return (.none, 0) }
-        let body: UnsafeRawBufferPointer = UnsafeRawBufferPointer(rebasing: name[1...])
+        let body = UnsafeRawBufferPointer(rebasing: name[1...])
         return (marker == originMarker ? .origin(body) : .list(body), entry.count - decoder.remaining)
     }
 
@@ -134,7 +134,7 @@ package struct OriginResolver: Sendable {
     }
 
     private mutating func remember(_ items: UnsafeRawBufferPointer, number: UInt64, of process: ProcessID) {
-        var decoder: CommandDecoder = CommandDecoder(items)
+        var decoder = CommandDecoder(items)
         var origins: [Range<Int>] = []
         while decoder.remaining > 0, let origin: UnsafeRawBufferPointer = try? decoder.borrowedString() {
             let end: Int = items.count - decoder.remaining

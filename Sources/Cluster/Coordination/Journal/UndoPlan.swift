@@ -112,14 +112,14 @@ extension UndoPlan {
     ) throws
         -> [ChangedKey]
     {
-        let journal: JournalReader = JournalReader(view)
+        let journal = JournalReader(view)
         let start: Int64 = try journal.coverage(downTo: request.revision).after
         guard start <= request.revision else { throw Failure.historyStarts(at: start) }
         var changes: [ChangedKey] = []
         var positions: SortedChunks<OrderedBytes, Int> = SortedChunks()
         try journal.visit(after: request.revision) { (entry: JournalEntry) in
             guard entry.space == space, matching(entry.key) else { return }
-            let key: OrderedBytes = OrderedBytes(bytes: [UInt8](entry.key))
+            let key = OrderedBytes(bytes: [UInt8](entry.key))
             if let known: Int = positions[key] {
                 changes[known].lastChanged = entry.revision
                 return

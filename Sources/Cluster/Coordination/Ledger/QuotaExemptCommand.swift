@@ -14,7 +14,7 @@ package struct QuotaExemptCommand: SpaceCommand {
 
     package init(decoding payload: UnsafeRawBufferPointer, version: UInt8) throws {
         guard version == Self.currentVersion else { throw CommandDecodingError.unknownVersion(version) }
-        var decoder: CommandDecoder = CommandDecoder(payload)
+        var decoder = CommandDecoder(payload)
         let (space, version): (SpaceID, UInt8) = (SpaceID(rawValue: try decoder.byte()), try decoder.byte())
         inner = Command(space: space, version: version, payload: [UInt8](decoder.rest()))
     }

@@ -11,7 +11,7 @@ public struct ResponseBudget: Sendable {
     public static let overheadBytesPerResult: Int = 256
 
     /// The budget for a command that no client of this member is waiting for. It admits no result.
-    public static let unwanted: ResponseBudget = ResponseBudget(limitBytes: 0, isWanted: false)
+    public static let unwanted = ResponseBudget(limitBytes: 0, isWanted: false)
 
     public let limitBytes: Int
     public let isWanted: Bool

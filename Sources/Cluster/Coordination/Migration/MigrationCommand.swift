@@ -20,7 +20,7 @@ package struct MigrationItem: CodedMessage {
     /// Raises the revision, so that clients of the source do not see their indexes go back.
     package init(advancingTo revision: Int64) throws {
         try ImportedNumber.check(revision, "index")
-        var encoder: CommandEncoder = CommandEncoder(capacity: 10)
+        var encoder = CommandEncoder(capacity: 10)
         encoder.write(revision)
         self.init(copy: encoder.bytes, of: .ledger)
     }
@@ -103,8 +103,8 @@ package struct MigrationCommand: CodedMessage {
 
     package var action: Action = .start
     /// The fields that the action sets or checks.
-    package var record: MigrationRecord = MigrationRecord()
-    package var slot: StandbySlot = StandbySlot()
+    package var record = MigrationRecord()
+    package var slot = StandbySlot()
     package var number: UInt64 = 0
     package var bytes: [UInt8] = []
 

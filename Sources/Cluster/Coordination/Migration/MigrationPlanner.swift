@@ -52,7 +52,7 @@ package struct MigrationPlanner: Sendable {
     /// A fence request can be delayed in the network and take effect after its release, so releases are repeated.
     private static let releaseInterval: TimeSpan = .seconds(10)
 
-    private var progress: Progress = Progress()
+    private var progress = Progress()
     /// Nil while the follower has a claim.
     private var problem: String? = ""
 

@@ -94,7 +94,7 @@ package struct MigrationRecord: CodedMessage {
 
     /// Random. It tells the fences of this migration from those of another.
     package var id: UInt64 = 0
-    package var source: MigrationSource = MigrationSource()
+    package var source = MigrationSource()
     package var phase: Phase = .loading
     /// The random number of the latest claim. Commands of earlier followers are refused.
     package var follower: UInt64 = 0
@@ -110,9 +110,9 @@ package struct MigrationRecord: CodedMessage {
     package var sourceClusterID: UInt64 = 0
     /// Changes whenever the source's users or ACLs do.
     package var accessVersion: String = ""
-    package var report: MigrationReport = MigrationReport()
-    package var request: MigrationRequest = MigrationRequest()
-    package var result: MigrationResult = MigrationResult()
+    package var report = MigrationReport()
+    package var request = MigrationRequest()
+    package var result = MigrationResult()
 
     package init() {}
 

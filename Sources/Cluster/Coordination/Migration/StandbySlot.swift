@@ -72,11 +72,11 @@ package struct StandbySlot: CodedMessage {
     package static func digests(of reader: any OrderedReader) throws -> [(name: String, hash: String)] {
         var digests: [(name: String, hash: String)] = []
         for family in Ledger.families {
-            var hash: StableHash = StableHash()
+            var hash = StableHash()
             try family.digest(reader, into: &hash)
             digests.append((family.judges ? "users" : family.apiName, String(hash.value.low, radix: 16)))
         }
-        var hash: StableHash = StableHash()
+        var hash = StableHash()
         for lease in try LedgerReader(reader).allLeases() {
             hash.combine(lease.id.tableKey)
             hash.combine(lease.span.nanoseconds)

@@ -8,7 +8,7 @@ package struct TreeCopy {
         case node, noNode, session, noSession, finish
     }
 
-    private var encoder: CommandEncoder = CommandEncoder(capacity: 256)
+    private var encoder = CommandEncoder(capacity: 256)
 
     package init() {}
 
@@ -58,7 +58,7 @@ package struct TreeCopy {
         -> Bool
     {
         guard path != BuiltInNodes.configuration else { return true }
-        let tree: TreeReader = TreeReader(reader)
+        let tree = TreeReader(reader)
         guard let stored = try tree.record(at: path, withData: true), stored.isStored else { return false }
         return try (stored.record, tree.tally(of: path, stored.record)) == rows(of: node, at: path)
     }
@@ -66,19 +66,19 @@ package struct TreeCopy {
 
 extension TreeSpace {
     public mutating func applyCopy(_ payload: UnsafeRawBufferPointer, in turn: inout Turn) throws {
-        var decoder: CommandDecoder = CommandDecoder(payload)
+        var decoder = CommandDecoder(payload)
         while decoder.remaining > 0 {
             try turn.allowance?.spend(10)
             switch TreeCopy.Tag(rawValue: try decoder.byte()) {
             case .node?:
                 let path: [UInt8] = try decoder.string()
-                var record: NodeRecord = NodeRecord()
+                var record = NodeRecord()
                 try record.decode(decoder.borrowedString(), withData: true)
                 try replaceNode(at: path, by: (record, try decoder.string()), in: &turn)
             case .noNode?: try replaceNode(at: try decoder.string(), by: nil, in: &turn)
             case .session?:
-                let session: SessionID = SessionID(try decoder.signedNumber())
-                let record: SessionRecord = SessionRecord(
+                let session = SessionID(try decoder.signedNumber())
+                let record = SessionRecord(
                     milliseconds: try decoder.signedNumber(), password: try decoder.string())
                 try removeSession(session, in: &turn)
                 _ = try TreeImport.adopt(session, record, &state, in: &turn)
@@ -116,17 +116,17 @@ extension TreeSpace {
     }
 
     private func removeSession(_ session: SessionID, in turn: inout Turn) throws {
-        guard let record: SessionRecord = try SessionRecord(of: session, in: turn.transaction) else { return }
+        guard let record = try SessionRecord(of: session, in: turn.transaction) else { return }
         try turn.revoke(session.lease(over: record.attachment))
         try TreeTable.sessions.remove(session.tableKey, in: turn.transaction)
         try TreeTable.adopted.remove(session.short.tableKey, in: turn.transaction)
     }
 
     private mutating func finishCopy(at zxid: Int64, in turn: inout Turn) throws {
-        let tree: TreeReader = TreeReader(turn.transaction)
+        let tree = TreeReader(turn.transaction)
         var paths: [[UInt8]] = []
         try tree.visitNodes(prefix: BuiltInNodes.quota + TreePath.root) { path, _ in paths.append(path) }
-        var quotas: QuotaDraft = QuotaDraft(turn.transaction, count: state.quotas, isEnforced: false)
+        var quotas = QuotaDraft(turn.transaction, count: state.quotas, isEnforced: false)
         for path in paths {
             guard let target: [UInt8] = QuotaPath.target(ofLimits: path) else { continue }
             try quotas.limit(target, to: try tree.node(at: path)?.data ?? [])

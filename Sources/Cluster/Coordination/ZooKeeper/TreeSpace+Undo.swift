@@ -10,7 +10,7 @@ extension TreeSpace: UndoableSpace {
 
 extension UndoPlan {
     fileprivate mutating func planZnodes(in view: any OrderedReader) throws {
-        let reader: TreeReader = TreeReader(view)
+        let reader = TreeReader(view)
         let start: UndoPlan = self
         for change in try changedKeys(of: .tree, in: view, matching: { start.concerns(path: $0) }) {
             let path: [UInt8] = change.key
@@ -23,7 +23,7 @@ extension UndoPlan {
             switch change.before {
             case .absent: break
             case .value(let row):
-                var record: NodeRecord = NodeRecord()
+                var record = NodeRecord()
                 try row.withUnsafeBytes { _ = try record.decode($0, withData: true) }
                 before = record
             case .notKept:
@@ -93,7 +93,7 @@ extension JournalEntry {
     /// The znode that the change has replaced; nil if there was none, or if it is not kept.
     package func previousZnode() throws -> (data: [UInt8], access: [AccessEntry])? {
         guard case .value(let row) = previous else { return nil }
-        var record: NodeRecord = NodeRecord()
+        var record = NodeRecord()
         _ = try record.decode(row, withData: true)
         return (record.data ?? [], record.access)
     }

@@ -51,7 +51,7 @@ final class PageChecksums: @unchecked Sendable {
     /// The checksum of a branch or leaf page leaves out its unused bytes. It is always even.
     @inline(__always)
     func checksum(ofTreePage start: UnsafeRawPointer) -> UInt32 {
-        let page: TreePage = TreePage(start: start)
+        let page = TreePage(start: start)
         let nodesStart: Int = min(page.nodesStart, pageBytes)
         let head: UInt64 = XXH3_64bits(start, max(TreePage.headerBytes, min(page.offsetsEnd, nodesStart)))
         let nodes: UInt64 = xxh3_64bits_fastest(start + nodesStart, pageBytes &- nodesStart)

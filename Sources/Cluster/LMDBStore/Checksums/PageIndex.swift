@@ -31,16 +31,16 @@ struct PageIndex {
     private let checksums: PageChecksums
     private var pageBytes: Int { checksums.pageBytes }
 
-    private(set) var pagesInUse: PageSet = PageSet()
+    private(set) var pagesInUse = PageSet()
     private var digest: UInt64 = 0
     private var roots: [Int] = Array(repeating: -1, count: Environment.treeNames.count)
     private var meta: MetaPage?
     private var lastPage: Int = 0
     /// During `advance`: the pages of the previous commit to which a new page refers.
-    private var retained: PageSet = PageSet()
+    private var retained = PageSet()
     private var retainedList: [Int] = []
     /// The blocks of the `ChecksumCache` whose checksums have been computed since it was last saved.
-    private var unsavedBlocks: PageSet = PageSet()
+    private var unsavedBlocks = PageSet()
 
     /// Twice LMDB's limit, because the tables hang below the tree that lists them.
     private static let depthLimit: Int = 64
@@ -117,7 +117,7 @@ struct PageIndex {
     }
 
     private mutating func noteRoot(of table: TreeNode) {
-        let name: String = String(decoding: table.key.prefix { $0 != 0 }, as: UTF8.self)
+        let name = String(decoding: table.key.prefix { $0 != 0 }, as: UTF8.self)
         if let tree = Environment.treeNames.firstIndex(of: name) { roots[tree] = table.tableRoot }
     }
 
@@ -126,7 +126,7 @@ struct PageIndex {
     private mutating func add(_ number: Int, depth: Int) throws {
         guard try isNew(number) else { return }
         try withUnsafeTemporaryAllocation(byteCount: pageBytes, alignment: 8) { buffer in
-            let page: TreePage = TreePage(start: try read(number, into: buffer))
+            let page = TreePage(start: try read(number, into: buffer))
             guard depth < Self.depthLimit, page.isWellFormed(number: number, pageBytes: pageBytes) else {
                 throw damage(at: number)
             }

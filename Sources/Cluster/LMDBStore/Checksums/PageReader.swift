@@ -19,7 +19,7 @@ final class PageReader {
     private let pageBytes: Int
     private let cache: UnsafeMutablePointer<Verified>
     private var use: UInt64 = 0
-    private var readAhead: ReadAhead = ReadAhead()
+    private var readAhead = ReadAhead()
     private(set) var snapshot: TreeSnapshot
     /// The leaf of the last lookup in this use. A row is often read and then removed, and rows are often read in order.
     private var lastLeaf: (tree: Int, page: TreePage)?

@@ -28,11 +28,11 @@ package final class StoreIntegrity: @unchecked Sendable {
         _ point: DurablePoint, path: String, descriptor: Int32, checksums: PageChecksums,
         cache: ChecksumCache?
     ) throws -> (index: PageIndex, snapshot: TreeSnapshot) {
-        var cached: PageIndex = PageIndex(path: path, descriptor: descriptor, checksums: checksums)
+        var cached = PageIndex(path: path, descriptor: descriptor, checksums: checksums)
         if let cache, let snapshot: TreeSnapshot = try cached.restore(point, from: cache) {
             return (cached, snapshot)
         }
-        var index: PageIndex = PageIndex(path: path, descriptor: descriptor, checksums: checksums)
+        var index = PageIndex(path: path, descriptor: descriptor, checksums: checksums)
         let snapshot: TreeSnapshot = try index.advance(to: point.meta)
         guard point.digest == nil || point.digest == snapshot.digest else {
             throw StoreError(.damaged, "\(path) does not match the checksum of its last flush")

@@ -28,12 +28,12 @@ extension LayeredStore {
         let integrity: StoreIntegrity = environment.integrity
         let (pageBytes, end): (Int, Int) = (environment.pageBytes, integrity.latest.lastPage + 1)
         let range: Range<Int> = min(firstPage, end)..<min(firstPage + Self.scrubStepBytes / pageBytes, end)
-        var step: ScrubStep = ScrubStep(
+        var step = ScrubStep(
             nextPage: range.upperBound < end ? range.upperBound : nil, fileBytes: end * pageBytes,
             progress: Double(range.upperBound) / Double(end))
         let pages: [Int] = try integrity.pagesInUse(among: range)
         guard !pages.isEmpty else { return step }
-        let file: ScrubbedFile = try ScrubbedFile(integrity)
+        let file = try ScrubbedFile(integrity)
         for page in file.mismatches(among: pages) {
             guard file.rewriteFromCache(page) else {
                 throw integrity.record(StoreError(checksumOf: page, in: integrity.path))

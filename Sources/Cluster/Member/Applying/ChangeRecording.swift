@@ -9,7 +9,7 @@ package struct ChangeRecording: Sendable {
     package var unixMilliseconds: Int64 = 0
     package let keepsCommands: Bool
     private var journal: ChangeJournal?
-    private var origins: OriginResolver = OriginResolver()
+    private var origins = OriginResolver()
 
     /// - Parameter retention: nil leaves the journal in the store untouched.
     package init(retention: ChangeJournal.Retention? = nil, keepsCommands: Bool = false) {

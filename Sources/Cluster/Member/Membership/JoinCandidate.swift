@@ -40,7 +40,7 @@ package struct JoinCandidate: Hashable, Comparable, Sendable, CustomStringConver
     package func verdict(members: [Roster.Entry], running: [ProcessID]) -> Verdict {
         var own: ProcessID?
         for member in members {
-            let other: JoinCandidate = JoinCandidate(name: member.name, peerURLs: member.peerURLs)
+            let other = JoinCandidate(name: member.name, peerURLs: member.peerURLs)
             guard conflicts(with: other) else { continue }
             guard other.peerURLs == peerURLs, other.name == name || other.name.isEmpty else {
                 let setting: String = other.name == name ? "name" : "peer URL"

@@ -22,7 +22,7 @@ extension ReplicaRecord {
     /// A marker is an acceptance without entries. It repeats the promise and the highest slot of all earlier records,
     /// which bounds what any of them held if it becomes unreadable. Without a role, earlier releases can read it.
     static func marker(promised: Ballot, last: Slot, role: RepairRole?) -> ReplicaRecord {
-        var acceptance: Acceptance = Acceptance(
+        var acceptance = Acceptance(
             ballot: promised, first: last.next, entries: [], chosenUpTo: .zero)
         acceptance.repairRole = role
         return .accepted(acceptance)

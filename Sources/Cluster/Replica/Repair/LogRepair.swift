@@ -29,7 +29,7 @@ package struct LogRepair: Sendable {
     private static let copiedBytes: Int = 1 << 20
 
     private var state: ReplicaDurableState
-    private var lost: LostVotes = LostVotes()
+    private var lost = LostVotes()
     private var openGap: OpenGap?
     private var lostRecords: Int = 0
     private var lostBytes: Int = 0

@@ -7,7 +7,7 @@ import Paxos
 /// `docs/internals/wal-recovery.md` gives the safety argument.
 package struct LostVotes: Hashable, Sendable {
     /// The value of `upTo` when no later record limits the slots.
-    package static let unbounded: Slot = Slot(1 << 62 - 1)
+    package static let unbounded = Slot(1 << 62 - 1)
 
     /// Records that had been fsynced are unreadable. They held no ballot above this one.
     package var ballot: Ballot = .none

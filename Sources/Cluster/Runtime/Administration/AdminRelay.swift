@@ -37,7 +37,7 @@ extension PeerNetwork {
         guard link.welcome?.version ?? 0 >= 5 else {
             throw ServerError(.failed, "it runs a release before 0.4")
         }
-        let greeting: PeerGreeting = PeerGreeting(
+        let greeting = PeerGreeting(
             purpose: .administration, clusterID: clusterID, sender: own, receiver: member,
             formation: formation.known?.nonce ?? 0)
         return try await loop.flatSubmit { [self] in

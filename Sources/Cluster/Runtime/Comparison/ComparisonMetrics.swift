@@ -4,8 +4,8 @@ import Synchronization
 
 /// The outcomes of the store comparisons that this process has taken part in.
 final class ComparisonMetrics: Sendable {
-    private let successes: Counter = Counter()
-    private let mismatches: Counter = Counter()
+    private let successes = Counter()
+    private let mismatches = Counter()
     /// Seconds since 1970; 0 before the first success.
     private let lastSuccess: Atomic<Int> = Atomic(0)
 

@@ -20,7 +20,7 @@ final class StoreHasher {
         running?.cancellation.send(true)
         let earlier: DedicatedThread? = running?.thread
         let cancellation: Mailbox<Bool> = Mailbox(capacity: .max)
-        let thread: DedicatedThread = DedicatedThread(name: "synod-hash") {
+        let thread = DedicatedThread(name: "synod-hash") {
             defer { view.close() }
             earlier?.join()
             do {
@@ -46,7 +46,7 @@ final class StoreHasher {
     ) throws -> StoreDigest {
         var accesses: Int = 0
         var sliceEnd: Instant = MonotonicClock.now() + slice
-        let reader: PacedReader = PacedReader(view) {
+        let reader = PacedReader(view) {
             accesses += 1
             guard accesses.isMultiple(of: accessesPerClockReading), sliceEnd <= MonotonicClock.now() else {
                 return

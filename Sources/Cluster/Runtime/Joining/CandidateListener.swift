@@ -15,7 +15,7 @@ struct CandidateListener {
         contacted: @escaping @Sendable (ClusterContact, String) -> Void,
         answer: @escaping @Sendable (JoinRequest) -> JoinAnswer?
     ) throws {
-        let admission: PeerAdmission = PeerAdmission(options.peerConnectionLimit)
+        let admission = PeerAdmission(options.peerConnectionLimit)
         let encryption: PeerEncryption? = options.peerEncryption
         let sharing: PeerPortSharing? = options.peerPortSharing
         for url in try options.listenPeerURLs.map(PeerURL.init) {
@@ -57,7 +57,7 @@ private final class JoinRequestHandler: ChannelInboundHandler {
 
     private let contacted: (ClusterContact, String) -> Void
     private let answer: (JoinRequest) -> JoinAnswer?
-    private var reader: PeerFrameReader = PeerFrameReader()
+    private var reader = PeerFrameReader()
     private var expected: PeerFrameKind? = .greeting
     private var greeting: PeerGreeting?
     private var deadline: Scheduled<Void>?

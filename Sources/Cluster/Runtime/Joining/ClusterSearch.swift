@@ -166,7 +166,7 @@ package final class ClusterSearch: @unchecked Sendable {
         let now: Instant = MonotonicClock.now()
         let encryption: PeerEncryption? = options.peerEncryption?.verifying(
             verifiedByAddress.contains(address) ? nil : list.name(of: address))
-        let request: JoinRequest = JoinRequest(report: agreement.report(at: now), clusterID: clusterID)
+        let request = JoinRequest(report: agreement.report(at: now), clusterID: clusterID)
         PeerInquiry.join(request, asking: url, by: encryption, on: loop, within: Self.requestTimeout)
             .whenComplete { [self, encryption] result in
                 switch result {

@@ -17,7 +17,7 @@ struct JoinRequest: Hashable, Sendable {
 
 extension JoinRequest {
     init(decoding bytes: UnsafeRawBufferPointer) throws {
-        var reader: PeerBodyReader = PeerBodyReader(bytes)
+        var reader = PeerBodyReader(bytes)
         clusterID = try reader.littleEndian()
         report = try reader.report()
         try reader.end()
@@ -57,7 +57,7 @@ enum JoinAnswer: Hashable, Sendable {
     }
 
     init(decoding bytes: UnsafeRawBufferPointer) throws {
-        var reader: PeerBodyReader = PeerBodyReader(bytes)
+        var reader = PeerBodyReader(bytes)
         switch try reader.byte() {
         case 1: self = .empty(try reader.report())
         case 2:
@@ -116,13 +116,13 @@ extension PeerBodyReader {
     }
 
     private mutating func candidate() throws -> JoinCandidate {
-        let candidate: JoinCandidate = JoinCandidate(name: try line(), peerURLs: try urls())
+        let candidate = JoinCandidate(name: try line(), peerURLs: try urls())
         guard !candidate.name.isEmpty, !candidate.peerURLs.isEmpty else { throw PeerProtocolError.malformed }
         return candidate
     }
 
     fileprivate mutating func report() throws -> BootstrapAgreement.Report {
-        var report: BootstrapAgreement.Report = BootstrapAgreement.Report(
+        var report = BootstrapAgreement.Report(
             candidate: try candidate(), token: try littleEndian(),
             expected: Int(try littleEndian(UInt32.self)))
         for _ in 0..<(try littleEndian(UInt32.self)) { report.proposal.append(try candidate()) }

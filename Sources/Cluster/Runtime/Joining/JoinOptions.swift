@@ -16,7 +16,7 @@ package struct JoinOptions: Hashable, Sendable {
 extension ServerOptions {
     /// What this server says about itself in a `JoinRequest`. The default token without a datacenter is sent as 0.
     func joinReport() -> BootstrapAgreement.Report {
-        var hash: IdentityHash = IdentityHash()
+        var hash = IdentityHash()
         hash.add(clusterToken)
         if let joinDatacenter { hash.add(joinDatacenter) }
         let isDefault: Bool =

@@ -7,7 +7,7 @@ import Synchronization
 /// send at once. The client sends one byte. The member answers with `success` or a reason, and closes the connection.
 package final class LeaveSocket: Sendable {
     private static let service: String = "leave"
-    private static let request: UInt8 = UInt8(ascii: "L")
+    private static let request = UInt8(ascii: "L")
     private static let success: String = "left"
     private static let clientTimeoutSeconds: Int = 60
 
@@ -99,7 +99,7 @@ package final class LeaveSocket: Sendable {
                 : "closed the connection; run this command as root or as the owner of the directory"
             throw ServerError(.failed, "the member in \(directory) \(cause)")
         }
-        let answer: String = String(decoding: bytes[..<count], as: UTF8.self)
+        let answer = String(decoding: bytes[..<count], as: UTF8.self)
         guard answer == success else {
             throw ServerError(.failed, "the member in \(directory) cannot leave: \(answer)")
         }

@@ -34,7 +34,7 @@ final class MemberAdmission: Sendable {
     /// On the peers' event loop.
     func receive(_ request: JoinRequest, on channel: any Channel, isFormed: Bool) {
         if !isFormed, !identity.isJoining {
-            var roster: Roster = Roster()
+            var roster = Roster()
             roster.clusterID = identity.clusterID
             roster.members = identity.members
             JoinAnswer.bootstrapping(roster).send(on: channel)

@@ -7,8 +7,8 @@ import NIOCore
 struct SendBuffer {
     private static let reusedBytes: Int = 4 << 10
 
-    private var sending: ByteBuffer = ByteBuffer()
-    private var appended: ByteBuffer = ByteBuffer()
+    private var sending = ByteBuffer()
+    private var appended = ByteBuffer()
 
     var isEmpty: Bool { sending.readableBytes == 0 && appended.readableBytes == 0 }
     var allocatedBytes: Int { sending.capacity + appended.capacity }

@@ -10,7 +10,7 @@ import PeerLinks
 /// This member connects and sends a handshake of type `checkpointRequest`. The other member checks it like any
 /// peer's, and then uses the connection as if it had opened it to send a checkpoint.
 struct CheckpointFetcher {
-    static let interrupted: ServerError = ServerError(.failed, "the repair of the store was interrupted")
+    static let interrupted = ServerError(.failed, "the repair of the store was interrupted")
 
     let options: ServerOptions
     let identity: Identity
@@ -48,10 +48,10 @@ struct CheckpointFetcher {
         -> CheckpointArrival?
     {
         let events: Mailbox<HostInput> = Mailbox(capacity: .max)
-        let importer: CheckpointImporter = CheckpointImporter(
+        let importer = CheckpointImporter(
             stores: folders, families: options.families, report: report
         ) { events.send($0) }
-        let network: PeerNetwork = PeerNetwork(
+        let network = PeerNetwork(
             clusterID: identity.clusterID, own: identity.memberID, formation: formation, loop: loop,
             frameLimit: 2 * options.limits.commandBytes,
             times: LinkTimes(electionTimeout: options.electionTimeout),
@@ -62,7 +62,7 @@ struct CheckpointFetcher {
             importer.stop()
             network.close()
         }
-        let greeting: PeerGreeting = PeerGreeting(
+        let greeting = PeerGreeting(
             purpose: .checkpointRequest, clusterID: identity.clusterID, sender: identity.memberID,
             receiver: peer,
             formation: formation.known?.nonce ?? 0)

@@ -4,10 +4,10 @@ import Synchronization
 
 /// What the scrub and the repairs of the store have done since the process started.
 final class IntegrityMetrics: Sendable {
-    let repairs: Counter = Counter()
-    let rewrittenPages: Counter = Counter()
-    let scrubs: Counter = Counter()
-    let scrubbedBytes: Counter = Counter()
+    let repairs = Counter()
+    let rewrittenPages = Counter()
+    let scrubs = Counter()
+    let scrubbedBytes = Counter()
     /// The share of the file that the current scrub has covered.
     let scrubProgress: Mutex<Double> = Mutex(0)
     /// When the last scrub ended, or the process started.

@@ -28,7 +28,7 @@ struct RecoveredLog {
         } catch let error as WriteAheadLogError where error.code == .damaged {
             let wasReplaced: Bool = try repair(
                 directory, options, stored, member, acceptsLoss, report, giveUpVote)
-            var recovered: RecoveredLog = try RecoveredLog(directory, options, stored)
+            var recovered = try RecoveredLog(directory, options, stored)
             recovered.wasReplaced = wasReplaced
             return recovered
         }
@@ -37,10 +37,10 @@ struct RecoveredLog {
     private init(_ directory: String, _ options: WriteAheadLog.Options, _ stored: ReplicaDurableState) throws
     {
         var durable: ReplicaDurableState = stored
-        var segments: LogSegments = LogSegments()
-        var markers: LogMarkers = LogMarkers()
+        var segments = LogSegments()
+        var markers = LogMarkers()
         log = try WriteAheadLog.open(directory, options: options) { bytes in
-            let record: ReplicaRecord = try ReplicaRecord(decoding: bytes)
+            let record = try ReplicaRecord(decoding: bytes)
             segments.note(record)
             markers.note(record)
             try durable.absorb(record)
@@ -58,7 +58,7 @@ struct RecoveredLog {
         _ directory: String, _ options: WriteAheadLog.Options, _ stored: ReplicaDurableState,
         _ member: ProcessID, _ acceptsLoss: Bool, _ report: Reporter, _ giveUpVote: (() throws -> Void)?
     ) throws -> Bool {
-        var repair: LogRepair = LogRepair(storedUpTo: stored.storedUpTo, stored.configuration)
+        var repair = LogRepair(storedUpTo: stored.storedUpTo, stored.configuration)
         var gaps: [LogGap] = []
         try WriteAheadLog.salvage(directory, options: options) { bytes in
             try repair.absorb(ReplicaRecord(decoding: bytes))

@@ -3,7 +3,7 @@ import Runtime
 import TextForms
 
 extension ServerFlag.Section {
-    package static let limits: ServerFlag.Section = ServerFlag.Section(title: "Resource limits")
+    package static let limits = ServerFlag.Section(title: "Resource limits")
 }
 
 /// The flags of the limits that all listeners of a process share; see docs/operations/limits.md.

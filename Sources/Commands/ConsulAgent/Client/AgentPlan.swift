@@ -77,17 +77,17 @@ package struct AgentPlan: Sendable {
     var dns: DNSSettings?
     var datacenter: String?
     var nodeMeta: [String: String] = [:]
-    var log: AgentLog.Settings = AgentLog.Settings()
+    var log = AgentLog.Settings()
     /// Warnings about keys that have no effect.
     var notices: [String] = []
     /// By their keys below `acl.tokens`.
     var tokens: [String: String] = [:]
-    var acl: TokenResolver.Settings = TokenResolver.Settings()
+    var acl = TokenResolver.Settings()
     var leaveSignals: [Int32] = [SIGTERM, SIGINT]
     var maxBodyBytes: Int = AgentSecurity.defaultBodyBytes
     /// Without a limit of its own, the agent leaves the size of forwarded requests to the servers.
     var limitsForwardedBodies: Bool = false
-    package var restrictions: HTTPRestrictions = HTTPRestrictions()
+    package var restrictions = HTTPRestrictions()
     /// The values of the resource limit flags, by flag name.
     package var limits: [String: String] = [:]
 

@@ -17,10 +17,10 @@ struct AgentResolver: Sendable {
 
     func answer(_ packet: [UInt8], isOverTCP: Bool) -> EventLoopFuture<[UInt8]?> {
         let loop: any EventLoop = directory.loop
-        let query: AgentDNSQuery = AgentDNSQuery(packet, isOverTCP: isOverTCP, settings: settings)
+        let query = AgentDNSQuery(packet, isOverTCP: isOverTCP, settings: settings)
         let own: DNSSettings =
             settings ?? directory.latestReport.map { DNSSettings(domain: $0.domain) } ?? DNSSettings()
-        let upstream: NameRelay = NameRelay(recursors: recursors, own)
+        let upstream = NameRelay(recursors: recursors, own)
         if !recursors.isEmpty, own.isForeign(query: packet) {
             return upstream.ask(packet, isWhole: isOverTCP, on: loop).map { $0 ?? query.failure }
         }
@@ -52,7 +52,7 @@ struct AgentResolver: Sendable {
         guard let server: RemoteServer = servers.first else {
             return directory.loop.makeFailedFuture(ServerFailure.noServers)
         }
-        var request: ServerRequest = ServerRequest(
+        var request = ServerRequest(
             .PUT, AgentProtocolRoute.dns.path, token: tokens.dns, body: query.json)
         if servers.count > 1 { request.timeout = Self.serverTimeout }
         return directory.send(request, to: server).flatMapError { _ in ask(servers.dropFirst(), query) }

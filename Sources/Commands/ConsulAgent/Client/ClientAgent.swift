@@ -32,14 +32,14 @@ final class ClientAgent: Sendable {
     /// - Parameter reloader: nil for an agent that has no configuration files.
     static func run(_ plan: AgentPlan, reloader: ConfigurationReloader?) throws {
         // Before the first thread, which would not have the mask.
-        let signals: Signals = Signals([SIGTERM, SIGINT, SIGHUP, leaveSignal])
+        let signals = Signals([SIGTERM, SIGINT, SIGHUP, leaveSignal])
         signal(SIGPIPE, SIG_IGN)
-        let log: AgentLog = try AgentLog(plan.log)
+        let log = try AgentLog(plan.log)
         StandardStreams.useQueues()
         OutputQueue.sendWarnings(to: log.warn)
         for line: String in plan.notices { log.warn(line) }
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
-        let agent: ClientAgent = try ClientAgent(plan, reloader: reloader, log: log, on: loop)
+        let agent = try ClientAgent(plan, reloader: reloader, log: log, on: loop)
         let listeners: Listeners = try loop.makeFutureWithTask { try await agent.start(reloader) }.wait()
         var received: Int32 = signals.wait()
         while received == SIGHUP {
@@ -57,12 +57,12 @@ final class ClientAgent: Sendable {
     private init(_ plan: AgentPlan, reloader: ConfigurationReloader?, log: AgentLog, on loop: any EventLoop)
         throws
     {
-        let node: NodeIdentity = NodeIdentity(
+        let node = NodeIdentity(
             name: plan.node, id: try NodeIDFile.claim(in: plan.dataDirectory, configured: plan.nodeID),
             address: plan.address.isEmpty ? Self.ownAddress(toward: plan.servers.first?.first) : plan.address,
             datacenter: plan.datacenter, meta: plan.nodeMeta)
-        let tokens: AgentTokens = AgentTokens(plan.tokens)
-        let directory: ServerDirectory = ServerDirectory(
+        let tokens = AgentTokens(plan.tokens)
+        let directory = ServerDirectory(
             node, tokens: tokens, routing: plan.routing, log: log, on: loop)
         var settings: LocalAgent.Settings = plan.localSettings
         (settings.identity, settings.directory) = (node, plan.dataDirectory)
@@ -72,7 +72,7 @@ final class ClientAgent: Sendable {
         } catch {
             throw UsageError(message: error.message)
         }
-        var actions: AgentActions = AgentActions()
+        var actions = AgentActions()
         actions.reload = { (completion: @escaping @Sendable (String?) -> Void) in
             if let reloader { return reloader.reload(completion: completion) }
             log.info("reloaded nothing, because the agent has no configuration files")
@@ -145,10 +145,10 @@ final class ClientAgent: Sendable {
     }
 
     private func listen() async throws -> Listeners {
-        var options: ClientListener.Options = ClientListener.Options()
+        var options = ClientListener.Options()
         options.acceptsAtOnce = false
         let encryption: TLSEncryption? = try plan.https.map { try TLSEncryption($0, notice: log.warn) }
-        var listeners: Listeners = Listeners()
+        var listeners = Listeners()
         for (urls, tls) in [(plan.clients, nil), (plan.secureClients, encryption)] where !urls.isEmpty {
             let listener: ClientListener = try await ClientListener.bind(
                 to: try urls.map { try $0.address }, group: directory.loop, options: options
@@ -157,7 +157,7 @@ final class ClientAgent: Sendable {
                 let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
                 try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
                 try ConsulServer.acceptPlainClients(on: channel)
-                let handler: LocalRequestHandler = LocalRequestHandler(self)
+                let handler = LocalRequestHandler(self)
                 try pipeline.addHandlers(handler, RequestRelay(self))
                 try plan.restrictions.apply(to: channel, before: handler, exemption: Self.ownRequestHeader)
                 try tls?.encrypt(channel)
@@ -166,7 +166,7 @@ final class ClientAgent: Sendable {
         }
         guard !plan.names.isEmpty else { return listeners }
         let recursors: [SocketAddress] = try plan.recursors.map { try $0.resolve() }
-        let resolver: AgentResolver = AgentResolver(
+        let resolver = AgentResolver(
             directory: directory, tokens: local.tokens, recursors: recursors, settings: plan.dns,
             release03Port: Int(plan.namesPort))
         listeners.dns = try await NameListener.listen(

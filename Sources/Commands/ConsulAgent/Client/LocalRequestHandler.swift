@@ -105,7 +105,7 @@ final class LocalRequestHandler: ChannelInboundHandler, @unchecked Sendable {
             wrapOutboundOut(.head(HTTPResponseHead(version: head.version, status: status, headers: headers))),
             promise: nil)
         let channel: any Channel = context.channel
-        let content: ByteBuffer = ByteBuffer(bytes: head.method == .HEAD ? [] : body)
+        let content = ByteBuffer(bytes: head.method == .HEAD ? [] : body)
         // The next request begins with the end of this response, so that waits until the socket has taken the body.
         context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(content)))).whenSuccess { [self] in
             channel.eventLoop.execute { [self] in

@@ -105,7 +105,7 @@ final class NodeRegistration: @unchecked Sendable {
         directory.stopHeartbeats()
         let done: EventLoopPromise<Void> = loop.makePromise()
         loop.scheduleTask(in: .seconds(5)) { done.fail(ServerFailure("no server has responded")) }
-        var farewell: ServerRequest = ServerRequest(
+        var farewell = ServerRequest(
             .PUT, AgentProtocolRoute.leave.path + (keepsNode ? "?keep" : ""), body: node.json)
         farewell.timeout = .seconds(2)
         loop.makeFutureWithTask { [self, request, isRegistered, farewell] in

@@ -194,7 +194,7 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
 
     private func fail(_ reason: String, status: HTTPResponseStatus = .internalServerError) {
         guard let context, let request: HTTPRequestHead = request.take() else { return }
-        let body: ByteBuffer = ByteBuffer(string: reason)
+        let body = ByteBuffer(string: reason)
         let headers: HTTPHeaders = [
             "Content-Type": "text/plain; charset=utf-8", "Content-Length": "\(body.readableBytes)",
             "Connection": "close",

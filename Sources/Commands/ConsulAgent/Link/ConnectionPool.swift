@@ -22,7 +22,7 @@ final class ConnectionPool: @unchecked Sendable {
             if last.isReusable { return loop.makeSucceededFuture(last) }
         }
         return dial(loop).map { [self] (connection: ServerConnection) in
-            let key: ObjectIdentifier = ObjectIdentifier(connection)
+            let key = ObjectIdentifier(connection)
             open[key] = connection
             connection.channel.closeFuture.whenComplete { [self] _ in open[key] = nil }
             return connection
@@ -76,7 +76,7 @@ final class ConnectionPool: @unchecked Sendable {
         _ request: ServerRequest, _ headers: [(name: String, value: String)], to connection: ServerConnection,
         _ result: EventLoopPromise<[UInt8]>
     ) {
-        let collector: ResponseCollector = ResponseCollector(result) { [self] in release(connection) }
+        let collector = ResponseCollector(result) { [self] in release(connection) }
         connection.receiver = collector
         result.futureResult.assumeIsolated().whenFailure { _ in
             if connection.receiver === collector { connection.close() }
@@ -85,7 +85,7 @@ final class ConnectionPool: @unchecked Sendable {
         guard connection.isReusable else {
             return result.fail(ServerFailure("the server closed the connection"))
         }
-        var head: HTTPRequestHead = HTTPRequestHead(
+        var head = HTTPRequestHead(
             version: .http1_1, method: request.method, uri: "/v1/" + request.path)
         head.headers = ["Host": "localhost", "Content-Length": String(request.body.count)]
         if !request.token.isEmpty { head.headers.add(name: "X-Consul-Token", value: request.token) }

@@ -64,14 +64,14 @@ final class RemoteServer: @unchecked Sendable {
         let path: String =
             AgentProtocolRoute.heartbeat.path + node.datacenterQuery
             + (index > 0 ? "&\(HeartbeatReport.fallbackParameter)" : "")
-        var request: ServerRequest = ServerRequest(.PUT, path, body: node.json)
+        var request = ServerRequest(.PUT, path, body: node.json)
         request.timeout = Self.heartbeatTimeout
         return pools[index].send(request, headers: headers).flatMapThrowing {
             Health.current(try HeartbeatReport(body: $0))
         }
         .flatMapError { [self] (error: any Error) in
             guard (error as? ServerFailure)?.status == 404 else { return loop.makeFailedFuture(error) }
-            var leader: ServerRequest = ServerRequest(.GET, "status/leader")
+            var leader = ServerRequest(.GET, "status/leader")
             leader.timeout = Self.heartbeatTimeout
             // Without a leader, the body is an empty JSON string.
             return pools[index].send(leader, headers: []).map {

@@ -20,7 +20,7 @@ final class ServerConnection: ChannelInboundHandler, @unchecked Sendable {
     /// False once the server has said that it closes the connection.
     private(set) var isReusable: Bool = true
     private var failure: String?
-    private let socket: Socket = Socket()
+    private let socket = Socket()
 
     /// Closes below TLS, whose own shutdown would wait for a frozen server.
     private final class Socket: ChannelInboundHandler {
@@ -90,7 +90,7 @@ final class ResponseCollector: ResponseReceiver {
         case .end:
             onEnd()
             guard status != 200 else { return result.succeed(body) }
-            let reason: String = String(decoding: body.prefix(Self.maxReasonBytes), as: UTF8.self)
+            let reason = String(decoding: body.prefix(Self.maxReasonBytes), as: UTF8.self)
             result.fail(ServerFailure(status: status, reason.isEmpty ? "status \(status)" : reason))
         }
     }

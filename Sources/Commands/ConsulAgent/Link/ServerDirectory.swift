@@ -29,7 +29,7 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     private(set) var latestReport: HeartbeatReport?
     /// A round of heartbeats is a probe, which succeeds if any server names a leader. The servers mark this node as failed
     /// after the same time whatever their election timeout is, so the agent takes the shortest patience.
-    private var contact: QuorumContact = QuorumContact(electionTimeout: .zero)
+    private var contact = QuorumContact(electionTimeout: .zero)
     /// Are called in every round while no server with a quorum responds.
     var quorumLossHandlers: [ObjectIdentifier: (_ reason: String) -> Void] = [:]
 
@@ -99,7 +99,7 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     }
 
     var view: ClientAgentAPI.ClusterView {
-        var view: ClientAgentAPI.ClusterView = ClientAgentAPI.ClusterView()
+        var view = ClientAgentAPI.ClusterView()
         view.report = latestReport
         view.responding = polled.filter(\.responds).map { $0.routes[0].text }
         view.hasServer = !view.responding.isEmpty

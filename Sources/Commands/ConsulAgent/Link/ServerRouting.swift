@@ -79,7 +79,7 @@ struct ServerRouting: Sendable {
 
     /// Servers of release 0.3, and those that `synod serve` starts, take client agents only on their HTTP ports.
     private func routes(host: String, port: Int) -> [ServerRoute] {
-        let main: ServerRoute = ServerRoute(host: host, port: port, kind: .serverPort(offers))
+        let main = ServerRoute(host: host, port: port, kind: .serverPort(offers))
         if protectingSetting == nil { return [main, ServerRoute(host: host, port: 8500, kind: .api(nil))] }
         return requiresCertificates
             ? [main, ServerRoute(host: host, port: 8501, kind: .api(fallbackTLS))] : [main]
@@ -89,7 +89,7 @@ struct ServerRouting: Sendable {
         var address: String = text.contains("://") ? text : "http://\(text)"
         let host: Substring = address.drop { $0 != "/" }.dropFirst(2)
         if !host.contains(":") || host.hasSuffix("]") { address += requiresCertificates ? ":8501" : ":8500" }
-        let url: ServerURL = try ServerURL(address)
+        let url = try ServerURL(address)
         guard url.socketPath == nil else {
             throw UsageError(message: "expected an http:// or https:// URL, found \(text)")
         }

@@ -19,7 +19,7 @@ package final class ConfigurationReloader: Sendable {
     private let running: AgentConfiguration
     private let allowsScripts: Bool
     private let read: @Sendable () throws(UsageError) -> AgentConfiguration
-    private let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+    private let thread = NIOThreadPool(numberOfThreads: 1)
     /// Locked only by `thread`.
     private let state: Mutex<State>
     private let logs: Mutex<(info: Log, warning: Log)> = Mutex(({ _ in }, { _ in }))
@@ -122,7 +122,7 @@ package final class ConfigurationReloader: Sendable {
     private func validServices(in configuration: AgentConfiguration, agent: LocalAgent?) throws(UsageError)
         -> ConfiguredServices
     {
-        let services: ConfiguredServices = ConfiguredServices(configuration, allowsScripts: allowsScripts)
+        let services = ConfiguredServices(configuration, allowsScripts: allowsScripts)
         guard services.errors.isEmpty else {
             throw UsageError(message: services.errors.joined(separator: "; "))
         }

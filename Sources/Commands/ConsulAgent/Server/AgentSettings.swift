@@ -17,7 +17,7 @@ package struct AgentSettings {
     package internal(set) var flags: [String: String] = [:]
     package internal(set) var notices: [String] = []
     package private(set) var ownTokens: [String: String] = [:]
-    package internal(set) var ownNode: NodeSettings = NodeSettings()
+    package internal(set) var ownNode = NodeSettings()
     /// The TLS between servers that have the `encrypt` key and no certificates.
     package internal(set) var peerKey: TLSSettings?
     package internal(set) var membership: ServerMembership?

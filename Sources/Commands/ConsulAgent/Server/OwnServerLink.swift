@@ -17,7 +17,7 @@ package final class OwnServerLink: ServerLink {
     }
 
     package let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
-    private let slot: Slot = Slot()
+    private let slot = Slot()
     private let pool: ConnectionPool
 
     package init() {

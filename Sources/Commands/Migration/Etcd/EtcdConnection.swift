@@ -31,7 +31,7 @@ final class EtcdConnection: Sendable {
     private let metadata: [(name: String, value: String)]
 
     init(_ url: ServerURL, of source: MigrationSource) throws {
-        var settings: ClientSettings = ClientSettings(endpoints: [url.text])
+        var settings = ClientSettings(endpoints: [url.text])
         settings.answerBytesLimit = Int(Int32.max)
         settings.encryption = try source.encryption(for: url, protocols: ["h2"]).map { (caller: TLSCaller) in
             ClientEncryption { try caller.encrypt($0, host: $1) }

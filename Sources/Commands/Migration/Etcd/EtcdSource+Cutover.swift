@@ -21,7 +21,7 @@ extension EtcdSource {
             let page: EtcdRangeResponse = try connection.call("KV/Range", request, seconds: 30)
             let theirs: [KeyValue] = page.kvs.map(\.keyValue)
             start = page.more ? theirs.last.map { $0.key + [0] } : nil
-            var query: RangeQuery = RangeQuery(range: KeyRange(key: key, end: start ?? []))
+            var query = RangeQuery(range: KeyRange(key: key, end: start ?? []))
             query.revision = revision
             let ours: [KeyValue] = try target.scan { try KeyValueReader($0).range(query).keyValues }
             Self.compare(theirs, ours, into: &differences)
@@ -111,7 +111,7 @@ extension EtcdSource {
 
     /// - Parameter leases: nil if the source cannot be asked.
     static func closing(leases: [(id: LeaseID, seconds: Int64)]?) -> ClosingChanges {
-        var copy: KeyValueCopy = KeyValueCopy()
+        var copy = KeyValueCopy()
         if let leases { copy.set(leases: leases) }
         copy.finish()
         let notice: String =

@@ -16,7 +16,7 @@ extension EtcdSource {
         let snapshot: EtcdSnapshot = try download()
 
         // The users come first, so that no key is ever readable without them.
-        var first: MigrationBatch = MigrationBatch(
+        var first = MigrationBatch(
             [try snapshot.users().item(tokenKey: (0..<32).map { _ in .random(in: 0 ... .max) })],
             position: max(1, target.position))
         first.sourceClusterID = clusterID
@@ -24,7 +24,7 @@ extension EtcdSource {
 
         let (start, compacted): (Int64, Int64) = (target.position, try snapshot.compactRevision())
         var deletions: [[UInt8]] = compacted > start ? try keysMissing(from: snapshot, at: compacted) : []
-        var batches: EventBatches = EventBatches(target)
+        var batches = EventBatches(target)
         func addDeletions() throws {
             for key in exchange(&deletions, with: []) {
                 try batches.add(Change(.delete, key, of: .keyValue, at: compacted))
@@ -44,7 +44,7 @@ extension EtcdSource {
         try copy.advance(to: revision)
         copy.compact(at: compacted)
         copy.set(leases: leases)
-        var last: MigrationBatch = MigrationBatch([copy.item], position: revision)
+        var last = MigrationBatch([copy.item], position: revision)
         (last.accessVersion, last.endsLoading) = (access, true)
         try target.apply(last)
     }
@@ -52,7 +52,7 @@ extension EtcdSource {
     /// The target's keys whose deletion the source has compacted away.
     private func keysMissing(from snapshot: EtcdSnapshot, at compacted: Int64) throws -> [[UInt8]] {
         var keys: Set<[UInt8]> = try target.scan { (reader: any OrderedReader) in
-            var query: RangeQuery = RangeQuery(range: KeyRange(key: [0], end: []))
+            var query = RangeQuery(range: KeyRange(key: [0], end: []))
             query.keysOnly = true
             return Set(try KeyValueReader(reader).range(query).keyValues.map(\.key))
         }

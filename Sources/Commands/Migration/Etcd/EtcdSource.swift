@@ -17,13 +17,13 @@ final class EtcdSource: SourceConnection {
     /// The source has compacted events that the target lacks.
     private var needsSnapshot: Bool = false
     private var lastEvent: NIODeadline = .now()
-    private var revisionPolls: Interval = Interval(.milliseconds(250))
-    private var slowPolls: Interval = Interval(.seconds(5))
+    private var revisionPolls = Interval(.milliseconds(250))
+    private var slowPolls = Interval(.seconds(5))
 
     init(_ target: MigrationTarget, offset: Int) throws {
         self.target = target
         connection = try target.record.source.firstAvailable(from: offset) {
-            let connection: EtcdConnection = try EtcdConnection($0, of: target.record.source)
+            let connection = try EtcdConnection($0, of: target.record.source)
             _ = try Self.header(from: connection, target)
             return connection
         }
@@ -93,7 +93,7 @@ final class EtcdSource: SourceConnection {
             }
             return
         }
-        var batches: EventBatches = EventBatches(target)
+        var batches = EventBatches(target)
         responses: for message in messages {
             let response = try EtcdWatchResponse(serializedBytes: message)
             if response.canceled {
@@ -118,7 +118,7 @@ final class EtcdSource: SourceConnection {
 
     /// A source that was rebuilt with the same flags has the same cluster ID, but other events.
     private func checkKnown(_ event: Change) throws {
-        var query: RangeQuery = RangeQuery(range: KeyRange(key: event.key))
+        var query = RangeQuery(range: KeyRange(key: event.key))
         query.revision = event.revision
         let known: [KeyValue] = try target.server.read { try KeyValueReader($0).range(query).keyValues }
         guard event.kind == .put ? known == [event.keyValue] : known.isEmpty else {
@@ -162,7 +162,7 @@ final class EtcdSource: SourceConnection {
             let middle: Int64 = (compacted + readable) / 2
             if try isReadable(middle) { readable = middle } else { compacted = middle }
         }
-        var copy: KeyValueCopy = KeyValueCopy()
+        var copy = KeyValueCopy()
         copy.compact(at: readable)
         try target.apply(MigrationBatch([copy.item]))
     }
@@ -187,7 +187,7 @@ final class EtcdSource: SourceConnection {
 /// Groups events into batches of whole revisions.
 struct EventBatches {
     private let target: MigrationTarget
-    private var copy: KeyValueCopy = KeyValueCopy()
+    private var copy = KeyValueCopy()
     /// That of the last event.
     private(set) var revision: Int64
 

@@ -27,7 +27,7 @@ final class Observer {
 
     /// Far above ZooKeeper's own limit of 1 MiB, which operators can raise.
     private static let maxFieldBytes: Int = 512 << 20
-    private static let maxSnapshotBytes: Int = Int(Int32.max)
+    private static let maxSnapshotBytes = Int(Int32.max)
     private static let protocolVersion: Int32 = 0x10000
 
     let url: ServerURL
@@ -53,7 +53,7 @@ final class Observer {
     }
 
     private func synchronize() throws {
-        var information: ByteBuffer = ByteBuffer()
+        var information = ByteBuffer()
         information.writeMultipleIntegers(id, Self.protocolVersion, Int64(0))
         socket.send(Self.packet(.observerInfo, data: information))
         guard try readPacket().type == .leaderInfo else {
@@ -95,7 +95,7 @@ final class Observer {
 
     /// The leader's answer follows every transaction that it had committed when it got the question.
     func beginRoundTrip() {
-        var session: ByteBuffer = ByteBuffer()
+        var session = ByteBuffer()
         session.writeMultipleIntegers(Int64(0), Int32(0))
         socket.send(Self.packet(.revalidate, zxid: -1, data: session))
         unansweredRoundTrips += 1
@@ -117,7 +117,7 @@ final class Observer {
     private static func packet(_ type: PacketType, zxid: Int64 = 0, data: ByteBuffer = ByteBuffer())
         -> ByteBuffer
     {
-        var bytes: ByteBuffer = ByteBuffer()
+        var bytes = ByteBuffer()
         bytes.writeMultipleIntegers(type.rawValue, zxid, Int32(data.readableBytes))
         bytes.writeImmutableBuffer(data)
         bytes.writeInteger(Int32(-1))
@@ -136,7 +136,7 @@ final class Observer {
     }
 
     private func readPacket() throws -> Packet {
-        let packet: Packet = Packet(
+        let packet = Packet(
             type: PacketType(rawValue: try integer()), zxid: try integer(),
             data: try socket.read(bounded(integer())))
         for _ in 0..<2 * (try bounded(integer())) { _ = try socket.read(bounded(integer())) }

@@ -25,7 +25,7 @@ final class PeerSocket {
 
     private let channel: any Channel
     private let reader: TimedReader<ByteBuffer>
-    private var buffer: ByteBuffer = ByteBuffer()
+    private var buffer = ByteBuffer()
 
     /// Throws `Refused` only if the host has answered that nothing listens on the port.
     init(host: String, port: Int, encryption: TLSCaller?) throws {
@@ -49,7 +49,7 @@ final class PeerSocket {
                 !causes.isEmpty && causes.allSatisfy { ($0 as? IOError)?.errnoCode == ECONNREFUSED }
             throw isRefused ? Refused() : MigrationFailure(reason(of: error))
         }
-        let inbound: Inbound = Inbound(stream)
+        let inbound = Inbound(stream)
         self.channel = channel
         let close: @Sendable () -> Void = { channel.close(promise: nil) }
         reader = TimedReader(cancel: close) {

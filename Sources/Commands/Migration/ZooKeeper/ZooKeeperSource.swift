@@ -37,14 +37,14 @@ final class ZooKeeperSource: SourceConnection {
     private static func text(_ zxid: Int64) -> String { "0x" + String(zxid, radix: 16) }
 
     private func copy(_ changed: (paths: [[UInt8]], sessions: [SessionID]), isAtomic: Bool) throws {
-        var copy: TreeCopy = TreeCopy()
+        var copy = TreeCopy()
         for session in changed.sessions { observer.mirror.write(session, to: &copy) }
         for path in changed.paths {
             try observer.mirror.write(path, to: &copy)
             guard !isAtomic, copy.byteCount >= MigrationTarget.batchBytes else { continue }
             try target.apply(MigrationBatch([exchange(&copy, with: TreeCopy()).item], position: -1))
         }
-        var batch: MigrationBatch = MigrationBatch([copy.item], position: observer.mirror.zxid)
+        var batch = MigrationBatch([copy.item], position: observer.mirror.zxid)
         batch.endsLoading = !isAtomic
         try target.apply(batch)
     }
@@ -80,7 +80,7 @@ final class ZooKeeperSource: SourceConnection {
         }
         try flush()
         _ = second.mirror.takeTouched()
-        var differences: Differences = Differences()
+        var differences = Differences()
         try target.scan { (reader: any OrderedReader) in
             let found: (paths: [[UInt8]], sessions: [SessionID]) = try second.mirror.differences(from: reader)
             for path in found.paths {
@@ -133,7 +133,7 @@ final class ZooKeeperSource: SourceConnection {
             // Only the leader's own entry can have a wildcard address.
             guard !["0.0.0.0", "::", "0:0:0:0:0:0:0:0"].contains(host) else { continue }
             do {
-                let socket: PeerSocket = try PeerSocket(
+                let socket = try PeerSocket(
                     host: host, port: port, encryption: try target.record.source.encryption(for: observer.url)
                 )
                 // A server keeps the connection of a higher ID than its own.
@@ -153,7 +153,7 @@ final class ZooKeeperSource: SourceConnection {
     /// Clients may have seen transactions that never arrived, and a server refuses those that are ahead of it. So an
     /// incomplete copy goes on in a later epoch.
     static func closing(at zxid: Int64, isComplete: Bool) throws -> ClosingChanges {
-        var copy: TreeCopy = TreeCopy()
+        var copy = TreeCopy()
         try copy.finish(zxid: isComplete ? zxid : (zxid >> 32 + 1) << 32)
         return ClosingChanges(items: [copy.item])
     }

@@ -82,7 +82,7 @@ package struct ArchiveRecovery {
 
     /// Takes a store that holds the backup to the target. `warn` hears of damaged segments that another one has replaced.
     package func replay(into store: any OrderedStore, warn: (String) -> Void) throws -> Result {
-        var replay: ArchiveReplay = try ArchiveReplay(
+        var replay = try ArchiveReplay(
             store, to: target, backupTime: Int64(backup.unixSeconds) * 1000)
         var (position, candidates): (Int, [(slots: ClosedRange<UInt64>, file: StoredFile)]) = (0, [])
         while !replay.hasReachedTarget {

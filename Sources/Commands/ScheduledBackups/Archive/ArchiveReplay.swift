@@ -41,7 +41,7 @@ struct ArchiveReplay {
             items = items.dropFirst(group.count)
             let store: any OrderedStore = store
             try store.write { (transaction: any OrderedTransaction) in
-                var turn: Turn = Turn(in: transaction)
+                var turn = Turn(in: transaction)
                 turn.responseBudget = .unwanted
                 try ledger.settle(in: &turn)
                 for item in group where target != .revision(ledger.revision) {

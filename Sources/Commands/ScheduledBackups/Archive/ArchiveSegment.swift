@@ -58,9 +58,9 @@ package struct ArchiveSegment: Sendable {
 
     /// Throws `Damage`.
     package static func decode(_ file: [UInt8]) throws -> (clusterID: UInt64, commands: AppliedCommands) {
-        let whole: Payload = Payload(file)
+        let whole = Payload(file)
         return try file.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
-            let checked: UnsafeRawBufferPointer = UnsafeRawBufferPointer(rebasing: bytes.dropLast(4))
+            let checked = UnsafeRawBufferPointer(rebasing: bytes.dropLast(4))
             var reader: ByteReader<Damage> = ByteReader(checked)
             guard reader.skip(magic), CRC32C.check(checked) == bytes.bigEndian(UInt32.self, at: checked.count)
             else {

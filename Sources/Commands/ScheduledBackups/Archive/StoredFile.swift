@@ -28,7 +28,7 @@ package struct StoredFile: Equatable, Sendable {
             ? name.dropFirst(Self.segmentPrefix.count).dropLast(".archive".count)
             : name.dropLast(".backup".count)
         let parts: [Substring] = stem.split(separator: "-", omittingEmptySubsequences: false)
-        guard parts.count >= 4, let clusterID: UInt64 = UInt64(parts[parts.count - 3], radix: 16),
+        guard parts.count >= 4, let clusterID = UInt64(parts[parts.count - 3], radix: 16),
             let unixSeconds: Int = UTCTime.unixSeconds(compact: parts[parts.count - 2])
         else { return nil }
         let position: Substring = parts[parts.count - 1]

@@ -29,7 +29,7 @@ final class AdminListeners: Sendable {
             return
         }
         let encryption: TLSEncryption? = try settings.encryption.map { try TLSEncryption($0, notice: notice) }
-        var options: ClientListener.Options = ClientListener.Options()
+        var options = ClientListener.Options()
         options.acceptsAtOnce = false
         do {
             network = try await ClientListener.bind(
@@ -58,7 +58,7 @@ final class AdminListeners: Sendable {
         _ host: ServerAdminHost, with console: ConsoleListener, on loops: any EventLoopGroup,
         notice: (String) -> Void
     ) async throws {
-        let server: AdminServer = AdminServer(service: host.server, host: host, authorizer: authorizer)
+        let server = AdminServer(service: host.server, host: host, authorizer: authorizer)
         admin.open(server)
         host.server.adminRelay.serve { await server.serveRelayed($0) }
         try await network?.accept()

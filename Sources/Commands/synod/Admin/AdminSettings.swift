@@ -2,7 +2,7 @@ import CommandSupport
 import TLS
 
 extension ServerFlag.Section {
-    static let admin: Self = Self(title: "Admin API")
+    static let admin = Self(title: "Admin API")
 }
 
 let adminFlags: [ServerFlag] = [
@@ -57,7 +57,7 @@ struct AdminSettings: Sendable {
             }
             return nil
         }
-        var settings: TLSSettings = TLSSettings(
+        var settings = TLSSettings(
             identity: identity, authorities: caFile.isEmpty ? nil : .init(path: caFile))
         settings.clientCertificates = caFile.isEmpty ? .none : .need
         settings.protocols = ["http/1.1"]

@@ -29,7 +29,7 @@ final class AuditFileWriter: Sendable {
         _ = try? running.call(.linearizableRead, on: MultiThreadedEventLoopGroup.singleton.any())
         attempt { try running.read(file.begin) }
         server.withLock { $0 = running }
-        let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+        let thread = NIOThreadPool(numberOfThreads: 1)
         thread.start()
         Task {
             while try await thread.runIfActive({ self.server.withLock { self.writeChanges(of: $0) } }) {

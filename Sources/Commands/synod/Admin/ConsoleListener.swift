@@ -17,7 +17,7 @@ final class ConsoleListener: Sendable {
         _ settings: ConsoleSettings, for frontends: [any Frontend], on loops: any EventLoopGroup,
         notice: @escaping @Sendable (String) -> Void
     ) async throws {
-        var options: WebConsole.Settings = WebConsole.Settings()
+        var options = WebConsole.Settings()
         (options.isReadOnly, options.hostNames) = (settings.isReadOnly, settings.hostNames)
         options.accountProviders = frontends.compactMap(\.accounts)
         (console, self.settings, self.notice) = (WebConsole(options), settings, notice)
@@ -38,7 +38,7 @@ final class ConsoleListener: Sendable {
     private func bind(on loops: any EventLoopGroup) async throws {
         guard let first: ServerURL = settings.addresses.first else { return }
         let encryption: TLSEncryption? = try settings.encryption.map { try TLSEncryption($0, notice: notice) }
-        var options: ClientListener.Options = ClientListener.Options()
+        var options = ClientListener.Options()
         options.acceptsAtOnce = false
         do {
             listener.open(

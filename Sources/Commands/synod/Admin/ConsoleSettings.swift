@@ -2,7 +2,7 @@ import CommandSupport
 import TLS
 
 extension ServerFlag.Section {
-    static let console: Self = Self(title: "Web console")
+    static let console = Self(title: "Web console")
 }
 
 let consoleFlags: [ServerFlag] = [

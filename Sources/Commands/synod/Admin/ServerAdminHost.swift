@@ -18,7 +18,7 @@ struct ServerAdminHost: AdminHost {
 
     var configuration: MemberConfiguration {
         let options: ServerOptions = server.options
-        var configuration: MemberConfiguration = MemberConfiguration()
+        var configuration = MemberConfiguration()
         configuration.release = Versions.synod
         configuration.dataDirectory = Self.absolute(options.dataDirectory)
         var disk: statvfs = statvfs()
@@ -64,7 +64,7 @@ struct ServerAdminHost: AdminHost {
     func leave() async throws { try await NIOThreadPool.singleton.runIfActive { try server.leave() } }
 
     func setLogLevel(_ name: String) -> Bool {
-        guard let level: ServerOptions.LogLevel = ServerOptions.LogLevel(flag: name) else { return false }
+        guard let level = ServerOptions.LogLevel(flag: name) else { return false }
         server.options.logThreshold.level = level
         return true
     }

@@ -3,7 +3,7 @@ import ScheduledBackups
 import TextForms
 
 extension ServerFlag.Section {
-    static let backups: Self = Self(title: "Scheduled backups")
+    static let backups = Self(title: "Scheduled backups")
 }
 
 let backupScheduleFlags: [ServerFlag] = [
@@ -104,7 +104,7 @@ struct BackupSchedule: Sendable {
                     "\(location) needs the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
             )
         }
-        let text: String = String(values["backup-s3-endpoint"].reversed().drop { $0 == "/" }.reversed())
+        let text = String(values["backup-s3-endpoint"].reversed().drop { $0 == "/" }.reversed())
         let defaultPort: String = text.hasPrefix("https://") ? ":443" : ":80"
         guard text.hasPrefix("http"),
             let endpoint: ServerURL = (try? ServerURL(text)) ?? (try? ServerURL(text + defaultPort))
@@ -117,7 +117,7 @@ struct BackupSchedule: Sendable {
             throw UsageError(
                 message: "--backup-s3-ca-file is not enforced, because --backup-s3-endpoint has no TLS")
         }
-        let signer: S3Signer = S3Signer(
+        let signer = S3Signer(
             accessKeyID: id, secretAccessKey: secret, sessionToken: variable("AWS_SESSION_TOKEN"),
             region: values["backup-s3-region"])
         return try S3Destination(location, endpoint: endpoint, caFile: caFile, signer: signer)

@@ -18,7 +18,7 @@ final class BackupScheduler: Sendable {
     private let state: BackupState
     private let log: Reporter
     /// A thread of its own, because a stalled destination must not hold up large reads.
-    private let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+    private let thread = NIOThreadPool(numberOfThreads: 1)
     private let isStopped: Atomic<Bool> = Atomic(false)
     /// The change archive has a gap, so the next backup must not wait for the interval.
     private let isBackupWanted: Atomic<Bool> = Atomic(false)
@@ -35,8 +35,7 @@ final class BackupScheduler: Sendable {
     func start(archiving queue: ArchiveQueue?) {
         thread.start()
         if let queue {
-            let started: ChangeArchiver = ChangeArchiver(queue, of: series, schedule, state: state, log: log)
-            { [self] in
+            let started = ChangeArchiver(queue, of: series, schedule, state: state, log: log) { [self] in
                 isBackupWanted.store(true, ordering: .relaxed)
             }
             archiver.withLock { $0 = started }

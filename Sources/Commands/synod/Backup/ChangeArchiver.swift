@@ -23,7 +23,7 @@ final class ChangeArchiver: Sendable {
     private let log: Reporter
     private let onGap: @Sendable () -> Void
     /// A thread of its own, because a long backup must not delay the archive.
-    private let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+    private let thread = NIOThreadPool(numberOfThreads: 1)
     private let progress: Mutex<Progress> = Mutex(Progress())
     private let isStopping: Atomic<Bool> = Atomic(false)
     private let isRunning: Atomic<Bool> = Atomic(false)

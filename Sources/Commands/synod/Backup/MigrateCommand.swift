@@ -48,7 +48,7 @@ enum MigrateCommand {
         let own: [String] = ["name", "data-dir", "initial-advertise-peer-urls"].compactMap { (name: String) in
             flags[name].map { "--\(name)=\($0)" }
         }
-        let values: FlagValues = try FlagValues(
+        let values = try FlagValues(
             arguments: own, environment: [:], prefix: "", flags: restoreFlags
         ) { _ in "" }
         let options: ServerOptions = try ServeSettings(values, personality: .synod).server

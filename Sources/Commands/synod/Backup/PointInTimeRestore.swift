@@ -54,7 +54,7 @@ enum PointInTimeRestore {
                     "--to needs the directory or s3://BUCKET/PREFIX that --backup-to named, and \(source) is neither"
             )
         }
-        let recovery: ArchiveRecovery = try ArchiveRecovery(
+        let recovery = try ArchiveRecovery(
             from: try BackupSchedule.destination(source, values, environment: ProcessInput.environment),
             to: target, clusterID: clusterID)
         func say(_ text: String) { writeAll("synod restore: \(text)\n", to: 2) }
@@ -67,7 +67,7 @@ enum PointInTimeRestore {
                     "replayed \(result.replayedCommands) archived commands, up to revision \(result.revision) of \(utcTime(result.unixMilliseconds))"
                 )
                 // Members that restore the same point form one cluster, whichever backups they have started from.
-                var hash: StableHash = StableHash()
+                var hash = StableHash()
                 for number in [
                     recovery.backup.clusterID, UInt64(result.revision),
                     try store.read({ try StoreDigest(of: $0).value }),

@@ -6,7 +6,7 @@ import ScheduledBackups
 import TextForms
 
 extension FileCommand {
-    static let verify: FileCommand = FileCommand(
+    static let verify = FileCommand(
         name: "backup verify", abstract: "Check a backup file and print what it holds.",
         discussion: HelpText.wrapped(
             """
@@ -15,7 +15,7 @@ extension FileCommand {
 
             """), flags: [.option("json", .bool, "Print the result as JSON.")]
     ) { (file: String, values: FlagValues) in
-        let source: BackupSource = try BackupSource(file)
+        let source = try BackupSource(file)
         var (stream, usage): (CheckpointStream, StorageUsage) = (CheckpointStream(), StorageUsage())
         var bytes: Int = 0
         do {
@@ -32,7 +32,7 @@ extension FileCommand {
                 error.code == .foreign ? ". For an etcd snapshot, use synod snapshot status" : ""
             throw UsageError(message: "\(file) is \(error)\(hint)")
         }
-        let revision: Int = Int(stream.contents.head?.revision ?? 0)
+        let revision = Int(stream.contents.head?.revision ?? 0)
         let apis: [(name: String, bytes: Int)] = StorageUsage.accounts(of: Ledger.families).map {
             (StorageUsage.apiName(of: $0), usage[$0])
         }

@@ -3,7 +3,7 @@ import Coordination
 import TextForms
 
 extension ServerFlag.Section {
-    static let history: Self = Self(title: "Change history and audit log")
+    static let history = Self(title: "Change history and audit log")
 }
 
 let historyFlags: [ServerFlag] = [

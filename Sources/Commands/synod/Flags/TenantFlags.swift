@@ -3,7 +3,7 @@ import Coordination
 import Endpoints
 
 extension ServerFlag.Section {
-    static let tenants: Self = Self(title: "Limits per tenant")
+    static let tenants = Self(title: "Limits per tenant")
 }
 
 let tenantFlags: [ServerFlag] = [
@@ -77,7 +77,7 @@ enum TenantLimits {
             switch kind {
             case "address" where name == "*": subject = .everyAddress
             case "address":
-                guard let block: AddressBlock = AddressBlock(Array(name.utf8)) else {
+                guard let block = AddressBlock(Array(name.utf8)) else {
                     throw wrong("expected an IP address, a CIDR block or *")
                 }
                 subject = .addresses(block)
@@ -104,7 +104,7 @@ enum TenantLimits {
         for item in values[flag].split(separator: ",").map(trimmed) where !item.isEmpty {
             guard let colon: String.Index = item.firstIndex(of: ":"),
                 let equals: String.Index = item.lastIndex(of: "="), colon < equals,
-                let number: Int = Int(trimmed(item[item.index(after: equals)...])), number >= 0
+                let number = Int(trimmed(item[item.index(after: equals)...])), number >= 0
             else {
                 throw UsageError(
                     message: "--\(flag): expected \(form) with a whole number, found \"\(item)\"")

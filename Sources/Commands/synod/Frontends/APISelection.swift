@@ -8,7 +8,7 @@ struct APIFlags: Sendable {
     let listenFlags: [String]
 }
 
-let apisFlag: ServerFlag = ServerFlag(
+let apisFlag = ServerFlag(
     name: "apis", section: .member, kind: .text, standard: "",
     help: "APIs to serve, separated by commas: etcd, zookeeper, consul, chubby. The other APIs open no port. "
         + "Without this flag, synod serve opens the default port of each API.")

@@ -13,7 +13,7 @@ enum CommandHelp {
         var bytes: [UInt8] = []
         var chunk: [UInt8] = Array(repeating: 0, count: 16_384)
         while case let count = fread(&chunk, 1, chunk.count, output), count > 0 { bytes += chunk[..<count] }
-        let text: String = String(decoding: bytes, as: UTF8.self)
+        let text = String(decoding: bytes, as: UTF8.self)
         guard pclose(output) == 0 else {
             throw UsageError(message: "synod \(path.joined(separator: " ")) --help failed: \(text)")
         }

@@ -59,7 +59,7 @@ enum ManPage {
         case "`": return #"\(ga"#
         case _ where scalar.isASCII: return String(scalar)
         default:
-            let digits: String = String(scalar.value, radix: 16, uppercase: true)
+            let digits = String(scalar.value, radix: 16, uppercase: true)
             return #"\[u"# + String(repeating: "0", count: max(0, 4 - digits.count)) + digits + "]"
         }
     }

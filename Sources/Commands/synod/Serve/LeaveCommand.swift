@@ -4,7 +4,7 @@ import Runtime
 
 /// `synod leave`.
 struct LeaveCommand: ParsableCommand {
-    static let configuration: CommandConfiguration = CommandConfiguration(
+    static let configuration = CommandConfiguration(
         commandName: "synod leave",
         abstract: "Remove a running member from its cluster and stop it.",
         discussion: """

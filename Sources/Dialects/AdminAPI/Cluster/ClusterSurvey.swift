@@ -191,13 +191,13 @@ extension AdminServer {
             for member in status.members { group.addTask { await self.survey(member, status) } }
             return await group.reduce(into: []) { $0.append($1) }
         }
-        var survey: ClusterSurvey = ClusterSurvey(status: status, members: members)
+        var survey = ClusterSurvey(status: status, members: members)
         survey.migration = try? migrationStatus()
         return survey
     }
 
     private func survey(_ member: ServiceMember, _ status: ServiceStatus) async -> ClusterSurvey.Member {
-        var entry: ClusterSurvey.Member = ClusterSurvey.Member(
+        var entry = ClusterSurvey.Member(
             member: member, release: host.release(of: member.id))
         do {
             entry.report = try MemberSummary(json: await perform(.report, on: member))

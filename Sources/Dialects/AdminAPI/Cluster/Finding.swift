@@ -22,6 +22,6 @@ package func byteSize(_ bytes: Int) -> String {
     let units: [String] = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"]
     guard bytes >= 1024 else { return "\(bytes) B" }
     let exponent: Int = (Int.bitWidth - 1 - bytes.leadingZeroBitCount) / 10
-    let tenths: Int = Int((Double(bytes) * 10 / Double(1 << (10 * exponent))).rounded())
+    let tenths = Int((Double(bytes) * 10 / Double(1 << (10 * exponent))).rounded())
     return "\(tenths / 10).\(tenths % 10) \(units[exponent - 1])"
 }

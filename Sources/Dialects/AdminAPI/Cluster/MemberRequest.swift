@@ -33,7 +33,7 @@ enum MemberRequest: Equatable, Sendable {
         case "defrag": self = .defragment
         case "log-level": self = .setLogLevel(argument)
         case "transfer":
-            guard let member: UInt64 = UInt64(argument, radix: 16) else { return nil }
+            guard let member = UInt64(argument, radix: 16) else { return nil }
             self = .transferLeadership(to: member)
         case "tally":
             guard let seconds: Int = json["seconds"].integer, (1...300).contains(seconds),
@@ -41,10 +41,10 @@ enum MemberRequest: Equatable, Sendable {
             else { return nil }
             self = .tally(seconds: seconds, limit: limit)
         case "undo":
-            guard let request: UndoRequest = UndoRequest(json["argument"]) else { return nil }
+            guard let request = UndoRequest(json["argument"]) else { return nil }
             self = .undo(request)
         case "cell-writes":
-            guard let writes: CellWrites = CellWrites(json["argument"]) else { return nil }
+            guard let writes = CellWrites(json["argument"]) else { return nil }
             self = .cellWrites(writes)
         default: return nil
         }
@@ -81,10 +81,10 @@ extension AdminServer {
         do {
             bytes = try await relay(request, to: member)
         } catch { throw AdminFailure.unavailable("cannot ask \(member.label): \(error)") }
-        guard let response: AdminJSON = AdminJSON(decoding: bytes) else {
+        guard let response = AdminJSON(decoding: bytes) else {
             throw AdminFailure(status: 502, "\(member.label) sent a response that is not JSON")
         }
-        if let failure: AdminFailure = AdminFailure(response: response) {
+        if let failure = AdminFailure(response: response) {
             throw AdminFailure(status: failure.status, "\(member.label): \(failure.message)")
         }
         return response

@@ -50,7 +50,7 @@ extension ConsoleCall {
     }
 
     func audited(_ action: String, _ body: () async throws -> AdminJSON) async throws -> AdminJSON {
-        let event: AuditEvent = AuditEvent(api: "console", action: action, by: viewer.label)
+        let event = AuditEvent(api: "console", action: action, by: viewer.label)
         do {
             let response: AdminJSON = try await body()
             server.audit.succeeded(event)
@@ -66,7 +66,7 @@ extension AdminServer {
     /// False if a request that needs a quorum would only wait for its timeout.
     var mayHaveQuorum: Bool {
         let status: ServiceStatus = service.status
-        let health: QuorumHealth = QuorumHealth(status)
+        let health = QuorumHealth(status)
         return status.leaderID != 0 && health.healthyVoters > health.voters / 2
     }
 }

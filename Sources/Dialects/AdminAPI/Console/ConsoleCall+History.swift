@@ -8,7 +8,7 @@ extension ConsoleCall {
     /// The changes of one key, newest first, each with the value before and after it.
     func history() async throws -> AdminJSON {
         let (api, key): (DataAPI, [UInt8]) = (try api, try bytes("key"))
-        let before: Int64 = Int64(try arguments.integer("before", in: 1...Int.max) ?? .max)
+        let before = Int64(try arguments.integer("before", in: 1...Int.max) ?? .max)
         return try await server.scan { (view: any OrderedReader) in
             let (browser, journal): (any KeyBrowser, JournalReader) = (
                 try api.browser(for: viewer, in: view), JournalReader(view)
@@ -38,7 +38,7 @@ extension ConsoleCall {
     }
 
     func timeline() async throws -> AdminJSON {
-        let page: TimelinePage = TimelinePage(
+        let page = TimelinePage(
             viewer: viewer, apis: try DataAPI.selected(by: arguments).filter(viewer.mayUse),
             prefix: try bytes("prefix"), principal: arguments["principal"] ?? "",
             after: Int64(try arguments.integer("after", in: 0...Int.max) ?? 0),

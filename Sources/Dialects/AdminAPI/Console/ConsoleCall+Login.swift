@@ -47,7 +47,7 @@ extension ConsoleCall {
                 return try login.account(view).map { (login, $0) }
             }
         }
-        var event: AuditEvent = AuditEvent(
+        var event = AuditEvent(
             api: "console", action: "login to \(api.rawValue)", address: request.origin.address)
         guard let found else {
             server.audit.loginFailed(event, because: "wrong credentials")

@@ -31,7 +31,7 @@ final class ConsoleConnection: HTTPRequests {
         guard case .path(let path) = RequestTarget(head.method, head.uri) else {
             return connection.respond(.badRequest, [])
         }
-        var request: WebRequest = WebRequest(
+        var request = WebRequest(
             head, path: String(path.dropFirst()), body: exchange(&body, with: []),
             from: client.origin)
         request.hasTrustedCertificate = client.hasTrustedCertificate
@@ -42,7 +42,7 @@ final class ConsoleConnection: HTTPRequests {
 extension WebConsole {
     /// Adds the handlers to an accepted connection. Call it on the connection's event loop.
     package func configure(_ channel: any Channel, requiresCertificates: Bool) throws {
-        let client: AdminClient = AdminClient(
+        let client = AdminClient(
             origin: ClientOrigin(of: channel, isEncrypted: false), hasTrustedCertificate: requiresCertificates
         )
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)

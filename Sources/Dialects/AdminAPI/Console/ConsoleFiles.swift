@@ -26,7 +26,7 @@ enum ConsoleFiles {
             return WebResponse(status: 404, Array("No such file.\n".utf8), type: "text/plain")
         }
         // The address is relative, because a proxy may have added a path prefix.
-        var redirection: WebResponse = WebResponse(status: 302, [], type: "text/plain")
+        var redirection = WebResponse(status: 302, [], type: "text/plain")
         redirection.headers = [
             (
                 "Location",

@@ -52,7 +52,7 @@ struct Viewer: Sendable {
     // MARK: ZooKeeper
 
     func actor(session: SessionID = SessionID(0), attachment: Int64 = 0) -> TreeActor {
-        var actor: TreeActor = TreeActor(session: session, attachment: attachment)
+        var actor = TreeActor(session: session, attachment: attachment)
         actor.isSuperuser = isAdministrator
         if case .zookeeper(let identities)? = account?.rights { actor.identities = identities }
         if !provesNothing { actor.identities.append(ClientIdentity("ip", label.address)) }

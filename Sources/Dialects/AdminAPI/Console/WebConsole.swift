@@ -37,10 +37,10 @@ package final class WebConsole: WebApplication {
     ]
 
     let settings: Settings
-    let sessions: ConsoleSessions = ConsoleSessions()
+    let sessions = ConsoleSessions()
     private let admin: Mutex<AdminServer?> = Mutex(nil)
     /// For reads of one page. Searches and counts wait for the admin API's one scan thread.
-    private let reads: ReadPool = ReadPool(.singleton, limit: 2)
+    private let reads = ReadPool(.singleton, limit: 2)
     private let pendingRequests: Atomic<Int> = Atomic(0)
 
     package init(_ settings: Settings) { self.settings = settings }
@@ -52,7 +52,7 @@ package final class WebConsole: WebApplication {
         var response: WebResponse
         if request.path.hasPrefix("api/") {
             do { response = Self.response(200, try await serve(request)) } catch {
-                let failure: AdminFailure = AdminFailure(error)
+                let failure = AdminFailure(error)
                 response = Self.response(failure.status, failure.response)
             }
         } else {
@@ -81,7 +81,7 @@ package final class WebConsole: WebApplication {
             throw AdminFailure(status: 429, "the console has too many requests in progress; try again")
         }
         let viewer: Viewer = try identify(request, on: server)
-        var arguments: AdminArguments = try AdminArguments(uri: request.head.uri, allowing: route.parameters)
+        var arguments = try AdminArguments(uri: request.head.uri, allowing: route.parameters)
         arguments.client = viewer.label
         do {
             try route.authorize(viewer, isReadOnly: settings.isReadOnly)

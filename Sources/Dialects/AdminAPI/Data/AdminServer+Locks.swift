@@ -33,7 +33,7 @@ extension AdminServer {
         // Every write sends invalidations, and a healthy client acknowledges them within a round trip.
         let slow: [CellWaits.Blocker] = waits.blockers.filter { $0.waited >= .milliseconds(500) }
         return try service.read { (view: any OrderedReader) -> LeaderWaits in
-            let reader: CellReader = CellReader(view)
+            let reader = CellReader(view)
             let cell: String = try reader.cellName()
             let waiters: [LeaderWaits.Waiter] = try waits.lockWaiters.prefix(20_000).map {
                 .init(

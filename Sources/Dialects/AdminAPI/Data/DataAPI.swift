@@ -8,7 +8,7 @@ enum DataAPI: String, CaseIterable, Sendable {
     /// The API that the parameter `api` names, or all of them.
     static func selected(by arguments: AdminArguments) throws(AdminFailure) -> [DataAPI] {
         guard let name: String = arguments["api"] else { return allCases }
-        guard let api: DataAPI = DataAPI(rawValue: name.lowercased()) else {
+        guard let api = DataAPI(rawValue: name.lowercased()) else {
             throw .invalid("the API must be etcd, zookeeper, consul or chubby")
         }
         return [api]

@@ -2,7 +2,7 @@ import ChubbyProtocol
 import Coordination
 
 extension LockTable {
-    private static let slash: UInt8 = UInt8(ascii: "/")
+    private static let slash = UInt8(ascii: "/")
 
     /// - Parameter chubbyWaiters: as the leader reports them.
     init(of apis: [DataAPI], prefix: [UInt8], chubbyWaiters: [LeaderWaits.Waiter], in view: any OrderedReader)
@@ -30,7 +30,7 @@ extension LockTable {
     /// etcd's locks and elections create `NAME/LEASE` with the lease ID in hexadecimal.
     private mutating func readEtcd(_ reader: KeyValueReader) throws {
         try reader.visitLeasedKeys { (key: [UInt8], lease: Int64) in
-            let id: String = String(lease, radix: 16)
+            let id = String(lease, radix: 16)
             let suffix: [UInt8] = [Self.slash] + id.utf8
             guard key.suffix(suffix.count).elementsEqual(suffix),
                 let created: Int64 = try reader.createRevision(of: key)
@@ -47,7 +47,7 @@ extension LockTable {
             guard let recipe = Self.recipe(ofNode: String(decoding: TreePath.name(of: path), as: UTF8.self)),
                 let node: TreeNode = try reader.node(at: path, withData: false)
             else { return }
-            let contender: Contender = Contender(
+            let contender = Contender(
                 owner: "session \(owner.hexadecimal)", isShared: recipe.isShared,
                 token: Int(node.stat.createRevision),
                 order: recipe.sequence, session: .zookeeper(owner))
@@ -58,7 +58,7 @@ extension LockTable {
     /// Recognizes the sequential znodes of Curator's and kazoo's locks and elections, and of ZooKeeper's recipe page.
     static func recipe(ofNode name: String) -> (sequence: Int, isShared: Bool)? {
         let digits: Substring = name.suffix(10)
-        guard digits.count == 10, digits.allSatisfy(\.isNumber), let sequence: Int = Int(digits) else {
+        guard digits.count == 10, digits.allSatisfy(\.isNumber), let sequence = Int(digits) else {
             return nil
         }
         let stem: String = name.dropLast(10).lowercased()
@@ -84,7 +84,7 @@ extension LockTable {
     private mutating func readChubby(_ reader: CellReader) throws {
         let cell: String = try reader.cellName()
         try reader.visitHolders { (path: CellPath, session: UInt64, isShared: Bool) in
-            let contender: Contender = Contender(
+            let contender = Contender(
                 owner: try reader.owner(of: session), isShared: isShared,
                 token: try reader.stat(of: path).map { Int($0.lockGeneration) }, session: .chubby(session))
             try add(contender, to: Array(path.name(in: cell).utf8), of: .chubby)

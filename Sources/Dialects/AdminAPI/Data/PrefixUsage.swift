@@ -19,7 +19,7 @@ struct PrefixUsage: Sendable {
         }
     }
 
-    private static let slash: UInt8 = UInt8(ascii: "/")
+    private static let slash = UInt8(ascii: "/")
     /// Longer prefixes are cut, so that the table's size does not depend on the length of keys.
     private static let maxPrefixBytes: Int = 512
 
@@ -27,7 +27,7 @@ struct PrefixUsage: Sendable {
     private let depth: Int
     private let capacity: Int
     private var groups: [[UInt8]: Amount] = [:]
-    private(set) var total: Amount = Amount()
+    private(set) var total = Amount()
     /// False once small prefixes have been dropped. The amounts of the listed ones are then lower bounds.
     private(set) var isExact: Bool = true
 
@@ -74,11 +74,11 @@ extension AdminServer {
         let depth: Int = try arguments.integer("depth", in: 1...64) ?? 1
         let limit: Int = try arguments.integer("limit", in: 1...10_000) ?? 20
         let wanted: [UInt8] = Array((arguments["prefix"] ?? "").utf8)
-        let report: MemberReport = MemberReport(service, host.configuration)
+        let report = MemberReport(service, host.configuration)
         let results: [AdminUsage.API] = try await scan { (view: any OrderedReader) in
             try apis.map { (api: DataAPI) -> AdminUsage.API in
                 let prefix: [UInt8] = try api.canonical(wanted, in: view)
-                var usage: PrefixUsage = PrefixUsage(
+                var usage = PrefixUsage(
                     start: max(prefix.count, try api.root(in: view).count), depth: depth)
                 try api.visit(prefix: prefix, in: view) { usage.add($0, bytes: $1, isCurrent: $2) }
                 let prefixes: [AdminUsage.Prefix] = usage.largest(limit).map {

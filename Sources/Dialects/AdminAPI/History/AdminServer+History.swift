@@ -9,7 +9,7 @@ extension AdminServer {
         else {
             throw AdminFailure.invalid("give either the parameter key or the parameter prefix")
         }
-        let search: HistorySearch = HistorySearch(
+        let search = HistorySearch(
             name: Array(name.utf8), isPrefix: arguments["key"] == nil, apis: apis,
             limit: try arguments.integer("limit", in: 1...10_000) ?? 20,
             before: Int64(try arguments.integer("before", in: 1...Int.max) ?? .max))
@@ -35,7 +35,7 @@ struct HistorySearch: Sendable {
 
     /// The keys that one revision has changed in the same way make one row, which names the first of them.
     func run(in view: any OrderedReader, notes: [String]) throws -> AdminHistory {
-        let journal: JournalReader = JournalReader(view)
+        let journal = JournalReader(view)
         let cell: [UInt8] = try DataAPI.chubby.root(in: view).dropLast()
         let names: [(space: SpaceID, name: [UInt8])] = try apis.compactMap { (api: DataAPI) in
             try api.storedPrefix(name, in: view).map { (api.space, $0) }
@@ -49,7 +49,7 @@ struct HistorySearch: Sendable {
                     $0.space == entry.space && (isPrefix || $0.name.count == stored.count)
                         && stored.starts(with: $0.name)
                 }),
-                let change: RecordedChange = RecordedChange(entry, cell: cell)
+                let change = RecordedChange(entry, cell: cell)
             else { return true }
             let same: Int? = rows.indices.reversed().prefix { rows[$0].change.revision == change.revision }
                 .first {

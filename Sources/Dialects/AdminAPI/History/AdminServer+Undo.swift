@@ -23,7 +23,7 @@ struct UndoRequest: Equatable, Sendable {
     /// Nil if no key of the API can start with the prefix.
     func plan(in view: any OrderedReader) throws -> UndoPlan? {
         guard let stored: [UInt8] = try api.storedPrefix(Array(prefix.utf8), in: view) else { return nil }
-        var request: UndoPlan.Request = UndoPlan.Request(prefix: stored, revision: revision)
+        var request = UndoPlan.Request(prefix: stored, revision: revision)
         (request.previewedRevision, request.restoresOnlyDeleted) = (previewedRevision, restoresOnlyDeleted)
         do { return try UndoPlan(request, of: api.space, in: view) } catch let failure as UndoPlan.Failure {
             switch failure {
@@ -84,7 +84,7 @@ extension AdminServer {
             let results: [AdminUndoPreview.API] = try requests.map { (request: UndoRequest) in
                 do {
                     let plan: UndoPlan? = try request.plan(in: view)
-                    var report: UndoReport = try UndoReport(request, plan, in: view)
+                    var report = try UndoReport(request, plan, in: view)
                     for step in plan?.steps ?? [] { report.count(step) }
                     if let replaced: Int = plan?.replacedBytes, replaced > historyBytes / 2 {
                         report.warnings.append(
@@ -118,9 +118,9 @@ extension AdminServer {
             let plan: UndoPlan? = try request.plan(in: view)
             return (plan, try UndoReport(request, plan, in: view))
         }
-        var run: UndoRun = UndoRun(server: self, client: request.client, report: report)
+        var run = UndoRun(server: self, client: request.client, report: report)
         do { try await run.apply(plan?.steps ?? []) } catch {
-            let failure: AdminFailure = AdminFailure(error)
+            let failure = AdminFailure(error)
             throw AdminFailure(
                 status: failure.status,
                 "the undo stopped after \(run.report.written) of \(plan?.steps.count ?? 0) changes: \(failure.message). To continue, "
@@ -156,7 +156,7 @@ extension AdminServer {
                 throw AdminFailure.invalid("\(utcTime(Int64(time))) is in the future by the member's clock")
             }
             return try await scan { (view: any OrderedReader) in
-                let journal: JournalReader = JournalReader(view)
+                let journal = JournalReader(view)
                 if let revision: Int64 = try journal.revision(atUnixMilliseconds: Int64(time)) {
                     // A mistyped year would delete everything below the prefix.
                     if revision == 1, let first: Int64 = try journal.coverage().unixMilliseconds, time < first

@@ -70,7 +70,7 @@ struct UndoRun {
 
     /// Nil if all of the steps have taken effect; otherwise none has.
     private mutating func refusal(of steps: Steps) async throws -> String? {
-        var transaction: KeyValueTransaction = KeyValueTransaction()
+        var transaction = KeyValueTransaction()
         var (treeOperations, consulOperations): ([TreeOperation], [TransactionOperation]) = ([], [])
         for step in steps {
             switch step.write {
@@ -110,7 +110,7 @@ struct UndoRun {
     }
 
     private mutating func refusal(of operations: [TreeOperation]) async throws -> String? {
-        let request: TreeChangeRequest = TreeChangeRequest(
+        let request = TreeChangeRequest(
             operations, by: try await liveSuperuser(), at: ClientTraffic.unixMilliseconds)
         guard
             case .refused(let refusal, _, _) = try await outcome(of: TreeCommand.change(request).command)
@@ -136,7 +136,7 @@ struct UndoRun {
         }
         let session: (id: SessionID, attachment: Int64) = try await server.openTreeSession(
             milliseconds: Self.sessionMilliseconds)
-        var actor: TreeActor = TreeActor(session: session.id, attachment: session.attachment)
+        var actor = TreeActor(session: session.id, attachment: session.attachment)
         actor.isSuperuser = true
         superuser = actor
         return actor

@@ -27,7 +27,7 @@ extension AdminServer {
             throw AdminFailure(
                 status: 403, "run synod migrate start on a member's machine, without --endpoint")
         }
-        var command: MigrationCommand = MigrationCommand(.start)
+        var command = MigrationCommand(.start)
         command.record.id = .random(in: 1 << 16 ... .max)
         command.record.source = try MigrationSource { arguments[$0] }
         try await catchUp()
@@ -65,7 +65,7 @@ extension AdminServer {
     }
 
     func requestOfMigration(_ arguments: AdminArguments, isCutover: Bool) async throws -> AdminJSON {
-        var command: MigrationCommand = MigrationCommand(.request)
+        var command = MigrationCommand(.request)
         let kind: SourceKind? = try service.read { try MigrationRecord.read(from: $0) }
             .flatMap { SourceKind(rawValue: $0.source.kind) }
         // An operator has to stop the servers of these two.
@@ -80,7 +80,7 @@ extension AdminServer {
     /// On a primary, it detaches the standby.
     func abortMigration() async throws -> AdminJSON {
         try await catchUp()
-        var command: MigrationCommand = MigrationCommand(.abort)
+        var command = MigrationCommand(.abort)
         if let slot: StandbySlot = try service.read({ try StandbySlot.read(from: $0) }) {
             (command.action, command.slot) = (.detach, slot)
         }

@@ -31,7 +31,7 @@ extension AdminServer {
     }
 
     func attachStandby(_ arguments: AdminArguments) async throws -> AdminJSON {
-        var command: MigrationCommand = MigrationCommand(.attach)
+        var command = MigrationCommand(.attach)
         command.slot.secret = (0..<4).map { _ in String(UInt64.random(in: 1 << 60 ... .max), radix: 16) }
             .joined()
         command.slot.limitBytes = Int64(
@@ -45,14 +45,14 @@ extension AdminServer {
     func changeStandby(_ action: MigrationCommand.Action, _ arguments: AdminArguments) async throws
         -> AdminJSON
     {
-        var command: MigrationCommand = MigrationCommand(
+        var command = MigrationCommand(
             action, number: UInt64(try arguments.integer("number", in: 0...Int.max) ?? 0))
         command.slot.secret = arguments.standbySecret
         return ["last": Int(try await propose(command))]
     }
 
     func standbyLog(_ arguments: AdminArguments) async throws -> AdminJSON {
-        let after: UInt64 = UInt64(try arguments.integer("after", in: 0...Int.max) ?? 0)
+        let after = UInt64(try arguments.integer("after", in: 0...Int.max) ?? 0)
         for _ in 0..<(try arguments.flag("wait") ? 10 : 0) {
             try await Task.sleep(for: Self.pollInterval)
             if try attachedSlot().last > after { break }
@@ -65,7 +65,7 @@ extension AdminServer {
                 throw AdminFailure.conflict(
                     "the source no longer has the changes that this standby lacks; create the standby again")
             }
-            let batch: MigrationBatch = MigrationBatch(
+            let batch = MigrationBatch(
                 try slot.entries(after: after, byteLimit: Self.logResponseBytes, in: reader))
             return StandbyLog(
                 last: Int(slot.last), entries: String(decoding: Base64.encode(batch.encoded), as: UTF8.self)

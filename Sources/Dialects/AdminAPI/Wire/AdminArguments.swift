@@ -36,14 +36,14 @@ struct AdminArguments: Sendable {
 
     func integer(_ name: String, in range: ClosedRange<Int>) throws(AdminFailure) -> Int? {
         guard let text: String = self[name] else { return nil }
-        guard let value: Int = Int(text), range.contains(value) else {
+        guard let value = Int(text), range.contains(value) else {
             throw .invalid("\(name) must be a number from \(range.lowerBound) to \(range.upperBound)")
         }
         return value
     }
 
     func flag(_ name: String) throws(AdminFailure) -> Bool {
-        guard let value: Bool = Bool(self[name] ?? "false") else {
+        guard let value = Bool(self[name] ?? "false") else {
             throw .invalid("\(name) must be true or false")
         }
         return value

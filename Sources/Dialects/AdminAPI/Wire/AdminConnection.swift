@@ -40,7 +40,7 @@ final class AdminConnection: HTTPRequests {
                 case .success(let response?): respond(200, response)
                 case .success(nil): beginBackup()
                 case .failure(let error):
-                    let failure: AdminFailure = AdminFailure(error)
+                    let failure = AdminFailure(error)
                     respond(failure.status, failure.response)
                 }
             }

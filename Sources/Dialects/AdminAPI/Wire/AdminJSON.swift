@@ -18,7 +18,7 @@ package enum AdminJSON: Equatable, Sendable {
 
     /// Nil if the bytes are not JSON.
     package init?(decoding bytes: [UInt8]) {
-        var reader: FormReader = FormReader(String(decoding: bytes, as: UTF8.self))
+        var reader = FormReader(String(decoding: bytes, as: UTF8.self))
         guard let form: Form = try? reader.form() else { return nil }
         self.init(form)
     }

@@ -35,7 +35,7 @@ final class SessionlessCall {
     func begin(certified: String?, respond: @escaping (Outcome) -> Void) {
         self.respond = respond
         do { principal = try principal(certified: certified) } catch { return finish(.failure(error)) }
-        var target: CellRequest = CellRequest()
+        var target = CellRequest()
         target.path = request.path
         guard
             desk.traffic.admits(
@@ -75,7 +75,7 @@ final class SessionlessCall {
 
     private func beginSession() {
         guard respond != nil else { return }
-        let session: TemporarySession = TemporarySession(at: desk)
+        let session = TemporarySession(at: desk)
         self.session = session
         session.begin(as: principal) { [self] caller in
             self.caller = caller
@@ -101,7 +101,7 @@ final class SessionlessCall {
 
     private func open() {
         let writes: Bool = request.operation == .write
-        var opening: CellRequest = CellRequest()
+        var opening = CellRequest()
         (opening.path, opening.rights) = (request.path, HandleRights(reads: !writes, writes: writes))
         if writes, request.generation ?? 0 == 0 {
             (opening.creation, opening.contents) = (
@@ -111,11 +111,11 @@ final class SessionlessCall {
         call(.open, opening) { [self] opened in
             guard opened.stat != nil else { return finish(.failure(request.missingFile)) }
             guard !opened.isCreated else {
-                var answer: CellAnswer = CellAnswer(stat: opened.stat)
+                var answer = CellAnswer(stat: opened.stat)
                 answer.isCreated = true
                 return finish(.success(answer))
             }
-            var next: CellRequest = CellRequest()
+            var next = CellRequest()
             (next.handle, next.contents, next.generation) = (
                 opened.handle, request.contents, request.generation ?? 0
             )

@@ -18,7 +18,7 @@ extension SessionlessRequest {
         case .read:
             guard let stat: CellStat = try reader.stat(of: node) else { return .failure(missingFile) }
             guard !stat.isDirectory, CellReader.isOpenToAll(acl: stat.access.read) else { return nil }
-            var answer: CellAnswer = CellAnswer(stat: stat)
+            var answer = CellAnswer(stat: stat)
             answer.contents = try reader.contents(of: node)
             return .success(answer)
         }

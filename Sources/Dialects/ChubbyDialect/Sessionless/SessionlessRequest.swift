@@ -45,7 +45,7 @@ struct SessionlessRequest {
             path = "/" + String(decoding: parts[3], as: UTF8.self)
             _ = try CellPath.split(path)
         }
-        let query: QueryParameters = QueryParameters(uri: uri)
+        let query = QueryParameters(uri: uri)
         for (name, value) in query.pairs {
             // A misspelled `generation` would write without comparing.
             guard allowed.contains(name) else {
@@ -64,7 +64,7 @@ struct SessionlessRequest {
     private mutating func set(_ name: String, to value: String) throws(CellRefusal) {
         switch name {
         case "generation":
-            guard let number: Int64 = Int64(value), number >= 0 else {
+            guard let number = Int64(value), number >= 0 else {
                 throw CellRefusal(
                     .invalid, "generation must be a non-negative integer, not \"\(value.prefix(100))\"")
             }
@@ -89,10 +89,10 @@ struct SessionlessRequest {
             // `synod chubby lock` prints a line end, and no path contains one.
             var line: ArraySlice<UInt8> = body[...]
             while line.last == 0x0A || line.last == 0x0D { line.removeLast() }
-            guard let text: String = String(validating: line, as: UTF8.self) else {
+            guard let text = String(validating: line, as: UTF8.self) else {
                 throw CellRefusal(.invalid, "the sequencer is not UTF-8")
             }
-            let parsed: LockSequencer = try LockSequencer(text)
+            let parsed = try LockSequencer(text)
             (sequencer, path) = (text, parsed.path.name(in: parsed.cell))
         }
     }

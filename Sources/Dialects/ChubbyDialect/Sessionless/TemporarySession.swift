@@ -29,7 +29,7 @@ final class TemporarySession: SessionLink {
         as principal: String, onBegun: @escaping (Caller) -> Void, onLost: @escaping (CellRefusal) -> Void
     ) {
         (self.onBegun, self.onLost) = (onBegun, onLost)
-        var message: KeepAlive = KeepAlive()
+        var message = KeepAlive()
         (message.number, message.principal) = (1, principal)
         link = desk.open(self)
         beginTimer = desk.loop.assumeIsolated().scheduleTask(in: Self.beginTimeout) {
@@ -86,7 +86,7 @@ final class TemporarySession: SessionLink {
 
     private func keepAlive() {
         guard let caller else { return }
-        var message: KeepAlive = KeepAlive()
+        var message = KeepAlive()
         (message.caller, message.number, message.acknowledged, message.ends) = (
             caller, 1, acknowledged, isEnding
         )

@@ -20,7 +20,7 @@ extension LocalAgent {
     /// Registers the definitions, and removes what earlier files had defined beyond them. Checks that exist keep their
     /// status. Call `synchronize` afterward.
     package func configure(_ definitions: [AgentDefinition]) -> Reconfiguration {
-        var result: Reconfiguration = Reconfiguration()
+        var result = Reconfiguration()
         for definition in definitions {
             do {
                 try store.commit { (local: inout LocalState) throws(ConsulFault) in
@@ -56,7 +56,7 @@ extension LocalAgent {
     private func changes(for definition: AgentDefinition, in local: LocalState) throws(ConsulFault)
         -> [NodeChange]
     {
-        let request: AgentRequest = AgentRequest(
+        let request = AgentRequest(
             route: definition.item.kind == .service ? .registerService : .registerCheck,
             query: QueryParameters(uri: ""),
             body: Array(definition.body.utf8),

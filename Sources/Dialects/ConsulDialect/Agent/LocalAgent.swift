@@ -44,7 +44,7 @@ package final class LocalAgent: Sendable {
     let store: AgentStore
     let sync: CatalogSync
     let loop: any EventLoop
-    let serviceWatchers: ServiceWatchers = ServiceWatchers()
+    let serviceWatchers = ServiceWatchers()
     /// What HashiCorp's agent last knew of its TTL checks. Each entry is used once, when its check is first registered.
     private let inheritedUpdates: Mutex<[ItemKey: NodeChange]> = Mutex([:])
     private let release03: Release03Sync?
@@ -165,7 +165,7 @@ package final class LocalAgent: Sendable {
 
     /// Applies the changes of an authorized request. The result fails with a `ConsulFault`.
     func apply(_ changes: [NodeChange], token: String) -> EventLoopFuture<Void> {
-        let origin: LocalState.Origin = LocalState.Origin(source: .api, token: token)
+        let origin = LocalState.Origin(source: .api, token: token)
         do {
             try store.commit { (local: inout LocalState) throws(ConsulFault) in
                 try admit(changes, to: local)

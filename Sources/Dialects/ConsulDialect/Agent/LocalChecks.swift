@@ -38,7 +38,7 @@ final class LocalChecks: Sendable {
 
     /// - Parameter onChange: is called after results have changed the state.
     func start(onChange: @escaping @Sendable ([NodeChange]) -> Void) {
-        let runner: CheckRunner = CheckRunner(
+        let runner = CheckRunner(
             on: loop, mayRun: { [self] in mayRun($0, arguments: $1) },
             resolve: { [self] in resolve($0, for: $1) },
             report: { [self] in record($0) })
@@ -117,7 +117,7 @@ final class LocalChecks: Sendable {
     private func resolve(_ alias: AliasProbe, for check: CatalogCheck) -> EventLoopFuture<Probe.Result> {
         let node: String = alias.node.isEmpty ? settings.node : alias.node
         guard followsCatalog || !CatalogNames.areSame(node, settings.node) else {
-            let records: LocalNodeRecords = LocalNodeRecords(state: store.local, budget: .unlimited)
+            let records = LocalNodeRecords(state: store.local, budget: .unlimited)
             return loop.makeCompletedFuture {
                 guard try alias.service.isEmpty || records.service(alias.service) != nil else {
                     return alias.missing(on: node)

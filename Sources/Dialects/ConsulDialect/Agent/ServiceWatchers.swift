@@ -7,7 +7,7 @@ final class ServiceWatchers: Sendable {
 
     /// Completes the promise at the next change. The caller ends the wait by completing it earlier.
     func add(_ promise: EventLoopPromise<Void>, for service: ItemKey) {
-        let id: ObjectIdentifier = ObjectIdentifier(promise.futureResult)
+        let id = ObjectIdentifier(promise.futureResult)
         waiting.withLock { $0[service, default: [:]][id] = promise }
         promise.futureResult.whenComplete { _ in
             self.waiting.withLock { waiting in

@@ -29,7 +29,7 @@ final class RequestPool: Sendable {
     }
 
     private struct State {
-        var counters: Counters = Counters()
+        var counters = Counters()
         var lengths: [Queue: Int] = [:]
     }
 
@@ -110,9 +110,9 @@ final class RequestPool: Sendable {
         }
     }
 
-    static let disconnected: ConsulFault = ConsulFault("the client disconnected")
+    static let disconnected = ConsulFault("the client disconnected")
 
-    private static let queueFull: ConsulFault = ConsulFault(
+    private static let queueFull = ConsulFault(
         .tooManyRequests,
         "rate limit exceeded, try again later: too many costly requests are waiting for a worker thread "
             + "(--consul-max-queued-requests)")

@@ -10,7 +10,7 @@ extension ConsulServer {
         let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
         let decoder: ByteToMessageHandler<HTTPRequestDecoder> = try pipeline.handler(
             type: ByteToMessageHandler<HTTPRequestDecoder>.self)
-        let requests: HalfCloseHandler = HalfCloseHandler()
+        let requests = HalfCloseHandler()
         try pipeline.addHandler(TargetEscaper(requests), position: .before(decoder))
         try pipeline.addHandler(requests, position: .after(decoder))
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)

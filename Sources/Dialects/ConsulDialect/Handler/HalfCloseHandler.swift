@@ -63,7 +63,7 @@ final class HalfCloseHandler: ChannelDuplexHandler {
     func handlerRemoved(context: ChannelHandlerContext) { timer.take()?.cancel() }
 
     private static func mayWait(_ target: String) -> Bool {
-        let query: QueryParameters = QueryParameters(uri: target)
+        let query = QueryParameters(uri: target)
         return RequestTarget(.GET, target) == .path("/v1/agent/monitor") || query.contains("hash")
             || query.values("index").contains { UInt64($0) ?? 0 > 0 }
     }

@@ -23,7 +23,7 @@ extension CatalogSession {
         // Releases before 1.7 have only `Checks`.
         nodeChecks = (try fields.texts("NodeChecks") ?? []) + (try fields.texts("Checks") ?? [])
         for record: JSONValue in fields.all("ServiceChecks") {
-            let check: RequestFields = RequestFields(record)
+            let check = RequestFields(record)
             if serviceChecks == nil { serviceChecks = [] }
             serviceChecks?.append(
                 ServiceCheck(id: try check.text("ID") ?? "", namespace: try check.text("Namespace") ?? ""))

@@ -24,7 +24,7 @@ extension ConsulStateImport {
     }
 
     mutating func addToken(_ record: JSONValue) throws(ConsulFault) {
-        let fields: RequestFields = RequestFields(record.withBytesAsText)
+        let fields = RequestFields(record.withBytesAsText)
         guard try fields.text("Rules") ?? "" == "", try fields.text("AccessorID") ?? "" != "" else {
             return skip("legacy ACL tokens")
         }

@@ -4,8 +4,8 @@ import TextForms
 extension ConsulStateImport {
     /// The record is a byte array with two values: the kind, and the request that would write the entry.
     mutating func addConfigEntry(_ record: JSONValue) throws(ConsulFault) {
-        var reader: MessagePackReader = MessagePackReader(record.rawBytes)
-        let kind: String = String(decoding: try reader.nextValue().rawBytes, as: UTF8.self)
+        var reader = MessagePackReader(record.rawBytes)
+        let kind = String(decoding: try reader.nextValue().rawBytes, as: UTF8.self)
         var entry: JSONValue = try reader.nextValue()["Entry"] ?? .null
         // Some kinds, such as proxy-defaults, are encoded once more.
         if !entry.rawBytes.isEmpty {
@@ -38,7 +38,7 @@ extension ConsulStateImport {
                 (member: JSONValue.Member) -> JSONValue.Member in
                 if ["Config", "Meta", "Header"].contains(member.name) { return member }
                 guard ["Timeout", "Interval", "After", "TTL"].contains(where: member.name.hasSuffix),
-                    case .number(let digits) = member.value, let nanoseconds: Int64 = Int64(digits)
+                    case .number(let digits) = member.value, let nanoseconds = Int64(digits)
                 else { return JSONValue.Member(name: member.name, value: inAPIForm(member.value)) }
                 return JSONValue.Member(name: member.name, value: .text(GoDuration.text(nanoseconds)))
             })

@@ -36,13 +36,13 @@ struct ConsulStateImport {
     private static let agentGraceMinutes: UInt64 = 10
 
     var rows: [SnapshotRow] = []
-    private(set) var sessions: ImportedSessions = ImportedSessions()
+    private(set) var sessions = ImportedSessions()
     /// The number of records that have no counterpart in Synod, by their description.
     private(set) var skipped: [String: Int] = [:]
     var hasTokens: Bool = false
 
     init(_ state: [UInt8]) throws(ConsulFault) {
-        var reader: MessagePackReader = MessagePackReader(state)
+        var reader = MessagePackReader(state)
         guard (try? reader.nextValue())?["LastIndex"] != nil else {
             throw ConsulFault("the snapshot was written by neither Consul nor Synod")
         }
@@ -88,7 +88,7 @@ struct ConsulStateImport {
 
     private mutating func addKey(_ record: JSONValue) throws(ConsulFault) {
         func unsigned(_ name: String) throws(ConsulFault) -> UInt64 {
-            guard case .number(let text) = record[name] ?? .number(0), let number: UInt64 = UInt64(text)
+            guard case .number(let text) = record[name] ?? .number(0), let number = UInt64(text)
             else {
                 throw ConsulFault("\(name) is not an unsigned integer")
             }
@@ -100,7 +100,7 @@ struct ConsulStateImport {
         let (value, flags): ([UInt8], UInt64) = (record["Value"]?.rawBytes ?? [], try unsigned("Flags"))
         var lockIndex: UInt64 = try unsigned("LockIndex")
         if let holder: [UInt8] = record["Session"]?.rawBytes, !holder.isEmpty {
-            let lock: ImportedSessions.Lock = ImportedSessions.Lock(key: key, value: value, flags: flags)
+            let lock = ImportedSessions.Lock(key: key, value: value, flags: flags)
             if sessions.add(lock, to: String(decoding: holder, as: UTF8.self)) {
                 // Acquiring the lock adds one.
                 lockIndex -= min(lockIndex, 1)
@@ -132,11 +132,11 @@ struct ConsulStateImport {
     }
 
     private mutating func addQuery(_ fields: RequestFields) throws(ConsulFault) {
-        guard let id: UniqueID = UniqueID(try fields.text("ID") ?? "") else {
+        guard let id = UniqueID(try fields.text("ID") ?? "") else {
             throw ConsulFault("the prepared query has no valid ID")
         }
-        let prepared: PreparedQuery = try PreparedQuery(fields)
-        var query: CatalogQuery = CatalogQuery(id: id)
+        let prepared = try PreparedQuery(fields)
+        var query = CatalogQuery(id: id)
         (query.name, query.isTemplate) = (try fields.text("Name") ?? "", prepared.isTemplate)
         query.definition = String(decoding: prepared.kept.encoded(), as: UTF8.self)
         guard let session: String = try fields.text("Session"), !session.isEmpty else {

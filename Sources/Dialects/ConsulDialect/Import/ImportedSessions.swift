@@ -36,7 +36,7 @@ struct ImportedSessions: Sendable {
 
     /// Consul writes sessions before the keys and queries that refer to them.
     mutating func add(_ fields: RequestFields) throws(ConsulFault) {
-        guard let id: UniqueID = UniqueID(try fields.text("ID") ?? ""), positions[id] == nil else {
+        guard let id = UniqueID(try fields.text("ID") ?? ""), positions[id] == nil else {
             throw ConsulFault("the session has no valid and unique ID")
         }
         positions[id] = entries.count

@@ -64,7 +64,7 @@ struct MessagePackReader {
     private mutating func length(_ size: Int) throws(ConsulFault) -> Int { Int(try unsigned(size)) }
 
     private static func number(_ number: some BinaryFloatingPoint) -> JSONValue {
-        if let whole: Int64 = Int64(exactly: number) { return .number(whole) }
+        if let whole = Int64(exactly: number) { return .number(whole) }
         return number.isFinite ? .number("\(number)") : .null
     }
 
@@ -82,7 +82,7 @@ struct MessagePackReader {
     private mutating func map(_ count: Int, depth: Int) throws(ConsulFault) -> JSONValue {
         var members: [JSONValue.Member] = []
         for _ in 0..<count {
-            let name: String = String(decoding: try value(depth: depth + 1).rawBytes, as: UTF8.self)
+            let name = String(decoding: try value(depth: depth + 1).rawBytes, as: UTF8.self)
             members.append(JSONValue.Member(name: name, value: try value(depth: depth + 1)))
         }
         return .members(members)

@@ -14,7 +14,7 @@ extension CatalogIndex {
         in seen: SeenCatalog,
         _ body: (NodeRow, CheckRow, ServiceRow?) throws -> Void
     ) throws -> Int64 {
-        let contents: NodeContents = NodeContents(in: seen, using: self)
+        let contents = NodeContents(in: seen, using: self)
         var latest: Int64 = filter == nil ? 0 : try max(seen.all.servicesIndex(), seen.all.nodesIndex())
         let query: SignatureQuery? = try filter.flatMap { try SignatureQuery($0, within: seen.budget) }
         let isAny: Bool = status == "any"
@@ -94,7 +94,7 @@ extension CatalogIndex {
     /// The nodes of current and former members, with the status of their `serfHealth` check. Call this on a
     /// worker thread.
     func memberNodes(in view: any OrderedReader) throws -> [(node: CatalogNode, status: String?)] {
-        let reader: CatalogReader = CatalogReader(view)
+        let reader = CatalogReader(view)
         return try candidates(for: .member, in: view, within: .unlimited)
             .compactMap { try reader.node($0.node) }.filter(MemberNodes.isMember)
             .map { ($0, try reader.registeredCheck(MemberNodes.check, on: $0.name)?.status) }

@@ -101,7 +101,7 @@ final class CatalogIndex: Sendable {
     }
 
     private static func position(of view: any OrderedReader) throws -> Position {
-        let reader: CatalogReader = CatalogReader(view)
+        let reader = CatalogReader(view)
         let services: Int64 = try reader.servicesIndex()
         let version: Int64 = try max(
             reader.nodesIndex(), services, reader.checksIndex(), reader.sessionsIndex())
@@ -131,11 +131,11 @@ final class CatalogIndex: Sendable {
         guard try start >= CatalogSpace.compactRevision(in: view) else {
             return try build(at: position, in: view)
         }
-        let changes: Changes = try Changes(from: start, through: position.version, in: view)
+        let changes = try Changes(from: start, through: position.version, in: view)
         guard changes.nodes.count <= max(Self.bulkChangeNodes, base.totals.nodes / 4) else {
             return try build(at: position, in: view)
         }
-        let reader: CatalogReader = CatalogReader(view)
+        let reader = CatalogReader(view)
         var changed: [(key: [UInt8], entry: IndexContents.NodeEntry?)] = []
         for key in changes.nodes {
             let node: CatalogNode? = try reader.node(Posting(key: key, ids: nil).node)

@@ -62,7 +62,7 @@ struct IndexContents: Sendable {
             if let address = NameAnswers.address(node.address) { terms[.nodeAddress(address)] = [] }
             if MemberNodes.isMember(node) { terms[.member] = [] }
             try reader.visitRows(of: .services, from: key) { place, stored in
-                let service: ServiceRow = try ServiceRow(stored)
+                let service = try ServiceRow(stored)
                 instances.append(
                     ServiceDirectory.Instance(
                         place: [UInt8](place), variant: ServiceDirectory.Variant(service)))
@@ -111,12 +111,12 @@ struct IndexContents: Sendable {
     static let recentUpdateLimit: Int = 1024
 
     var position: Position
-    private(set) var totals: Totals = Totals()
-    private(set) var services: ServiceDirectory = ServiceDirectory()
+    private(set) var totals = Totals()
+    private(set) var services = ServiceDirectory()
     private var nodes: [[UInt8]: NodeEntry] = [:]
     /// Each list is sorted by key.
     private var postings: [Term: [Posting]] = [:]
-    private var signatures: SignatureTable = SignatureTable()
+    private var signatures = SignatureTable()
     /// Oldest first. It is complete for versions after `oldestVersion`.
     private var recentUpdates: [(version: Int64, key: [UInt8])] = []
     private var oldestVersion: Int64
@@ -127,7 +127,7 @@ struct IndexContents: Sendable {
         oldestVersion = position.version
         totals.sessions = try reader.sessions().count
         for node in try reader.nodes() {
-            let entry: NodeEntry = try NodeEntry(node, in: reader)
+            let entry = try NodeEntry(node, in: reader)
             replace(entry.key, with: entry)
         }
     }

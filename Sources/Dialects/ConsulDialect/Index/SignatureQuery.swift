@@ -9,7 +9,7 @@ indirect enum SignatureQuery: Sendable {
 
     /// Returns nil if the filter rules out no node, as `Output != ok` and `Output matches "\d+"` do.
     init?(_ filter: Filter, within budget: RequestBudget) throws {
-        var planner: Planner = Planner(budget: budget)
+        var planner = Planner(budget: budget)
         guard let query: SignatureQuery = try planner.query(for: filter, isNegated: false) else { return nil }
         self = query
     }

@@ -5,7 +5,7 @@ import Synchronization
 
 /// Gives each running script check a thread of its own, so that a slow script does not delay the others.
 final class ScriptThreads: Sendable {
-    static let shared: ScriptThreads = ScriptThreads()
+    static let shared = ScriptThreads()
     /// Each running script also holds a file descriptor, so scripts get a part of those that are reserved for files.
     /// Further scripts wait for the least busy thread.
     private static let maxThreads: Int = min(1024, max(32, descriptors / 32))
@@ -19,7 +19,7 @@ final class ScriptThreads: Sendable {
     > {
         let (index, pool): (Int, NIOThreadPool) = threads.withLock { threads in
             if threads.count < Self.maxThreads, threads.allSatisfy({ $0.jobs > 0 }) {
-                let pool: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+                let pool = NIOThreadPool(numberOfThreads: 1)
                 pool.start()
                 threads.append((pool, 0))
             }

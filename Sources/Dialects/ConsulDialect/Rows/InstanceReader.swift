@@ -73,7 +73,7 @@ final class InstanceReader {
         try seen.budget.expect(units: Self.unitsPerInstance * min(all.count, expected))
         // This is the shuffle of Fisher and Yates. It notes its swaps, because the index shares the array.
         var moved: [Int: Int] = [:]
-        var random: SeededRandom = SeededRandom()
+        var random = SeededRandom()
         for step: Int in all.indices {
             let drawn: Int = Int.random(in: step..<all.count, using: &random)
             let place: Int = moved.updateValue(moved[step] ?? step, forKey: drawn) ?? drawn

@@ -6,7 +6,7 @@ final class ListResponse {
     /// be copied several times, each time into memory that the kernel has to provide and clear.
     private static let pieceBytes: Int = 240 << 10
 
-    private let writer: JSONWriter = JSONWriter()
+    private let writer = JSONWriter()
     private let budget: RequestBudget
     private var pieces: [ByteBuffer] = []
     private var bytesInPieces: Int = 0

@@ -15,12 +15,12 @@ final class ServiceSummary {
 
     /// One pass over the catalog. There is an element for each readable spelling of a name, in sorted order.
     static func all(in seen: SeenCatalog, using index: CatalogIndex) throws -> [(String, ServiceSummary)] {
-        let contents: NodeContents = NodeContents(in: seen, using: index)
+        let contents = NodeContents(in: seen, using: index)
         var summaries: [[UInt8]: ServiceSummary] = [:]
         var named: [(String, ServiceSummary)] = []
         var (key, checks): ([UInt8], [CheckRow]) = ([], [])
         try seen.all.visitRows(of: .nodes) { nodeKey, stored in
-            let node: NodeRow = try NodeRow(stored)
+            let node = try NodeRow(stored)
             let name: JSONValue? = seen.rights.allowsReading(.node, node.name) ? .text(node.name.text) : nil
             contents.move(to: nodeKey)
             for service: ServiceRow in try contents.allServices() {

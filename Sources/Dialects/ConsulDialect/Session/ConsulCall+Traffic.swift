@@ -44,7 +44,7 @@ extension ConsulCall {
 
     func auditIfDenied(_ fault: ConsulFault) {
         guard fault.status == .forbidden, auditEvent == nil, fault.text != ConsulFault.noToken.text,
-            let route: ConsulRoute = ConsulRoute(path: path)
+            let route = ConsulRoute(path: path)
         else { return }
         let object: String = AuditEvent.quoted(bytes: target(of: route))
         endpoint.server.settings.authorizer.audit.denied(

@@ -53,7 +53,7 @@ final class SharedAnswers: Sendable {
     private static let sweepInterval: TimeAmount = .seconds(2)
 
     private let limitBytes: Int
-    private let memory: Memory = Memory()
+    private let memory = Memory()
     private let state: Mutex<State> = Mutex(State())
 
     init(limitBytes: Int = 64 << 20) { self.limitBytes = limitBytes }

@@ -81,7 +81,7 @@ final class SharedRead {
         hasWaited: Bool
     ) throws -> Step {
         let answers: SharedAnswers = call.endpoint.server.sharedAnswers
-        let key: SharedAnswers.Key = SharedAnswers.Key(request: request, rights: seen.rights.fingerprint)
+        let key = SharedAnswers.Key(request: request, rights: seen.rights.fingerprint)
         let revision: Int64 = try LedgerReader(seen.view).revision()
         let needed: Int64 = neededRevision ?? revision
         neededRevision = needed
@@ -111,7 +111,7 @@ final class SharedRead {
             waits += 1
             return .wait
         }
-        let evaluation: Evaluation = Evaluation(of: key, in: answers)
+        let evaluation = Evaluation(of: key, in: answers)
         self.evaluation = evaluation
         return .evaluate { [request, isPretty, acceptsGzip] seen, allowance in
             var finding: ConsulCall.Finding = try read(seen, allowance)
@@ -123,7 +123,7 @@ final class SharedRead {
                 finding.answer.body = .none
             }
             let revision: Int64 = try LedgerReader(seen.view).revision()
-            let entry: SharedAnswers.Entry = SharedAnswers.Entry(
+            let entry = SharedAnswers.Entry(
                 key: SharedAnswers.Key(request: request, rights: seen.rights.fingerprint), finding: finding,
                 isComplete: isComplete, evaluatedAt: revision, revision: revision,
                 aclIndex: try Self.aclIndex(in: seen))
@@ -164,7 +164,7 @@ final class SharedRead {
         var isChanged: Bool = false
         var unused: [Change] = []
         let watched: KeyRange = entry.finding.watched
-        let allowance: WorkAllowance = WorkAllowance(units: Self.historyUnits)
+        let allowance = WorkAllowance(units: Self.historyUnits)
         do {
             _ = try LedgerReader(MeteredView(seen.view, charging: RequestBudget(onEventLoop: allowance)))
                 .changes(

@@ -13,8 +13,8 @@ enum FilterSchema {
     /// An element of `health/service`.
     static let instance: JSONValue = .object(["Node": node, "Service": service, "Checks": .list([check])])
 
-    private static let emptyNode: CatalogNode = CatalogNode(name: "", address: "")
-    private static let emptyService: CatalogService = CatalogService(id: "", name: "")
+    private static let emptyNode = CatalogNode(name: "", address: "")
+    private static let emptyService = CatalogService(id: "", name: "")
     private static let text: JSONValue = .text("")
     private static let number: JSONValue = .number(0)
     private static let flag: JSONValue = .flag(false)

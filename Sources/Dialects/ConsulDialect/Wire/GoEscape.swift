@@ -13,7 +13,7 @@ enum GoEscape {
         case "u", "U":
             let digits: Int = letter == "u" ? 4 : 8
             guard let code: UInt32 = number(text.dropFirst(), digits: digits, radix: 16),
-                let scalar: Unicode.Scalar = Unicode.Scalar(code)
+                let scalar = Unicode.Scalar(code)
             else { return nil }
             return (Array(scalar.utf8), digits + 1)
         default:

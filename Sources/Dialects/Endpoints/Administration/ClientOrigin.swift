@@ -13,7 +13,7 @@ package final class ClientOrigin: Sendable {
     /// read the data directory and signal the server, so it counts as an administrator.
     package let localAdministrator: uid_t?
 
-    package static let unknown: ClientOrigin = ClientOrigin(of: nil, isEncrypted: false)
+    package static let unknown = ClientOrigin(of: nil, isEncrypted: false)
 
     /// Call this on the channel's event loop.
     package init(of channel: (any Channel)?, isEncrypted: Bool) {

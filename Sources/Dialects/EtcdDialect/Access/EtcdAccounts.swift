@@ -17,7 +17,7 @@ package struct EtcdAccounts: AccountProvider {
             PasswordHash.matches(hash, password)
         else { return nil }
         return Login { (view: any OrderedReader) in
-            let users: UserReader = UserReader(view)
+            let users = UserReader(view)
             let rules: Coordination.AccessRules = try users.rules()
             guard rules.areEnabled, try users.user(bytes)?.passwordHash == hash else { return nil }
             let grants: KeyGrants = try users.grants(of: bytes)

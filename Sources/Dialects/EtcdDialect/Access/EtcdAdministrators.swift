@@ -39,7 +39,7 @@ public struct EtcdAdministrators: AdministratorCheck {
     public func administrator(named name: String, password: String, in view: any OrderedReader) throws
         -> String?
     {
-        let users: UserReader = UserReader(view)
+        let users = UserReader(view)
         let bytes: [UInt8] = Array(name.utf8)
         guard try users.rules().areEnabled, let hash: [UInt8] = try users.user(bytes)?.passwordHash,
             try users.grants(of: bytes).areAdministrators, PasswordHash.matches(hash, password)

@@ -10,7 +10,7 @@ extension ZooKeeperServer {
     /// Calls do not overlap.
     package func followEnsemble(on eventLoop: any EventLoop, onChange: @escaping @Sendable ([UInt8]) -> Void)
     {
-        let follower: EnsembleFollower = EnsembleFollower(ClusterConfiguration.lines(settings.servers))
+        let follower = EnsembleFollower(ClusterConfiguration.lines(settings.servers))
         let task: RepeatedTask = eventLoop.scheduleRepeatedAsyncTask(
             initialDelay: Self.ensembleInterval, delay: Self.ensembleInterval
         ) { [self] _ in

@@ -5,7 +5,7 @@ import Coordination
 package struct ApacheMirror {
     /// That of the last transaction, or the beginning of the leader's epoch.
     package private(set) var zxid: Int64
-    private var tree: ApacheTree = ApacheTree()
+    private var tree = ApacheTree()
     private var childCounts: [[UInt8]: Int64] = [:]
 
     /// - Parameter snapshot: as a leader sends it; nil for an ensemble without transactions.
@@ -13,7 +13,7 @@ package struct ApacheMirror {
         self.zxid = zxid
         try Self.decoding("snapshot") {
             try snapshot?.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
-                var reader: JuteReader = JuteReader(bytes)
+                var reader = JuteReader(bytes)
                 try tree.readContents(&reader)
             }
         }
@@ -34,7 +34,7 @@ package struct ApacheMirror {
 
     /// The election addresses of the voting servers.
     package var voters: [(host: String, port: Int)] {
-        let text: String = String(
+        let text = String(
             decoding: tree.nodes[Array("/zookeeper/config".utf8)]?.data ?? [], as: UTF8.self)
         return text.split(separator: "\n").filter { $0.hasPrefix("server.") }
             .compactMap { try? EnsembleServer(line: $0) }.filter { !$0.isObserver }
@@ -44,8 +44,8 @@ package struct ApacheMirror {
     package mutating func apply(transaction: ArraySlice<UInt8>) throws {
         try Self.decoding("transaction") {
             try transaction.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
-                var reader: JuteReader = JuteReader(bytes)
-                let header: ApacheTree.Header = try ApacheTree.Header(&reader)
+                var reader = JuteReader(bytes)
+                let header = try ApacheTree.Header(&reader)
                 guard header.zxid > zxid else { return }
                 try tree.apply(header, &reader)
                 zxid = header.zxid
@@ -70,7 +70,7 @@ package struct ApacheMirror {
     package func differences(from reader: any OrderedReader) throws -> (
         paths: [[UInt8]], sessions: [SessionID]
     ) {
-        let stored: TreeReader = TreeReader(reader)
+        let stored = TreeReader(reader)
         var paths: [[UInt8]] = try tree.nodes.keys.filter { (path: [UInt8]) in
             try node(at: path).map { try !TreeCopy.holds($0, at: path, in: reader) } ?? false
         }

@@ -16,8 +16,8 @@ struct ApacheSnapshot {
     init(_ tree: TreeReader, limitBytes: Int) throws {
         zxid = try tree.revision()
         var numbers: [[AccessEntry]: Int64] = [:]
-        var lists: JuteWriter = JuteWriter()
-        var nodes: JuteWriter = JuteWriter()
+        var lists = JuteWriter()
+        var nodes = JuteWriter()
         // A parent precedes its children.
         var paths: [[UInt8]] = [TreePath.root]
         while let path: [UInt8] = paths.popLast() {
@@ -25,7 +25,7 @@ struct ApacheSnapshot {
                 let kind: NodeKind = try tree.kind(ofNodeAt: path)
             else { continue }
             if node.access != AccessEntry.open, numbers[node.access] == nil {
-                let number: Int64 = Int64(numbers.count + 1)
+                let number = Int64(numbers.count + 1)
                 numbers[node.access] = number
                 lists.long(number)
                 lists.accessEntries(node.access)
@@ -58,7 +58,7 @@ struct ApacheSnapshot {
 
     /// The file's header and the sessions.
     private static func beginning(_ tree: TreeReader) throws -> JuteWriter {
-        var file: JuteWriter = JuteWriter()
+        var file = JuteWriter()
         file.append(Array("ZKSN".utf8))
         file.int(2)
         file.long(-1)

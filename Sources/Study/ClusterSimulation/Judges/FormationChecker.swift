@@ -30,7 +30,7 @@ struct FormationChecker {
             throw Violation(
                 .agreement, "\(other.process) and \(process) are in two clusters, although no disk was lost")
         }
-        let holder: Holder = Holder(process: process, disk: disks.disk(of: process), formation: formation)
+        let holder = Holder(process: process, disk: disks.disk(of: process), formation: formation)
         if !holders.contains(holder) { holders.append(holder) }
         let voting: [ProcessID] = holders.filter {
             $0.formation == formation && $0.disk == disks.disk(of: $0.process)

@@ -67,7 +67,7 @@ struct VoteJudge {
     mutating func onStarted(_ process: ProcessID, from records: [ReplicaRecord], storedUpTo stored: Slot)
         throws(Violation)
     {
-        var found: Voter = Voter()
+        var found = Voter()
         var bound: LostVotes?
         var chosen: Slot = stored
         for record: ReplicaRecord in records {

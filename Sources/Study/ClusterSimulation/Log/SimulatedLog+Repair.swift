@@ -21,7 +21,7 @@ extension SimulatedLog {
     ) throws -> Recovered {
         func open(isStrict: Bool, wasReplaced: Bool) throws -> Recovered {
             var records: [ReplicaRecord] = []
-            let log: SimulatedLog = try SimulatedLog(
+            let log = try SimulatedLog(
                 files, segmentBytes: settings.segmentBytes, keepsUnreadableLastWrite: isStrict
             ) { records.append($0) }
             return (log, records, wasReplaced)
@@ -30,7 +30,7 @@ extension SimulatedLog {
             return try open(isStrict: true, wasReplaced: false)
         } catch let error as WriteAheadLogError where error.code == .damaged {
             let options: WriteAheadLog.Options = options(files, segmentBytes: settings.segmentBytes)
-            var repair: LogRepair = LogRepair(storedUpTo: stored.storedUpTo, stored.configuration)
+            var repair = LogRepair(storedUpTo: stored.storedUpTo, stored.configuration)
             try WriteAheadLog.salvage(SimulatedLogDirectory.path, options: options) { bytes in
                 try repair.absorb(ReplicaRecord(decoding: bytes))
             } gap: {

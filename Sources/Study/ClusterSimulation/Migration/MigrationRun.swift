@@ -23,7 +23,7 @@ package struct MigrationRun {
     private typealias Message = (number: UInt64, follower: Int, request: Request)
 
     private struct Follower {
-        var planner: MigrationPlanner = MigrationPlanner()
+        var planner = MigrationPlanner()
         var claim: UInt64 = 0
         /// The index of the newest record that it has seen.
         var seen: Int = 0
@@ -61,9 +61,9 @@ package struct MigrationRun {
         random = SeededRandom(seed: seed)
         (alarms, mayAbort) = (random.coin() ? [] : nil, random.index(5) == 0)
         (source, target) = (try SimulatedLedger(), try SimulatedLedger())
-        var attach: MigrationCommand = MigrationCommand(.attach)
+        var attach = MigrationCommand(.attach)
         (attach.slot.secret, attach.slot.limitBytes) = ("secret", .max)
-        var start: MigrationCommand = MigrationCommand(.start)
+        var start = MigrationCommand(.start)
         (start.record.phase, start.record.source.secret) = (.following, "secret")
         _ = (try source.apply(attach.command), try target.apply(start.command))
         records = [start.record]
@@ -137,7 +137,7 @@ package struct MigrationRun {
     }
 
     private mutating func operate(isFaulty: Bool) throws {
-        var command: MigrationCommand = MigrationCommand(
+        var command = MigrationCommand(
             isFaulty && mayAbort && random.index(10) == 0 ? .abort : .request)
         command.record.request.isCutover = !isFaulty || random.index(4) > 0
         command.record.request.timeoutSeconds = isFaulty ? 1 : 30
@@ -173,7 +173,7 @@ package struct MigrationRun {
         case .fence(let attempt): send(.fence(attempt), by: index)
         case .release(let attempt, _): send(.release(attempt), by: index)
         case .propose(let kind, let result):
-            var command: MigrationCommand = MigrationCommand(kind)
+            var command = MigrationCommand(kind)
             command.record.result = result
             propose(command, by: index)
         }
@@ -219,7 +219,7 @@ package struct MigrationRun {
             let (last, items): (UInt64, [MigrationItem]) = try source.entries(
                 after: after, byteLimit: withDigests ? .max : Self.entriesPerRead)
             followers[index].goal = (last, withDigests ? try source.digests() : nil)
-            var command: MigrationCommand = MigrationCommand(.apply)
+            var command = MigrationCommand(.apply)
             command.bytes = MigrationBatch(items, position: Int64(after) + Int64(items.count)).encoded
             propose(command, by: index)
         case .fence(let attempt), .release(let attempt):
@@ -235,7 +235,7 @@ package struct MigrationRun {
             alarms = isRaised ? raised + [attempt] : raised.filter { $0 > attempt }
             return true
         }
-        var command: MigrationCommand = MigrationCommand(isRaised ? .fence : .release, number: attempt)
+        var command = MigrationCommand(isRaised ? .fence : .release, number: attempt)
         command.slot.secret = "secret"
         if case MigrationOutcome.done = try source.apply(command.command) { return true }
         return false

@@ -2,7 +2,7 @@ import Coordination
 
 /// One side of a `MigrationRun`: a cluster whose replication is taken for granted.
 struct SimulatedLedger {
-    let store: MemoryStore = MemoryStore()
+    let store = MemoryStore()
     private var ledger: Ledger
 
     init() throws { ledger = try store.read { try Ledger(from: $0) } }
@@ -10,7 +10,7 @@ struct SimulatedLedger {
     mutating func apply(_ command: Command) throws -> any SpaceOutcome {
         let store: MemoryStore = store
         return try store.write { (transaction: any OrderedTransaction) in
-            var turn: Turn = Turn(in: transaction)
+            var turn = Turn(in: transaction)
             try ledger.settle(in: &turn)
             return try ledger.apply(command, in: &turn)
         }

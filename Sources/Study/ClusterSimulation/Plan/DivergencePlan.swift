@@ -12,7 +12,7 @@ struct DivergencePlan {
 
     /// Nil for most seeds. It has its own generator, so it changes nothing in their runs.
     init?(seed: UInt64, voters: Int) {
-        var random: SeededRandom = SeededRandom(seed: seed ^ 0x6469_7665_7267_008d)
+        var random = SeededRandom(seed: seed ^ 0x6469_7665_7267_008d)
         guard voters > 2, random.chance(200_000) else { return nil }
         gap = random.span(in: .milliseconds(200) ... .milliseconds(1_000))
         comparisonInterval = random.span(in: .milliseconds(100) ... .milliseconds(600))

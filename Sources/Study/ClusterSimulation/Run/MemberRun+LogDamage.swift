@@ -18,7 +18,7 @@ extension MemberRun {
         if let away {
             let stayed: [ProcessID] = voters.filter { !away.contains($0) }
             let damaged: Int = random.chance(200_000) ? 2 : 1
-            let slot: Slot = Slot(
+            let slot = Slot(
                 witness.lastChosen.rawValue - min(witness.lastChosen.rawValue, random.below(3)))
             let target: LogDamage.Target = damaged == 1 && random.coin() ? .lastRecord : .slot(slot)
             for process: ProcessID in stayed.dropFirst(damaged) {
@@ -61,7 +61,7 @@ extension MemberRun {
         takeDown(process, for: .milliseconds(UInt64(random.number(in: milliseconds))))
         let files: SimulatedFiles = cluster.disk(of: process).cachedFiles
         guard !cluster.isUp(process),
-            let damage: LogDamage = LogDamage(
+            let damage = LogDamage(
                 files, in: target, segmentBytes: plan.host.segmentBytes, &random)
         else { return }
         let effect: LogDamage.Effect = damage.effect(on: files, segmentBytes: plan.host.segmentBytes)
@@ -114,7 +114,7 @@ extension MemberRun {
         guard stores.damaged.contains(process) else { return false }
         let copy: SimulatedFiles = files.copied()
         damage.strike(copy)
-        let later: ReplicaDurableState = ReplicaDurableState(
+        let later = ReplicaDurableState(
             storedUpTo: Slot(judge.last.rawValue + 1_000_000), judge.membership.configuration)
         return (try? SimulatedLog<Never>.recover(copy, settings(of: process), stored: later)) != nil
     }

@@ -30,7 +30,7 @@ extension MemberRun {
         guard stores.awaited.allSatisfy({ $0 == process }) || random.chance(200_000) else { return }
         if random.coin() { takeDown(process, for: .milliseconds(UInt64(random.number(in: 0...1_000)))) }
         let files: SimulatedFiles = cluster.disk(of: process).cachedFiles
-        guard let damage: StoreDamage = StoreDamage(files, &random) else { return }
+        guard let damage = StoreDamage(files, &random) else { return }
         damage.strike(files)
         stores.noteDamage(of: process)
         statistics[damage.kind.count] += 1

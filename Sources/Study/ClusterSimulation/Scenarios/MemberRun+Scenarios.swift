@@ -4,7 +4,7 @@ extension MemberRun {
     mutating func runScenarios(_ options: Options, trace: inout [String]) throws(Violation) {
         func run(_ name: String, stream: UInt64, _ body: (ScenarioScheduler) throws -> Void) throws(Violation)
         {
-            let scheduler: ScenarioScheduler = ScenarioScheduler(
+            let scheduler = ScenarioScheduler(
                 seed: options.seed ^ stream << 48, keepsTrace: options.keeping != .hashOnly)
             defer {
                 scheduler.finish()

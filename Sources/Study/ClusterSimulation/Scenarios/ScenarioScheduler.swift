@@ -9,7 +9,7 @@ final class ScenarioScheduler {
     typealias Action = () throws -> Void
 
     var random: SeededRandom
-    var statistics: MemberStatistics = MemberStatistics()
+    var statistics = MemberStatistics()
     var lossPPM: UInt64 = 0
     var delay: Delay = ScenarioScheduler.healthyDelay
     private(set) var now: Instant = .zero
@@ -17,7 +17,7 @@ final class ScenarioScheduler {
     private let keepsTrace: Bool
     private var queue: EventQueue<Action> = EventQueue()
 
-    private static let healthyDelay: Delay = Delay(least: .milliseconds(1), usual: .milliseconds(3))
+    private static let healthyDelay = Delay(least: .milliseconds(1), usual: .milliseconds(3))
 
     init(seed: UInt64, keepsTrace: Bool) {
         random = SeededRandom(seed: seed)

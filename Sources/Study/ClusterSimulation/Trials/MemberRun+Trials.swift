@@ -16,7 +16,7 @@ extension MemberRun {
             var settings: MemberHost.Settings = plan.host
             (settings.replica.process, settings.replica.disk) = (process, disks.disk(of: process))
             (settings.keeper, settings.startTime) = (plan.keeper, incarnation)
-            let trial: TrialStart = TrialStart(
+            let trial = TrialStart(
                 process: process, files: files, settings: settings, judge: judge, votes: votes,
                 isRemoved: witness.removed.contains(process))
             statistics[.trialStarts] += 1

@@ -144,7 +144,7 @@ struct TrialStart {
         do { for record: ReplicaRecord in records { try state.absorb(record) } } catch { return nil }
         var votes: VoteJudge = votes
         try votes.onStarted(process, from: records, storedUpTo: slot)
-        var replica: Replica = Replica(settings: settings.replica, recovered: state)
+        var replica = Replica(settings: settings.replica, recovered: state)
         try votes.check(process, reportsLostVotes: replica.isRepairingLog)
         var outputs: [ReplicaOutput] = []
         replica.step(.start, at: .zero, into: &outputs)

@@ -5,7 +5,7 @@ import Testing
 @testable import Coordination
 
 @Suite("Extreme values in commands and imports") struct ExtremeValueTests {
-    private let snapshotID: UniqueID = UniqueID(high: 1, low: 1)
+    private let snapshotID = UniqueID(high: 1, low: 1)
 
     private func row(_ key: String, _ value: [UInt8] = [], lockIndex: UInt64 = 0) -> SnapshotRow {
         var record = CatalogKey(value: value)

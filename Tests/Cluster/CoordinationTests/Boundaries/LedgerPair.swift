@@ -4,7 +4,7 @@ import Testing
 /// Two members that apply the same log. Only the first one has a client waiting for the responses.
 final class LedgerPair {
     struct Member {
-        let store: MemoryStore = MemoryStore()
+        let store = MemoryStore()
         var ledger: Ledger
 
         init() throws { ledger = try store.read { try Ledger(from: $0) } }
@@ -31,7 +31,7 @@ final class LedgerPair {
     private(set) var answering: Member
     private(set) var follower: Member
     /// The consequences of the last command.
-    private(set) var consequences: Consequences = Consequences()
+    private(set) var consequences = Consequences()
 
     init(limitBytes: Int) throws {
         self.limitBytes = limitBytes

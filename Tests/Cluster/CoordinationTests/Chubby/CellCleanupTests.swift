@@ -5,7 +5,7 @@ import Testing
 @testable import Coordination
 
 @Suite("Idle sessions and refused cleanups of a cell") struct CellCleanupTests {
-    private static let corruption: Alarm = Alarm(member: 1, kind: .corrupt)
+    private static let corruption = Alarm(member: 1, kind: .corrupt)
 
     let cell: TestCell
 

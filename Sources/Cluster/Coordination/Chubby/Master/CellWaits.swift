@@ -28,7 +28,7 @@ package struct CellWaits: Sendable {
 
 extension Tenure {
     var waits: CellWaits {
-        var waits: CellWaits = CellWaits()
+        var waits = CellWaits()
         waits.lockWaiters = locks.waiters
         waits.blockers = table.blockers(at: now)
         table.sessions.visit { id, session in waits.leases.append((id, max(session.end, now).since(now))) }

@@ -10,7 +10,7 @@ extension CellReader {
     /// Calls `body` for each file and directory whose path within the cell starts with `prefix`, with the size of
     /// its path, metadata and contents.
     package func visitNodes(prefix: [UInt8], _ body: (_ path: CellPath, _ bytes: Int) throws -> Void) throws {
-        let slash: UInt8 = UInt8(ascii: "/")
+        let slash = UInt8(ascii: "/")
         let directory: [UInt8] = [UInt8](prefix[..<(prefix.lastIndex(of: slash) ?? 0)])
         try CellTable.nodes.visit(from: directory, in: reader) { key, value in
             // The key of a child of the root starts with both a slash and the separator.
@@ -18,7 +18,7 @@ extension CellReader {
                 $0 == 0 ? slash : $0
             }
             guard !path.isEmpty, path.starts(with: prefix) else { return true }
-            let length: Int = Int(min(try CellNode(stored: value).stat.length, 1 << 32))
+            let length = Int(min(try CellNode(stored: value).stat.length, 1 << 32))
             try body(CellPath(bytes: path), key.count + value.count + length)
             return true
         }
@@ -29,8 +29,8 @@ extension CellReader {
         throws
     {
         try CellTable.held.visit(in: reader) { key, value in
-            let handle: HandleID = try HandleID(tableKey: key)
-            let path: CellPath = CellPath(bytes: [UInt8](value))
+            let handle = try HandleID(tableKey: key)
+            let path = CellPath(bytes: [UInt8](value))
             if let hold: LockHold = try hold(of: path, by: handle) {
                 try body(path, handle.session, hold.isShared)
             }

@@ -4,7 +4,7 @@ package struct KeyValueCopy {
         case put, delete, leases, advance, compact, finish
     }
 
-    private var encoder: CommandEncoder = CommandEncoder(capacity: 256)
+    private var encoder = CommandEncoder(capacity: 256)
 
     package init() {}
 
@@ -53,13 +53,13 @@ extension KeyValueSpace {
     private static let unknownLeaseSeconds: UInt64 = 60
 
     public mutating func applyCopy(_ payload: UnsafeRawBufferPointer, in turn: inout Turn) throws {
-        var decoder: CommandDecoder = CommandDecoder(payload)
+        var decoder = CommandDecoder(payload)
         while decoder.remaining > 0 {
             let tag: KeyValueCopy.Tag? = KeyValueCopy.Tag(rawValue: try decoder.byte())
             let revision: Int64 = try decoder.signedNumber()
             switch tag {
             case .put?:
-                let event: Change = Change(
+                let event = Change(
                     .put, try decoder.string(), try decoder.string(), of: .keyValue, at: revision,
                     created: try decoder.signedNumber(), version: try decoder.signedNumber(),
                     lease: try decoder.signedNumber())
@@ -97,7 +97,7 @@ extension KeyValueSpace {
             let cursor: any OrderedCursor = try turn.transaction.sharedCursor(in: .attachment)
             guard try cursor.seek(atOrAfter: start) else { return }
             let number: UInt64 = cursor.key.bigEndian(UInt64.self, at: 0)
-            let lease: LeaseID = LeaseID(Int64(bitPattern: number))
+            let lease = LeaseID(Int64(bitPattern: number))
             if try LedgerReader(turn.transaction).span(of: lease) == nil {
                 try turn.grant(lease, for: .seconds(Self.unknownLeaseSeconds))
             }

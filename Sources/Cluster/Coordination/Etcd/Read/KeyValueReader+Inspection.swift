@@ -11,7 +11,7 @@ extension KeyValueReader {
         var hasRow: Bool = try start.isEmpty ? cursor.seekToFirst() : cursor.seek(atOrAfter: start)
         while hasRow, cursor.key.starts(with: start) {
             let key: [UInt8] = IndexKey.userKey(ofPrefix: IndexKey.prefix(of: cursor.key))
-            let version: Version = try Version(indexKey: cursor.key, value: cursor.value)
+            let version = try Version(indexKey: cursor.key, value: cursor.value)
             let bytes: Int? = try version.position.withHistoryKey {
                 try reader.value(of: $0, in: .history)?.count
             }

@@ -26,7 +26,7 @@ package struct RangeCount: Hashable, Sendable {
         // To a walk, an empty end would mean no end.
         guard start != range.key else { return count }
         var remaining: Int64 = count
-        var walk: VersionWalk = try VersionWalk(
+        var walk = try VersionWalk(
             over: KeyRange(key: range.key, end: start), at: revision, in: reader, within: allowance)
         while try walk.next() != nil { remaining -= 1 }
         return remaining

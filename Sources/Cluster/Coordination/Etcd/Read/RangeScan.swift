@@ -19,7 +19,7 @@ package struct RangeScan {
             return try reader.plan(rest)
         }
         let current: Int64 = try reader.revision()
-        var walk: VersionWalk = try VersionWalk(
+        var walk = try VersionWalk(
             over: rest.range, at: try reader.readRevision(of: rest, current: current), in: reader.reader)
         var (records, keys, size): ([RangePlan.Record], [RangeEntry], Int) = ([], [], 0)
         var remaining: Int64 = 0

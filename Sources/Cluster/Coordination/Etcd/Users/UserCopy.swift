@@ -16,12 +16,12 @@ package struct UserCopy {
     /// - Parameter tokenKey: random bytes, for a target that has no key for its tokens yet.
     package func item(tokenKey: [UInt8]) throws -> MigrationItem {
         try ImportedNumber.check(revision, "auth revision")
-        var encoder: CommandEncoder = CommandEncoder(capacity: 256)
+        var encoder = CommandEncoder(capacity: 256)
         encoder.write(isEnabled ? UInt8(1) : 0)
         encoder.write(revision)
         encoder.write(tokenKey)
         encoder.write(users) { encoder, user in
-            var record: UserRecord = UserRecord(passwordHash: user.passwordHash, passwordRevision: 0)
+            var record = UserRecord(passwordHash: user.passwordHash, passwordRevision: 0)
             record.roles = user.roles.sorted { compareBytes($0, $1) < 0 }
             encoder.write(user.name)
             encoder.write(record.encoded)
@@ -36,9 +36,9 @@ package struct UserCopy {
 
 extension UserSpace {
     public mutating func applyCopy(_ payload: UnsafeRawBufferPointer, in turn: inout Turn) throws {
-        var decoder: CommandDecoder = CommandDecoder(payload)
+        var decoder = CommandDecoder(payload)
         let store: any OrderedTransaction = turn.transaction
-        let reader: UserReader = UserReader(store)
+        let reader = UserReader(store)
         var rules: AccessRules = try reader.rules()
         rules.areEnabled = try decoder.flags(below: 2) == 1
         // Frontends notice a change by this number.
@@ -47,7 +47,7 @@ extension UserSpace {
         if rules.tokenKey.isEmpty { rules.tokenKey = tokenKey }
         let users: [([UInt8], UserRecord)] = try decoder.elements { (decoder: inout CommandDecoder) in
             let name: [UInt8] = try decoder.string()
-            var user: UserRecord = try UserRecord(decoding: decoder.borrowedString())
+            var user = try UserRecord(decoding: decoder.borrowedString())
             // A token stays valid until its user's password changes.
             let known: UserRecord? = try reader.user(name)
             user.passwordRevision =

@@ -86,7 +86,7 @@ enum ConsulCommand {
                 let plan = try AgentPlan(configuration, hostName: AgentSettings.Surroundings.system.hostName)
                 try configuration.validateDefinitions(allowsScripts: plan.scripts != .none)
                 try AgentFiles.writePID(configuration)
-                let reloader: ConfigurationReloader = ConfigurationReloader(
+                let reloader = ConfigurationReloader(
                     running: configuration, allowsScripts: plan.scripts != .none, read: read)
                 do { try AgentCommand.run(plan, reloader: reloader) } catch {
                     throw error as? UsageError ?? UsageError(message: reason(of: error))

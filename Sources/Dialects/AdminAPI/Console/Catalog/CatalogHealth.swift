@@ -30,7 +30,7 @@ struct CatalogHealth {
     init(_ reader: CatalogReader, for viewer: Viewer) throws {
         (self.reader, self.viewer) = (reader, viewer)
         try reader.visitRows(of: .nodes) { key, value in
-            let row: NodeRow = try NodeRow(value)
+            let row = try NodeRow(value)
             if viewer.consulAllows({ $0.mayRead(node: [UInt8](row.name)) }) {
                 nodes[[UInt8](key)] = Node(
                     name: String(decoding: row.name, as: UTF8.self),
@@ -39,8 +39,8 @@ struct CatalogHealth {
             return true
         }
         try reader.visitRows(of: .checks) { key, value in
-            let row: CheckRow = try CheckRow(value)
-            let status: Status = Status(row.status)
+            let row = try CheckRow(value)
+            let status = Status(row.status)
             guard status != .passing else { return true }
             let node: [UInt8] = Self.node(of: key)
             if row.serviceID.isEmpty {
@@ -70,7 +70,7 @@ struct CatalogHealth {
                 last.key = Self.node(of: key)
                 last.node = nodes[last.key]
             }
-            let row: ServiceRow = try ServiceRow(value)
+            let row = try ServiceRow(value)
             guard let node: Node = last.node, viewer.consulAllows({ $0.mayRead(service: [UInt8](row.name)) })
             else { return true }
             try body(

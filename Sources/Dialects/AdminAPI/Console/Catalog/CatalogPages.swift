@@ -37,7 +37,7 @@ struct CatalogPages {
     }
 
     @Sendable static func nodes(_ pages: CatalogPages) throws -> AdminJSON {
-        let health: CatalogHealth = try CatalogHealth(pages.reader, for: pages.viewer)
+        let health = try CatalogHealth(pages.reader, for: pages.viewer)
         var tallies: [[UInt8]: Tally] = [:]
         try health.visitInstances { key, _, status in
             tallies[CatalogHealth.node(of: key), default: Tally()].counts[status.rawValue] += 1
@@ -58,7 +58,7 @@ struct CatalogPages {
 
     /// The instances of one service, with their checks and those of their nodes.
     @Sendable static func instances(_ pages: CatalogPages) throws -> AdminJSON {
-        let health: CatalogHealth = try CatalogHealth(pages.reader, for: pages.viewer)
+        let health = try CatalogHealth(pages.reader, for: pages.viewer)
         var instances: [(status: Status, key: [UInt8])] = []
         try health.visitInstances { key, service, status in
             if service.name.elementsEqual(pages.name.utf8) { instances.append((status, [UInt8](key))) }
@@ -107,7 +107,7 @@ struct CatalogPages {
     private func checks(of node: [UInt8], where isWanted: (CheckRow) -> Bool) throws -> [CatalogCheck] {
         var checks: [CatalogCheck] = []
         try reader.visitRows(of: .checks, from: node) { _, value in
-            let row: CheckRow = try CheckRow(value)
+            let row = try CheckRow(value)
             if isWanted(row) { checks.append(try row.decoded()) }
             return true
         }
@@ -145,8 +145,8 @@ extension ConsoleCall {
         let known: Int? = try arguments.integer("index", in: 0...Int.max)
         let offset: Int = try arguments.integer("offset", in: 0...Int(Int32.max)) ?? 0
         return try await read { (view: any OrderedReader) in
-            let reader: CatalogReader = CatalogReader(view)
-            let index: Int = Int(
+            let reader = CatalogReader(view)
+            let index = Int(
                 try max(
                     reader.nodesIndex(), reader.servicesIndex(), reader.checksIndex(), reader.documentsIndex()
                 ))

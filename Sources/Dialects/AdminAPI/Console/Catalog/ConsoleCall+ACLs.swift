@@ -13,7 +13,7 @@ extension ConsoleCall {
         }
         let offset: Int = try arguments.integer("offset", in: 0...Int(Int32.max)) ?? 0
         return try await read { (view: any OrderedReader) in
-            let reader: CatalogReader = CatalogReader(view)
+            let reader = CatalogReader(view)
             let documents: [CatalogDocument] = try reader.documents(kind)
             let rows: [AdminJSON] = try documents.dropFirst(offset).prefix(CatalogPages.pageSize).map {
                 try Self.json($0, reader)

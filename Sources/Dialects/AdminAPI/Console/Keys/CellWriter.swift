@@ -49,7 +49,7 @@ struct CellWriter: KeyWriter {
     func deleteTree(_ directory: [UInt8]) async throws {
         let deletions: [CellRestoration] = try await call.server.scan {
             [viewer = call.viewer] (view: any OrderedReader) in
-            let browser: CellBrowser = CellBrowser(reader: CellReader(view), viewer: viewer)
+            let browser = CellBrowser(reader: CellReader(view), viewer: viewer)
             return try browser.pathsToDelete(directory).map(CellPath.init(bytes:)).map { (path: CellPath) in
                 guard let stat: CellStat = try browser.reader.stat(of: path),
                     viewer.passes(chubbyACL: stat.access.write), viewer.passes(chubbyACL: stat.access.read)
@@ -72,7 +72,7 @@ struct CellWriter: KeyWriter {
     private static let denial: AdminFailure = .denied("the ACL does not allow this write")
 
     private static func path(_ key: [UInt8]) throws(AdminFailure) -> CellPath {
-        guard let text: String = String(validating: key, as: UTF8.self), key.first == DataAPI.slash,
+        guard let text = String(validating: key, as: UTF8.self), key.first == DataAPI.slash,
             let path: CellPath = try? CellPath.split("/ls/local" + text).path, path != .root,
             path.bytes == key
         else { throw .invalid("Chubby does not allow this path") }

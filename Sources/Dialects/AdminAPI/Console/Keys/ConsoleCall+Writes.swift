@@ -13,14 +13,14 @@ extension ConsoleCall {
     /// The value is the body of the request.
     func put() async throws -> AdminJSON {
         let key: [UInt8] = try bytes("key")
-        guard let flags: UInt64 = UInt64(arguments["flags"] ?? "0") else {
+        guard let flags = UInt64(arguments["flags"] ?? "0") else {
             throw AdminFailure.invalid("flags must be an unsigned number")
         }
         guard request.body.count <= WebConsole.maxValueBytes else {
             throw AdminFailure(
                 status: 413, "the console writes values of up to \(byteSize(WebConsole.maxValueBytes))")
         }
-        let entry: KeyEntry = KeyEntry(
+        let entry = KeyEntry(
             value: request.body, version: try version(from: 0),
             isDirectory: try arguments.flag("is-directory"), flags: flags)
         try await writer(of: key).put(entry, at: key)
@@ -62,7 +62,7 @@ extension ConsoleCall {
         guard viewer.mayUse(api) else {
             throw AdminFailure.denied("your login gives no access to \(api.rawValue)")
         }
-        guard isServed(api.rawValue), let counted: ClientAPI = ClientAPI(rawValue: api.rawValue) else {
+        guard isServed(api.rawValue), let counted = ClientAPI(rawValue: api.rawValue) else {
             throw AdminFailure.invalid("this member does not serve \(api.rawValue)")
         }
         guard !key.isEmpty else { throw AdminFailure.invalid("the key must not be empty") }
@@ -86,5 +86,5 @@ extension ConsoleCall {
 }
 
 extension AdminFailure {
-    static let keyChanged: AdminFailure = AdminFailure(status: 412, "the key has changed since it was read")
+    static let keyChanged = AdminFailure(status: 412, "the key has changed since it was read")
 }

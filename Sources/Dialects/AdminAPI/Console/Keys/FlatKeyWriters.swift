@@ -4,7 +4,7 @@ struct EtcdWriter: KeyWriter {
     let call: ConsoleCall
 
     func put(_ entry: KeyEntry, at key: [UInt8]) async throws {
-        var put: PutOperation = PutOperation(key: key, value: entry.value)
+        var put = PutOperation(key: key, value: entry.value)
         put.ignoreLease = entry.version > 0
         try await write(.put(put), if: key, has: entry.version)
     }
@@ -14,7 +14,7 @@ struct EtcdWriter: KeyWriter {
     }
 
     func deleteTree(_ directory: [UInt8]) async throws {
-        let range: KeyRange = KeyRange(key: directory, end: directory.dropLast() + [DataAPI.slash + 1])
+        let range = KeyRange(key: directory, end: directory.dropLast() + [DataAPI.slash + 1])
         // Otherwise the confirmed count would leave keys out.
         guard call.viewer.mayRead(range) else {
             throw AdminFailure.denied("your roles do not allow reading the whole tree")
@@ -25,7 +25,7 @@ struct EtcdWriter: KeyWriter {
     private func write(_ operation: KeyValueTransaction.Operation, if key: [UInt8], has version: Int64)
         async throws
     {
-        var transaction: KeyValueTransaction = KeyValueTransaction()
+        var transaction = KeyValueTransaction()
         transaction.compares = [
             Compare(range: KeyRange(key: key), relation: .equal, operand: .modRevision(version))
         ]

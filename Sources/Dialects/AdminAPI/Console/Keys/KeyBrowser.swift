@@ -45,7 +45,7 @@ enum PastValue: Equatable, Sendable {
 }
 
 extension DataAPI {
-    static let slash: UInt8 = UInt8(ascii: "/")
+    static let slash = UInt8(ascii: "/")
 
     func browser(for viewer: Viewer, in view: any OrderedReader) throws(AdminFailure) -> any KeyBrowser {
         guard viewer.mayUse(self) else { throw .denied("your login gives no access to \(rawValue)") }

@@ -97,7 +97,7 @@ struct ZnodeBrowser: NodeBrowser {
         }
         guard let node: TreeNode = try reader.node(at: path) else { return nil }
         // The built-in znodes have revision 0, which would mean that they do not exist.
-        var entry: KeyEntry = KeyEntry(value: node.data ?? [], version: max(1, node.stat.modRevision))
+        var entry = KeyEntry(value: node.data ?? [], version: max(1, node.stat.modRevision))
         entry.details = [
             ("Created at revision", "\(node.stat.createRevision)"), ("Version", "\(node.stat.version)"),
             ("Children", "\(node.stat.childCount)"),
@@ -149,12 +149,12 @@ struct CellBrowser: NodeBrowser {
     }
 
     func entry(_ key: [UInt8]) throws -> KeyEntry? {
-        let path: CellPath = CellPath(bytes: try nodePath(of: key))
+        let path = CellPath(bytes: try nodePath(of: key))
         guard try mayRead(path.bytes) ?? mayKnowAbsence(of: path.bytes) else {
             throw AdminFailure.denied("the ACL of this node does not allow reading it")
         }
         guard let stat: CellStat = try reader.stat(of: path) else { return nil }
-        var entry: KeyEntry = KeyEntry(
+        var entry = KeyEntry(
             value: try reader.contents(of: path), version: stat.consoleVersion, isDirectory: stat.isDirectory)
         entry.details =
             [("Created at revision", "\(stat.instance)"), ("Ephemeral", stat.isEphemeral ? "yes" : "no")]

@@ -32,7 +32,7 @@ struct ZnodeWriter: KeyWriter {
     func deleteTree(_ directory: [UInt8]) async throws {
         let batches: [[TreeOperation]] = try await call.server.scan {
             [viewer = call.viewer] (view: any OrderedReader) in
-            let browser: ZnodeBrowser = ZnodeBrowser(reader: TreeReader(view), viewer: viewer)
+            let browser = ZnodeBrowser(reader: TreeReader(view), viewer: viewer)
             let paths: [[UInt8]] = try browser.pathsToDelete(directory)
             for path in paths {
                 let parent: TreeNode? = try browser.reader.node(
@@ -51,7 +51,7 @@ struct ZnodeWriter: KeyWriter {
 
     private func node(_ path: [UInt8], permitting permission: Permissions) throws -> TreeNode {
         try call.server.service.read { (view: any OrderedReader) in
-            let browser: ZnodeBrowser = ZnodeBrowser(reader: TreeReader(view), viewer: call.viewer)
+            let browser = ZnodeBrowser(reader: TreeReader(view), viewer: call.viewer)
             let node: TreeNode? = try browser.reader.node(at: path, withData: false)
             if let node, call.viewer.may(permission, by: node.access) { return node }
             guard node == nil, try browser.mayKnowAbsence(of: path) else {
@@ -84,7 +84,7 @@ struct ZnodeWriter: KeyWriter {
                 if done > 0 {
                     try await call.server.call(.renewLeases([session.id.lease(over: session.attachment)]))
                 }
-                var request: TreeChangeRequest = TreeChangeRequest(
+                var request = TreeChangeRequest(
                     operations, by: actor, at: ClientTraffic.unixMilliseconds)
                 request.enforcesQuotas = true
                 if case .refused(let refusal, _, _) = try await call.outcome(

@@ -5,7 +5,7 @@ extension AgentEvaluation {
     // MARK: Services
 
     func registerService() throws -> [NodeChange] {
-        let fields: RequestFields = try RequestFields(body: request.body)
+        let fields = try RequestFields(body: request.body)
         let main: (service: CatalogService, checks: [CatalogCheck]) = try fields.agentService()
         var changes: [NodeChange] = try register(main.service, main.checks)
         // Only a sidecar needs the other services of the node, to find a free port.
@@ -85,7 +85,7 @@ extension AgentEvaluation {
         case "0", "f", "F", "false", "FALSE", "False": begins = false
         case let other?: throw ConsulFault(.badRequest, "Invalid value for enable: \"\(other)\"")
         }
-        var check: CatalogCheck = CatalogCheck(
+        var check = CatalogCheck(
             id: id.map { "_service_maintenance:\($0)" } ?? "_node_maintenance")
         check.name = id == nil ? "Node Maintenance Mode" : "Service Maintenance Mode"
         (check.type, check.serviceID) = (CatalogCheck.maintenanceType, id ?? "")

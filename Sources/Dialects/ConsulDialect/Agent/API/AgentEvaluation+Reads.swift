@@ -24,7 +24,7 @@ extension AgentEvaluation {
     }
 
     private func encodedChecks() throws -> ConsulAnswer {
-        let writer: JSONWriter = JSONWriter()
+        let writer = JSONWriter()
         writer.raw("{")
         try visitReadable(try records.checks()) { (check: CatalogCheck, service: CatalogService?) in
             writer.separate()
@@ -90,7 +90,7 @@ extension AgentEvaluation {
                 ]))
         }
         let worst: String? = Self.worst(statuses)
-        var answer: ConsulAnswer = ConsulAnswer()
+        var answer = ConsulAnswer()
         answer.status =
             switch worst {
             case nil: .notFound
@@ -178,7 +178,7 @@ extension AgentEvaluation {
         let hash: UInt64 = value.encoded().reduce(0xCBF2_9CE4_8422_2325) {
             ($0 ^ UInt64($1)) &* 0x100_0000_01B3
         }
-        let digits: String = String(hash, radix: 16)
+        let digits = String(hash, radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 }

@@ -24,7 +24,7 @@ struct AgentRequest: Sendable {
         throws
         -> Outcome
     {
-        let evaluation: AgentEvaluation = AgentEvaluation(
+        let evaluation = AgentEvaluation(
             request: self, records: records, rights: rights, budget: budget)
         switch route {
         case .services: return .answer(try evaluation.services())
@@ -42,7 +42,7 @@ struct AgentRequest: Sendable {
             return .changes(
                 try evaluation.update(id, status: status, output: query.values("note").first ?? ""))
         case .updateCheck(let id):
-            let fields: RequestFields = try RequestFields(body: body)
+            let fields = try RequestFields(body: body)
             let status: String = try fields.text("Status") ?? ""
             guard [CatalogCheck.passing, CatalogCheck.warning, CatalogCheck.critical].contains(status) else {
                 throw ConsulFault(.badRequest, "Invalid check status: '\(status)'")

@@ -50,7 +50,7 @@ package final class ClientAgentAPI: Sendable {
     /// Nil for a request that goes to the servers.
     package func request(for head: HTTPRequestHead, hasServer: () -> Bool) -> Request? {
         guard case .path(let path) = RequestTarget(head.method, head.uri),
-            path.hasPrefix("/v1/agent/"), let route: ConsulRoute = ConsulRoute(path: path),
+            path.hasPrefix("/v1/agent/"), let route = ConsulRoute(path: path),
             !agent.forwardsRequests
         else { return nil }
         switch route {
@@ -71,7 +71,7 @@ package final class ClientAgentAPI: Sendable {
         to request: Request, body: [UInt8], _ cluster: ClusterView, wait: EventLoopPromise<Void>
     ) -> EventLoopFuture<Response> {
         let loop: any EventLoop = wait.futureResult.eventLoop
-        let query: QueryParameters = QueryParameters(uri: request.head.uri)
+        let query = QueryParameters(uri: request.head.uri)
         let shown: String = Self.secret(of: request.head)
         return loop.makeCompletedFuture { try Self.validate(request, query) }.flatMap {
             [self] () -> EventLoopFuture<AccessRights> in
@@ -88,7 +88,7 @@ package final class ClientAgentAPI: Sendable {
                 guard case .agent(let route) = request.route, route.concernsRecords else {
                     return try answer(request.route, query, body, rights, cluster, on: loop)
                 }
-                let evaluated: AgentRequest = AgentRequest(
+                let evaluated = AgentRequest(
                     route: route, query: query, body: body, node: identity.name,
                     datacenter: datacenter(cluster),
                     usesACLs: resolver.usesACLs, allowsScripts: agent.settings.scripts == .all)
@@ -113,7 +113,7 @@ package final class ClientAgentAPI: Sendable {
     private static func response(
         _ answer: ConsulAnswer, to request: Request, isPretty: Bool, _ cluster: ClusterView
     ) -> Response {
-        var headers: HTTPHeaders = HTTPHeaders(answer.headers)
+        var headers = HTTPHeaders(answer.headers)
         if let policy: String = cluster.report?.aclPolicy, ["allow", "deny"].contains(policy) {
             headers.add(name: "X-Consul-Default-Acl-Policy", value: policy)
         }
@@ -165,7 +165,7 @@ package final class ClientAgentAPI: Sendable {
             [agent] (budget: RequestBudget) in
             try budget.enforce {
                 try budget.charge(bytes: 16 * request.body.count)
-                let records: LocalNodeRecords = LocalNodeRecords(state: agent.store.local, budget: budget)
+                let records = LocalNodeRecords(state: agent.store.local, budget: budget)
                 let outcome: AgentRequest.Outcome = try request.evaluate(
                     on: records, with: rights, within: budget)
                 guard case .answer(var answer) = outcome, case .json(let value) = answer.body else {
@@ -195,8 +195,8 @@ package final class ClientAgentAPI: Sendable {
     private static func withinLimits(_ evaluate: (RequestBudget) throws -> AgentRequest.Outcome) throws
         -> AgentRequest.Outcome
     {
-        let limits: RequestLimits = RequestLimits()
-        let budget: RequestBudget = RequestBudget(
+        let limits = RequestLimits()
+        let budget = RequestBudget(
             WorkAllowance(units: limits.maxWorkUnits), loadableBytes: limits.maxResponseBytes,
             maxResponseBytes: limits.maxResponseBytes)
         do { return try evaluate(budget) } catch is WorkAllowance.Spent {
@@ -245,7 +245,7 @@ package final class ClientAgentAPI: Sendable {
     }
 
     private func members(_ cluster: ClusterView) -> [AgentDescription] {
-        let own: AgentDescription = AgentDescription(
+        let own = AgentDescription(
             name: identity.name, address: identity.address, id: identity.id, datacenter: datacenter(cluster),
             usesACLs: resolver.usesACLs)
         return [own]

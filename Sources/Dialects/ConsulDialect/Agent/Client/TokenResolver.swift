@@ -99,16 +99,16 @@ package final class TokenResolver: Sendable {
         if let cached, cached.aclIndex == aclIndex, .now() - cached.resolvedAt < settings.ttl {
             return loop.makeSucceededFuture(cached.token.rights)
         }
-        var request: ServerRequest = ServerRequest(.GET, AgentProtocolRoute.rights.path, token: secret)
+        var request = ServerRequest(.GET, AgentProtocolRoute.rights.path, token: secret)
         request.timeout = .seconds(2)
         let response: EventLoopFuture<[UInt8]> =
             hasServer ? link.send(request) : loop.makeFailedFuture(ServerFailure.noServers)
         return response.hop(to: loop).flatMapThrowing { [self] (body: [UInt8]) in
-            let token: ResolvedToken = try ResolvedToken(RequestFields(body: body))
+            let token = try ResolvedToken(RequestFields(body: body))
             store(Entry(token: token, aclIndex: aclIndex, resolvedAt: .now()), for: secret)
             return token.rights
         }.flatMapErrorThrowing { [self] (error: any Error) in
-            let failure: ServerFailure = ServerFailure(error)
+            let failure = ServerFailure(error)
             guard failure.status != 403 else {
                 store(nil, for: secret)
                 throw ConsulFault(.forbidden, failure.reason)

@@ -27,7 +27,7 @@ struct AgentLiveness: Sendable {
     private static let maxVerdictsPerTick: Int = 256
 
     /// The time during which this server was running and in touch with a leader.
-    private var clock: TimeSpan = TimeSpan(nanoseconds: 0)
+    private var clock = TimeSpan(nanoseconds: 0)
     private var lastTick: Instant?
     private var leadingSince: TimeSpan?
     private var entries: [ItemKey: Entry] = [:]

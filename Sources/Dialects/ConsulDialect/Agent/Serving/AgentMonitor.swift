@@ -87,7 +87,7 @@ final class AgentMonitor: Sendable {
         }
         guard isDue else { return }
         server.runIndexJob(on: loop) { (catalog: CatalogIndex, view: any OrderedReader) -> [(String, Bool)] in
-            let seen: SeenCatalog = try SeenCatalog(view, for: nil, server.access, within: .unlimited)
+            let seen = try SeenCatalog(view, for: nil, server.access, within: .unlimited)
             return try RemoteAgent.nodes(in: seen, using: catalog, besides: []).compactMap {
                 (node: CatalogNode, check: CatalogCheck) in
                 let isPassing: Bool = check.status != CatalogCheck.critical

@@ -45,7 +45,7 @@ extension ConsulCall {
             throw ConsulFault(.forbidden, "this server accepts client agents only on its server port")
         }
         let wanted: CatalogNode = try claimedNode()
-        var report: HeartbeatReport = HeartbeatReport()
+        var report = HeartbeatReport()
         // An agent sends its requests to a server that names a leader.
         endpoint.server.quorum.noteUse()
         if !endpoint.server.quorum.isLost {
@@ -85,7 +85,7 @@ extension ConsulCall {
     }
 
     private func registerAgentNode() throws(ConsulFault) {
-        var registration: CatalogRegistration = CatalogRegistration(try claimedNode())
+        var registration = CatalogRegistration(try claimedNode())
         let check: CatalogCheck = .heartbeat(isTimed: query.contains("timed"))
         registration.checks = [check]
         let isRegistered: Bool = try now { [node = registration.node] (seen: SeenCatalog) in
@@ -119,7 +119,7 @@ extension ConsulCall {
     private func showCatalogNodeState() throws(ConsulFault) {
         let node: String = nodeName
         try find { (seen: SeenCatalog, _) in
-            var contents: CatalogNodeState = CatalogNodeState(index: try seen.all.index(of: .node, node))
+            var contents = CatalogNodeState(index: try seen.all.index(of: .node, node))
             contents.services = try seen.all.services(of: node).filter { !MemberNodes.isBuiltIn($0) }
             contents.checks = try CatalogNodeRecords(reader: seen.all, node: node).checks()
             return Finding(
@@ -131,10 +131,10 @@ extension ConsulCall {
     /// The agent's token may remove anything from its node, and update the checks that are there. Whatever is new to a
     /// service needs the request's token.
     private func applyNodeChange() throws(ConsulFault) {
-        var change: NodeChange = try NodeChange(try fields())
+        var change = try NodeChange(try fields())
         if case .register(let service, let checks) = change {
             try now { (seen: SeenCatalog) in
-                let records: CatalogNodeRecords = CatalogNodeRecords(reader: seen.all, node: nodeName)
+                let records = CatalogNodeRecords(reader: seen.all, node: nodeName)
                 guard try seen.all.node(nodeName) != nil else {
                     throw ConsulFault(.serviceUnavailable, "the node \(nodeName) is not registered")
                 }
@@ -177,7 +177,7 @@ extension ConsulCall {
     }
 
     private func resolveForAgent() throws(ConsulFault) {
-        let query: AgentDNSQuery = try AgentDNSQuery(try fields())
+        let query = try AgentDNSQuery(try fields())
         endpoint.server.answer(
             toQuestion: query.packet, on: endpoint.eventLoop, isWhole: query.isOverTCP, by: query.settings,
             token: secret
@@ -196,7 +196,7 @@ extension CatalogCheck {
     ///
     /// - Parameter isTimed: false if the leader watches the agent's heartbeats.
     fileprivate static func heartbeat(isTimed: Bool) -> CatalogCheck {
-        var check: CatalogCheck = CatalogCheck(id: RemoteAgent.check)
+        var check = CatalogCheck(id: RemoteAgent.check)
         (check.name, check.status, check.output) = (
             "Serf Health Status", passing, "Agent alive and reachable"
         )

@@ -20,7 +20,7 @@ package final class StartingServerRequests: HTTPRequests {
     package static func configure(
         _ channel: any Channel, _ settings: ConsulSettings, restrictions: HTTPRestrictions
     ) throws {
-        let connection: HTTPConnection = HTTPConnection(.init(servesOne: true)) {
+        let connection = HTTPConnection(.init(servesOne: true)) {
             StartingServerRequests($0, settings.access, join: settings.actions.join)
         }
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)

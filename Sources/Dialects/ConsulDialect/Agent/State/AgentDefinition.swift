@@ -37,7 +37,7 @@ package struct AgentDefinition: Sendable {
     package let token: String
 
     package init(path: String, body: String, allowsScripts: Bool) throws(Invalid) {
-        let fields: RequestFields = RequestFields((try? JSONReader.value(in: Array(body.utf8))) ?? .null)
+        let fields = RequestFields((try? JSONReader.value(in: Array(body.utf8))) ?? .null)
         let kind: Item.Kind = path.hasPrefix("service/") ? .service : .check
         var services: [CatalogService] = []
         var checks: [CatalogCheck] = []

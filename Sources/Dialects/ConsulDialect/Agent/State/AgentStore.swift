@@ -20,7 +20,7 @@ final class AgentStore: Sendable {
     /// Locked only by `thread`.
     private let file: Mutex<StateFile?>
     private let isPersistent: Bool
-    private let thread: NIOThreadPool = NIOThreadPool(numberOfThreads: 1)
+    private let thread = NIOThreadPool(numberOfThreads: 1)
     private let warn: @Sendable (String) -> Void
     private let start: (time: Int64, instant: NIODeadline)
 
@@ -43,7 +43,7 @@ final class AgentStore: Sendable {
         throws(StateFile.Failure) -> StoredState
     {
         let (records, condition): ([JSONValue], StateFile.Condition) = StateFile.records(in: bytes)
-        var stored: StoredState = StoredState()
+        var stored = StoredState()
         do throws(ConsulFault) {
             for record: JSONValue in records { try stored.replay(record, now: now) }
         } catch { throw StateFile.Failure(message: "cannot read \(path): \(error.text)") }

@@ -9,7 +9,7 @@ enum ConsulDataDirectory {
     )] {
         (files(in: directory + "/services") + files(in: directory + "/checks")).compactMap { (path: String) in
             do {
-                let fields: RequestFields = try RequestFields(body: try StateFile.contents(of: path) ?? [])
+                let fields = try RequestFields(body: try StateFile.contents(of: path) ?? [])
                 return (
                     try change(fields), LocalState.Origin(source: .api, token: try fields.text("Token") ?? "")
                 )

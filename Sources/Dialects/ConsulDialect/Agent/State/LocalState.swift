@@ -88,7 +88,7 @@ struct LocalState: Sendable {
             if let service { put(service, origin) }
             for check in list { put(check, origin, at: now) }
         case .removeService(let id):
-            let key: ItemKey = ItemKey(id)
+            let key = ItemKey(id)
             // They stay pending in case the service is registered again before the catalog has removed it.
             for check: ItemKey in services[key]?.checks ?? [] {
                 pendingChecks[check] = remove(check: check).map { Pending(id: $0.id, serviceID: id) }
@@ -143,7 +143,7 @@ struct LocalState: Sendable {
         {
             movedChecks.insert(key)
         }
-        let entry: Check = Check(value: check, origin: origin, updatedAt: now, bytes: Self.size(of: check))
+        let entry = Check(value: check, origin: origin, updatedAt: now, bytes: Self.size(of: check))
         checks[key] = entry
         services[owner]?.checks.insert(key)
         bytes += entry.bytes

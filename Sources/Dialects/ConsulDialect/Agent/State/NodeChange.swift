@@ -23,7 +23,7 @@ enum NodeChange: Equatable, Sendable {
     func command(on node: String) -> CatalogCommand {
         switch self {
         case .register(let service, let checks):
-            var registration: CatalogRegistration = CatalogRegistration(CatalogNode(name: node, address: ""))
+            var registration = CatalogRegistration(CatalogNode(name: node, address: ""))
             registration.keepsNode = true
             (registration.service, registration.checks) = (service, checks)
             return .register(registration)
@@ -82,7 +82,7 @@ extension CatalogCheck {
     }
 
     init(plan: JSONValue) throws(ConsulFault) {
-        let fields: RequestFields = RequestFields(plan)
+        let fields = RequestFields(plan)
         func text(_ name: String) throws(ConsulFault) -> String { try fields.text(name) ?? "" }
         self.init(id: try text("CheckID"))
         (name, status, output) = (try text("Name"), try text("Status"), try text("Output"))
@@ -105,7 +105,7 @@ extension CatalogCheck {
 
     /// The reverse of `catalogForm`.
     var agentForm: CatalogCheck {
-        guard probe.hasPrefix(Self.ttlPrefix), let ttl: UInt64 = UInt64(probe.dropFirst(Self.ttlPrefix.count))
+        guard probe.hasPrefix(Self.ttlPrefix), let ttl = UInt64(probe.dropFirst(Self.ttlPrefix.count))
         else { return self }
         var check: CatalogCheck = self
         (check.span, check.probe) = (ttl, "")

@@ -10,7 +10,7 @@ struct StoredState: Sendable {
 
     private static let format: Int64 = 1
 
-    var local: LocalState = LocalState()
+    var local = LocalState()
     var settings: [Setting: JSONValue] = [:]
 
     static func record(_ changes: [NodeChange], from origin: LocalState.Origin, at time: Int64) -> JSONValue {
@@ -35,14 +35,14 @@ struct StoredState: Sendable {
 
     /// - Parameter now: no TTL begins later than this, even if the clock has been set back.
     mutating func replay(_ record: JSONValue, now: Int64) throws(ConsulFault) {
-        let fields: RequestFields = RequestFields(record)
+        let fields = RequestFields(record)
         if let format: Int64 = try fields.number("Format"), format != Self.format {
             throw ConsulFault("it has format \(format), and this release reads only format \(Self.format)")
         }
         if let setting: Setting = try fields.text("Setting").flatMap(Setting.init) {
             settings[setting] = record["Value"]
         }
-        let origin: LocalState.Origin = LocalState.Origin(
+        let origin = LocalState.Origin(
             source: try fields.text("Source").flatMap(LocalState.Origin.Source.init) ?? .catalog,
             token: try fields.text("Token") ?? "")
         let time: Int64 = min(now, max(0, try fields.number("Time") ?? 0))

@@ -45,7 +45,7 @@ package struct NodeIdentity: Sendable {
     }
 
     var node: CatalogNode {
-        var settings: NodeSettings = NodeSettings()
+        var settings = NodeSettings()
         (settings.address, settings.meta) = (address, meta)
         return settings.applied(to: CatalogNode(name: name, address: address))
     }
@@ -120,10 +120,10 @@ extension HeartbeatReport {
     private static let maxServers: Int = 64
 
     package init(body: [UInt8]) throws {
-        let fields: RequestFields = try RequestFields(body: body)
+        let fields = try RequestFields(body: body)
         func text(_ name: String) throws -> String { try fields.text(name) ?? "" }
         func flag(_ name: String) -> Bool { fields.value[name] == .flag(true) }
-        guard let status: NodeStatus = NodeStatus(rawValue: try text("Node")) else {
+        guard let status = NodeStatus(rawValue: try text("Node")) else {
             throw ConsulFault("the response is not that of a Synod server")
         }
         (node, isLeader, usesACLs, nodeHasID) = (status, flag("IsLeader"), flag("ACLs"), flag("NodeHasID"))

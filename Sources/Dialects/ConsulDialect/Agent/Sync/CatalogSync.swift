@@ -127,7 +127,7 @@ final class CatalogSync: Sendable {
 
     private func compare() async throws {
         let body: [UInt8] = try await link.send(ServerRequest(.GET, AgentProtocolRoute.contents.path)).get()
-        let catalog: CatalogNodeState = try CatalogNodeState(RequestFields(body: body))
+        let catalog = try CatalogNodeState(RequestFields(body: body))
         if store[.adopts] != .flag(false) {
             try store.commit { $0.adoption(of: catalog) }
             store.set(.adopts, to: .flag(false))
@@ -144,7 +144,7 @@ final class CatalogSync: Sendable {
         if case .register(let service, let checks) = change {
             change = .register(service, checks.map(\.catalogForm))
         }
-        let request: ServerRequest = ServerRequest(
+        let request = ServerRequest(
             .PUT, AgentProtocolRoute.change.path, token: token, body: change.json)
         let index: Int64? = try RequestFields(body: try await link.send(request).get()).number("Index")
         state.withLock { $0.index = max($0.index ?? 0, index ?? 0) }

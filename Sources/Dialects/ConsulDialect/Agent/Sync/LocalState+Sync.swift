@@ -56,7 +56,7 @@ extension LocalState {
         let wasPending: [ItemKey: Pending] = pendingServices
         pendingServices = services.mapValues { Pending(id: $0.value.id) }
         for remote: CatalogService in catalog.services {
-            let key: ItemKey = ItemKey(remote.id)
+            let key = ItemKey(remote.id)
             guard var local: Service = services[key] else {
                 pendingServices[key] = Pending(id: remote.id)
                 continue
@@ -69,7 +69,7 @@ extension LocalState {
         }
         pendingChecks = checks.mapValues { Pending(id: $0.value.id, serviceID: $0.value.serviceID) }
         for remote: CatalogCheck in catalog.checks {
-            let key: ItemKey = ItemKey(remote.id)
+            let key = ItemKey(remote.id)
             guard let local: Check = checks[key] else {
                 pendingChecks[key] = Pending(id: remote.id, serviceID: remote.serviceID)
                 continue
@@ -83,14 +83,14 @@ extension LocalState {
     /// The changes with which an agent that had no state takes over what the catalog has for its node. Its own items
     /// and removals take precedence, but a check from a file continues with the status that it has in the catalog.
     func adoption(of catalog: CatalogNodeState) -> [(NodeChange, Origin)] {
-        let adopted: Origin = Origin(source: .catalog)
+        let adopted = Origin(source: .catalog)
         var changes: [(NodeChange, Origin)] = catalog.services.compactMap { (service: CatalogService) in
-            let key: ItemKey = ItemKey(service.id)
+            let key = ItemKey(service.id)
             return services[key] == nil && pendingServices[key] == nil
                 ? (.register(service, []), adopted) : nil
         }
         for remote: CatalogCheck in catalog.checks {
-            let key: ItemKey = ItemKey(remote.id)
+            let key = ItemKey(remote.id)
             if let local: Check = checks[key] {
                 guard local.origin.source == .file, local.value.type == remote.type else { continue }
                 changes.append(

@@ -12,7 +12,7 @@ final class Release03Sync: Sendable {
     private let isRegistered: Atomic<Bool> = Atomic(false)
     private let fetched: Mutex<[CatalogCheck]?> = Mutex(nil)
     /// The scripts that were registered through this agent.
-    let scripts: ScriptPermission = ScriptPermission()
+    let scripts = ScriptPermission()
 
     init(
         _ node: NodeIdentity, _ store: AgentStore, link: any ServerLink, tokens: AgentTokens,
@@ -96,7 +96,7 @@ final class Release03Sync: Sendable {
     func takeChecks() -> [CatalogCheck]? { fetched.withLock { $0.take() } }
 
     private func forgetRegistrations() throws {
-        let origin: LocalState.Origin = LocalState.Origin(source: .catalog)
+        let origin = LocalState.Origin(source: .catalog)
         try store.commit { (local: inout LocalState) in
             local.services.values.filter { $0.origin.source != .file }.map {
                 (.removeService($0.value.id), origin)
@@ -128,7 +128,7 @@ final class Release03Sync: Sendable {
     }
 
     private func register(_ kind: String, _ body: JSONValue, token: String) async throws {
-        var request: ServerRequest = ServerRequest(.PUT, "agent/\(kind)/register", token: token, body: body)
+        var request = ServerRequest(.PUT, "agent/\(kind)/register", token: token, body: body)
         // The agent has admitted the scripts in its state.
         request.headers = [(RemoteAgent.scriptsHeader, "on")]
         scripts.note(registration: request.body)

@@ -35,7 +35,7 @@ package struct ServerFailure: Error, Sendable {
         self = error as? ServerFailure ?? ServerFailure((error as? ConsulFault)?.text ?? "\(error)")
     }
 
-    package static let noServers: ServerFailure = ServerFailure("No known Consul servers")
+    package static let noServers = ServerFailure("No known Consul servers")
 
     /// Whether the same request may succeed soon. A server of release 0.3 responds with 404.
     var isTransient: Bool {

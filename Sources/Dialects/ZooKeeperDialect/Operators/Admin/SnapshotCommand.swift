@@ -57,7 +57,7 @@ extension ZooKeeperServer {
     {
         let promise: EventLoopPromise<Page> = eventLoop.makePromise()
         reads.submit(for: ObjectIdentifier(self)) { [self] in
-            var event: AuditEvent = AuditEvent(
+            var event = AuditEvent(
                 api: ZooKeeperAdministrators.name, action: "save a snapshot", address: origin.address)
             do {
                 try authorizeSnapshot(authorization, from: origin, &event)
@@ -85,9 +85,9 @@ extension ZooKeeperServer {
         let view: any OrderedView = try service.openView()
         defer { view.close() }
         do {
-            let snapshot: ApacheSnapshot = try ApacheSnapshot(
+            let snapshot = try ApacheSnapshot(
                 TreeReader(view), limitBytes: Self.snapshotLimitBytes)
-            var page: Page = Page(
+            var page = Page(
                 type: "application/octet-stream", text: "",
                 headers: [
                     ("last_zxid", "0x" + String(snapshot.zxid, radix: 16)),
@@ -112,7 +112,7 @@ extension ZooKeeperServer {
             throw SnapshotRefusal(
                 status: .unauthorized, reason: "send the header Authorization: digest NAME:PASSWORD")
         }
-        let secret: String = String(words[1])
+        let secret = String(words[1])
         let superuser: String? = try service.read {
             ZooKeeperAdministrators(settings).administrator(with: secret, in: $0)
         }
@@ -135,10 +135,10 @@ extension ZooKeeperServer {
 
     /// ZooKeeper's own rule, which applies while no API is secured.
     private func hasAllPermissionsOnRoot(_ credentials: [UInt8]) throws -> Bool {
-        let colon: UInt8 = UInt8(ascii: ":")
+        let colon = UInt8(ascii: ":")
         let id: [UInt8] =
             Array(credentials.prefix { $0 != colon }) + [colon] + Base64.encode(SHA1.hash(credentials))
-        let actor: TreeActor = TreeActor(
+        let actor = TreeActor(
             session: SessionID(0), attachment: 0,
             identities: [ClientIdentity(scheme: Array("digest".utf8), id: id)])
         let root: TreeNode? = try service.read { try TreeReader($0).node(at: TreePath.root, withData: false) }

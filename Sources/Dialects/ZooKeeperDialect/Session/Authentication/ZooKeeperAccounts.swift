@@ -29,7 +29,7 @@ package struct ZooKeeperAccounts: AccountProvider {
                 !name.isEmpty, !name.contains(":"),
                 settings.superDigest?.starts(with: "\(name):".utf8) != true
             else { return nil }
-            let identity: ClientIdentity = ClientIdentity(
+            let identity = ClientIdentity(
                 scheme: Array("digest".utf8), id: "\(name):".utf8 + Base64.encode(hash))
             account = Account(
                 principal: "digest:\(name)", isAdministrator: false, isVerified: false,

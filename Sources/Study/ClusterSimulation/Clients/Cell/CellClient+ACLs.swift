@@ -46,7 +46,7 @@ extension CellClient {
         if path.parent == Self.directory, acls.names(of: Self.directory) == nil { path = Self.directory }
         if editsList { path = CellPath.accessLists.child(named: random.element(Self.listNames)) }
         let names: [String] = lists + lists + [""]
-        let access: AccessNames = AccessNames(
+        let access = AccessNames(
             read: random.element(names), write: random.element(names), change: random.element(names))
         // The last line makes the contents unique.
         let lines: [String] =
@@ -58,7 +58,7 @@ extension CellClient {
         // A client that opens a node again abandons its former handle.
         guard let handle: [UInt8] = handles[path], editsList || random.chance(700_000) else {
             if !editsList, path == Self.directory || random.coin() { request.access = access }
-            let rights: HandleRights = HandleRights(
+            let rights = HandleRights(
                 reads: random.coin(), writes: editsList || random.coin(), changesAccess: random.coin())
             return opening(path, request, rights)
         }

@@ -14,7 +14,7 @@ struct ConsulChecker {
         let changes: [Change]
     }
 
-    private(set) var model: ConsulModel = ConsulModel()
+    private(set) var model = ConsulModel()
 
     /// Throws `Violation`, and what the store throws.
     mutating func onApplied(_ step: Step) throws {
@@ -24,8 +24,8 @@ struct ConsulChecker {
         do {
             try checkOutcome(of: step, on: previous, at: revision)
             try step.stores[step.stores.count - 1].read { store in
-                let reader: CatalogReader = CatalogReader(store)
-                let found: ConsulState = try ConsulState(reader)
+                let reader = CatalogReader(store)
+                let found = try ConsulState(reader)
                 try require(found == model.state, found.differences(from: model.state))
                 try checkTimers(reader)
                 try checkTableSizes(store)
@@ -53,7 +53,7 @@ struct ConsulChecker {
                 try ConsulState(CatalogReader($0))
             }
         }
-        let found: ConsulResponse = ConsulResponse(outcome, of: step.command)
+        let found = ConsulResponse(outcome, of: step.command)
         try require(found == expected, "the outcome is \(found) instead of \(expected)")
         // A server evaluates a read-only transaction without the log, on another code path.
         guard case .transaction(let operations) = step.command, operations.allSatisfy(\.changesNothing)

@@ -110,7 +110,7 @@ extension ConsulModel {
     mutating func perform(_ operation: PlaceOperation, after written: inout Set<Target>)
         throws(OperationRefusal) -> [ConsulResponse.Item]
     {
-        let target: Target = Target(operation.place)
+        let target = Target(operation.place)
         let index: Int64? = find(target).map { written.contains(target) ? revision : $0.modified }
         switch operation.verb {
         case .get: if index == nil { throw .absent }

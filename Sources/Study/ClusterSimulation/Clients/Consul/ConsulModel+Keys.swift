@@ -86,7 +86,7 @@ extension ConsulModel {
     private func admit(_ condition: KeyOperation.Condition, on name: [UInt8]) throws(KeyRefusal)
         -> ConsulState.Key
     {
-        var key: ConsulState.Key = ConsulState.Key(
+        var key = ConsulState.Key(
             session: state.keys[name]?.value.session, lockIndex: lockIndexes[name, default: 0])
         switch condition {
         case .none: break

@@ -12,7 +12,7 @@ struct ConsulModel {
         var end: UInt64?
     }
 
-    var state: ConsulState = ConsulState()
+    var state = ConsulState()
     /// The revision that the changes of the current command get.
     private(set) var revision: Int64 = 0
     /// The highest `LockIndex` that each key has ever had.

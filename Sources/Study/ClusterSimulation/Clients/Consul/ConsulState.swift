@@ -86,7 +86,7 @@ struct ConsulState: Equatable {
 
     /// What a query about the node returns.
     func selecting(node: String) -> ConsulState {
-        var part: ConsulState = ConsulState()
+        var part = ConsulState()
         part.nodes[node] = nodes[node]
         part.services = services.filter { $0.key.node == node }
         part.checks = checks.filter { $0.key.node == node }
@@ -95,7 +95,7 @@ struct ConsulState: Equatable {
 
     /// What a health query about the service name returns.
     func selecting(service name: String) -> ConsulState {
-        var part: ConsulState = ConsulState()
+        var part = ConsulState()
         for (id, service) in services where service.value.name == name {
             part.services[id] = service
             part.nodes[id.node] = nodes[id.node]

@@ -82,14 +82,14 @@ struct ConsulWorkload {
     }
 
     private mutating func service() -> CatalogService {
-        var service: CatalogService = CatalogService(
+        var service = CatalogService(
             id: random.element(Self.serviceIDs), name: random.element(Self.serviceNames))
         service.port = random.element([80, 443])
         return service
     }
 
     private mutating func check() -> CatalogCheck {
-        var check: CatalogCheck = CatalogCheck(id: checkID())
+        var check = CatalogCheck(id: checkID())
         check.status = status()
         if check.id.lowercased() != "disk" { check.serviceID = random.element(Self.serviceIDs) }
         if check.id.lowercased() == "ttl" { check.span = 800 }
@@ -97,7 +97,7 @@ struct ConsulWorkload {
     }
 
     private mutating func registration() -> CatalogRegistration {
-        var registration: CatalogRegistration = CatalogRegistration(node())
+        var registration = CatalogRegistration(node())
         registration.keepsNode = random.coin()
         if random.chance(800_000) { registration.service = service() }
         for _ in 0..<random.index(4) {
@@ -206,7 +206,7 @@ struct ConsulWorkload {
         let slot: UInt64 = judge.last.rawValue - random.below(min(judge.last.rawValue, 100) + 1)
         let rows: [SnapshotRow] = try judge.store(at: Slot(slot)).read { try CatalogReader($0).snapshot() }
         snapshots += 1
-        let id: UniqueID = UniqueID(high: slot, low: snapshots)
+        let id = UniqueID(high: slot, low: snapshots)
         let size: Int = rows.count / random.number(in: 1...3) + 1
         var parts: [CatalogCommand] = stride(from: 0, to: max(rows.count, 1), by: size).map { start in
             let part: [SnapshotRow] = Array(rows[start...].prefix(size))

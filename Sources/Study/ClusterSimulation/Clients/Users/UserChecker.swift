@@ -6,7 +6,7 @@ import Paxos
 /// Compares the commands of etcd's users with `UserModel`, at their position in the log: who is refused and
 /// why, what the stored users and roles are, and which ranges a server would let each user read or watch.
 struct UserChecker {
-    private(set) var model: UserModel = UserModel()
+    private(set) var model = UserModel()
     /// The requests by their encoding, so that the checker does not depend on the product's decoder.
     private var requests: [[UInt8]: UserRequest] = [:]
     private(set) var points: [MemberPoint: Int] = [:]

@@ -30,7 +30,7 @@ struct UserRequest {
 /// Draws requests that manage etcd's users and roles, and requests of those users on the keys below `u/`.
 struct UserWorkload {
     /// The other etcd clients of the run act as this user, whose credentials never become outdated.
-    static let administrator: ActingUser = ActingUser(name: UserModel.root, rulesRevision: .max)
+    static let administrator = ActingUser(name: UserModel.root, rulesRevision: .max)
     static let users: [[UInt8]] = ["ann", "bob"].map { Array($0.utf8) }
     private static let roles: [[UInt8]] = ["dev", "ops"].map { Array($0.utf8) }
     private static let keys: [[UInt8]] = ["u/a", "u/b", "u/c", "u/d"].map { Array($0.utf8) }
@@ -136,7 +136,7 @@ struct UserWorkload {
     }
 
     private mutating func put() -> PutOperation {
-        var put: PutOperation = PutOperation(
+        var put = PutOperation(
             key: random.element(Self.keys), value: [UInt8(random.index(256))])
         put.previousKeyValue = random.chance(300_000)
         if random.coin() { put.lease = random.element(Self.leases).rawValue }
@@ -144,13 +144,13 @@ struct UserWorkload {
     }
 
     private mutating func delete() -> DeleteOperation {
-        var delete: DeleteOperation = DeleteOperation(range: range())
+        var delete = DeleteOperation(range: range())
         delete.previousKeyValue = random.chance(300_000)
         return delete
     }
 
     private mutating func transaction() -> KeyValueTransaction {
-        var transaction: KeyValueTransaction = KeyValueTransaction()
+        var transaction = KeyValueTransaction()
         if random.coin() {
             transaction.compares = [Compare(range: range(), relation: .greater, operand: .version(0))]
         }

@@ -69,7 +69,7 @@ extension JoinScenario {
                 return .refused
             }
             try checkAddition(of: candidate, to: cluster)
-            let member: ProcessID = ProcessID(scheduler.random.next() | 0x100)
+            let member = ProcessID(scheduler.random.next() | 0x100)
             cluster.members.append(
                 Roster.Entry(id: member, name: candidate.name, peerURLs: candidate.peerURLs, isLearner: true))
             return .admitted(id, cluster, member)
@@ -82,7 +82,7 @@ extension JoinScenario {
         guard let cluster: ModelCluster = server.cluster, let id: ProcessID = server.id,
             leader(of: server) != nil
         else { return }
-        var status: ServiceStatus = ServiceStatus()
+        var status = ServiceStatus()
         status.memberID = id.rawValue
         status.members = cluster.members.map {
             ServiceMember(

@@ -75,7 +75,7 @@ final class JoinScenario {
     @discardableResult
     private func addServer(scheme: String, expected: Int) -> JoinServer {
         let name: String = "s\(servers.count + 1)"
-        let candidate: JoinCandidate = JoinCandidate(name: name, peerURLs: ["\(scheme)://\(name)"])
+        let candidate = JoinCandidate(name: name, peerURLs: ["\(scheme)://\(name)"])
         let flags: BootstrapAgreement.Report = .init(candidate: candidate, token: 1, expected: expected)
         servers.append(JoinServer(flags, emptyDirectory()))
         return servers[servers.count - 1]

@@ -16,7 +16,7 @@ final class ReplacementChecker {
         var hasServedWrite: Bool = false
         /// The last deletion that was committed when this process first found itself over the quota.
         var deletionBeforeOverQuota: Slot?
-        var leadership: Leadership = Leadership(ballot: .none)
+        var leadership = Leadership(ballot: .none)
     }
 
     struct Leadership {
@@ -227,7 +227,7 @@ final class ReplacementChecker {
     /// Once an alarm is lowered, only a new comparison may raise it again. Otherwise a repaired store is discarded.
     private func onRaisingAlarm(against outvoted: ProcessID, by member: ScenarioMember) throws {
         guard !hasLostWrites else { return }
-        let alarm: Alarm = Alarm(member: outvoted.rawValue, kind: .divergent)
+        let alarm = Alarm(member: outvoted.rawValue, kind: .divergent)
         let raising: Command = LedgerCommand.setAlarm(alarm, raised: true).command
         let lowering: Command = LedgerCommand.setAlarm(alarm, raised: false).command
         var (isRaised, wasLowered): (Bool, Bool) = (false, false)

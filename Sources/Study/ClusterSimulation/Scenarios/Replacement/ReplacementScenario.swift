@@ -69,7 +69,7 @@ final class ReplacementScenario {
 
     @discardableResult
     private func addDisk(for id: ProcessID) -> ScenarioMember {
-        var settings: Replica.Settings = Replica.Settings(process: id)
+        var settings = Replica.Settings(process: id)
         settings.disk = DiskID(UInt64(members.count + 1))
         // The floor comes from a clock, which may be behind that of the earlier disk.
         settings.incarnationFloor = scheduler.random.next() >> 16

@@ -16,7 +16,7 @@ final class ScenarioMember: CustomStringConvertible {
     /// The durable records.
     var wal: [ReplicaRecord] = []
     /// The store that a start finds: empty, or the checkpoint that replaced an outvoted store.
-    var initialStore: MemoryStore = MemoryStore()
+    var initialStore = MemoryStore()
     /// A release before 0.4 neither restores votes nor tells two disks of a member apart.
     var isOlderRelease: Bool = false
     var hasWrongDigests: Bool = false
@@ -24,10 +24,10 @@ final class ScenarioMember: CustomStringConvertible {
     var outvotedAt: Slot?
     /// Members on different sides of a network partition cannot reach each other.
     var side: Int = 0
-    var observed: ReplacementChecker.Observations = ReplacementChecker.Observations()
+    var observed = ReplacementChecker.Observations()
 
     private(set) var core: MemberCore?
-    private(set) var store: MemoryStore = MemoryStore()
+    private(set) var store = MemoryStore()
     private var life: Int = 0
     private var timers: [ReplicaTimer: Int] = [:]
     private var unsynced: [ReplicaRecord] = []
@@ -48,7 +48,7 @@ final class ScenarioMember: CustomStringConvertible {
 
     /// The replica that a start finds on top of a store at `slot`.
     func recoveredReplica(storedUpTo slot: Slot, _ configuration: Configuration) throws -> Replica {
-        var state: ReplicaDurableState = ReplicaDurableState(storedUpTo: slot, configuration)
+        var state = ReplicaDurableState(storedUpTo: slot, configuration)
         for record: ReplicaRecord in wal { try state.absorb(record) }
         return Replica(settings: settings, recovered: state)
     }
@@ -61,7 +61,7 @@ final class ScenarioMember: CustomStringConvertible {
         (own.firstNumber, own.restoresVotes) = (scheduler.random.next() >> 1 + 1, !isOlderRelease)
         store = initialStore.copy()
         core = try store.read { (reader: any OrderedReader) in
-            let applied: AppliedState = try AppliedState(from: reader)
+            let applied = try AppliedState(from: reader)
             let configuration: Configuration =
                 try applied.configuration.isEmpty
                 ? scenario.first : ConfigurationCodec.decode(applied.configuration)
@@ -132,7 +132,7 @@ final class ScenarioMember: CustomStringConvertible {
         case .makeDurable(let slot):
             after(scheduler.span(upTo: 20)) { [self] in try tell(.stored(upTo: slot)) }
         case .takeDigest(let slot):
-            let digest: StoreDigest = StoreDigest(
+            let digest = StoreDigest(
                 value: slot.rawValue << 8 + (hasWrongDigests ? id.rawValue : 0))
             after(.zero) { [self] in try tell(.digestTaken(digest, at: slot)) }
         case .fail(.divergent):
