@@ -52,7 +52,9 @@ import Testing
 
     @Test("every deliberate error has its test")
     func allAreListed() {
-        #expect(Set(Self.mutations.map(\.flaw) + MemberRunTests.flaws) == Set(MemberFlaw.allCases))
+        #expect(
+            Set(Self.mutations.map(\.flaw) + MemberRunTests.flaws + [RollbackTests.flaw])
+                == Set(MemberFlaw.allCases))
     }
 
     @Test("a failing sweep says the seed, the rule, the last of the trace and the command that replays it")
