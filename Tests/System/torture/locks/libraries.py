@@ -61,8 +61,8 @@ def _swift() -> str:
     # The examples are built there too. With its cache, SwiftPM could take the build plan of another package for this one's.
     scratch = ROOT / ".build-examples"
     subprocess.run(
-        ["swift", "build", "--package-path", SOURCES / "LockContenders", "--scratch-path", scratch,
-         "--disable-build-manifest-caching", *FAST_BUILD], check=True, stdin=subprocess.DEVNULL)
+        places.online("swift", "build", "--package-path", SOURCES / "LockContenders", "--scratch-path", scratch,
+                      "--disable-build-manifest-caching", *FAST_BUILD), check=True, stdin=subprocess.DEVNULL)
     return str(scratch / "debug/LockContenders")
 
 
