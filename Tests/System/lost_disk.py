@@ -159,6 +159,15 @@ def formed_apart():
         expect(keys(one) == 0, "the two clusters have mixed")
         # Who reaches nobody hears its clients only after a while.
         until(20, lambda: keys(three, serializable=True) == 1, "the member of the first cluster has lost its data")
+        # It cannot learn of its removal and keeps dialing, which must not stop the others.
+        [stale] = [m["ID"] for m in one.gateway.call("/v3/cluster/member/list", {})["members"] if m["name"] == three.name]
+        until(20, lambda: one.gateway.call("/v3/cluster/member/remove", {"ID": stale}), "the member cannot be removed")
+        refusals = log(three).count("bootstrapped separately")
+        three.stop()
+        three.start()
+        until(20, lambda: log(three).count("bootstrapped separately") > refusals, "the removed member is not refused")
+        one.gateway.put(f"{PREFIX}second", "value")
+        expect(not any("belongs to a second cluster" in log(m) for m in (one, two)), "a removed member stops the cluster")
 
 
 def waits_for_all():

@@ -66,7 +66,8 @@ package struct ClusterContact: Hashable, Sendable {
     ///
     /// - Parameters:
     ///   - nonce: of the recipient's formation.
-    ///   - members: the current members of the recipient's cluster.
+    ///   - members: the current and the initial members of the recipient's cluster. One that runs on an older directory
+    ///     cannot learn that it was removed.
     package func supersedes(
         _ recipient: Recipient, formation nonce: UInt64, members: [ProcessID], unixMilliseconds now: Int64
     ) -> Bool {

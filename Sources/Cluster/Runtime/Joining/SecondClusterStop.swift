@@ -38,7 +38,8 @@ final class SecondClusterStop: Sendable {
         let roster: Roster = network.roster
         guard roster.epoch > 0, let formation = network.formation.known, forwarded.withLock({ $0 == nil }),
             contact.supersedes(
-                recipient, formation: formation.nonce, members: roster.members.map(\.id),
+                recipient, formation: formation.nonce,
+                members: roster.members.map(\.id) + formation.configuration.voters,
                 unixMilliseconds: WallClock.unixMilliseconds)
         else { return }
         let cause: String =
