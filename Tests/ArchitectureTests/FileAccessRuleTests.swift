@@ -19,6 +19,8 @@ import Testing
             exceptions: [
                 "ProgramSnapshot+Files.swift", "ServerMembership.swift", "ServerProcess+Rejoining.swift",
                 "JournalFile.swift",
+                // This writes the new file's own inode generation into it.
+                "DirectoryOrigin.swift",
             ]),
         Rule(
             pattern: #"(?:^|[^.\w]|Glibc\.)fsync\(|\bO_TRUNC\b"#,

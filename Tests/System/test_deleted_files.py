@@ -21,7 +21,7 @@ def test_deletion_is_reported_and_the_data_can_be_saved(pattern, tmp_path):
             for path in Path(member.directory).glob(pattern):
                 path.unlink()
         else:
-            shutil.rmtree(member.directory)
+            shutil.rmtree(member.directory, ignore_errors=True)
         until(30, lambda: metric(member, "synod_healthy_voters") == 0, "the member counts itself as healthy")
         assert "was deleted or moved" in log(member)
         subprocess.run([places.synod(), "backup", tmp_path / "saved", f"--endpoint=http://{member.endpoint}"], check=True)

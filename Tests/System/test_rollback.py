@@ -105,7 +105,8 @@ def test_a_restarted_follower_is_witness_enough_for_a_rollback():
         assert c.gateway.range("only on a and b")["kvs"]
 
 
-def test_a_copied_directory_waits_for_the_member_that_knows_more():
+@pytest.mark.parametrize("is_in_place", [False, True])
+def test_a_copied_directory_waits_for_the_member_that_knows_more(is_in_place):
     with Cluster("synod", size=3) as cluster:
         a, b, c = roles(cluster)
         origin = Path(b.directory, "origin")
@@ -113,9 +114,13 @@ def test_a_copied_directory_waits_for_the_member_that_knows_more():
             pytest.skip("this file system has no inode generations")
         assert c.stop() == 0
         take_copy(b, as_snapshot=False)
-        put(a, "balance", "new")
+        write_until_remembered(a, b)
         a.kill()
-        roll_back(b)
+        if is_in_place:
+            b.kill()
+            subprocess.run(["cp", "-a", b.directory + ".old/.", b.directory], check=True)
+        else:
+            roll_back(b)
         b.start()
         c.start()
         wait_for_line(b, "the data directory is a copy")

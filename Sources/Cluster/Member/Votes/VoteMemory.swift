@@ -92,9 +92,10 @@ package struct VoteMemory: Sendable {
     /// A peer of an earlier release remembers nothing and sends no reports.
     mutating func exempt(_ process: ProcessID) { contacts[contact(process)].hasVouched = true }
 
-    /// The other voters that have not vouched, while this member waits for them.
+    /// The other voters that have not vouched, while this member waits for them. Several copies can also be unable
+    /// to elect a leader without them, because each may have lost votes.
     func awaited(by replica: Replica) -> [ProcessID] {
-        guard isWaiting else { return [] }
+        guard isWaiting || isUnconfirmedCopy && replica.leader == nil else { return [] }
         let me: ProcessID = replica.settings.process
         return replica.configuration.voters.filter { voter in
             voter != me && !contacts.contains { $0.process == voter && $0.hasVouched }

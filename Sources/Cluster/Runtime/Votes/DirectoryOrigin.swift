@@ -3,7 +3,8 @@ import WriteAheadLog
 
 /// The file `origin`, which holds its own inode generation and so shows whether the data directory has been copied.
 ///
-/// A copy is a new inode, whatever attributes the tool preserves. Renaming, remounting and changing the owner keep the
+/// A copy is a new inode, whatever attributes the tool preserves. The file also gets a new inode whenever `votes` changes,
+/// so an old copy that is written over the existing files does not match either. Renaming, remounting and changing the owner keep the
 /// generation, and so does a snapshot of the block device. ext4, XFS, Btrfs and ZFS report generations. On other file
 /// systems the file is empty, and shows nothing.
 enum DirectoryOrigin {
@@ -30,13 +31,18 @@ enum DirectoryOrigin {
         return stored == contents(for: file) ? .original : .copy
     }
 
-    /// Declares the directory to be the original. After a failure, the next start tries again.
+    /// Declares the directory to be the original. After a failure, the file stays as it was.
     static func record(in directory: DataDirectory) {
-        let file: Int32 = open(directory.path(of: fileName), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+        let path: String = directory.path(of: fileName)
+        let file: Int32 = open(path + ".tmp", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { return }
         defer { close(file) }
         let bytes: [UInt8] = contents(for: file)
-        if write(file, bytes, bytes.count) > 0 { fsync(file) }
+        if write(file, bytes, bytes.count) == bytes.count, bytes.isEmpty || fsync(file) == 0 {
+            rename(path + ".tmp", path)
+        } else {
+            unlink(path + ".tmp")
+        }
     }
 
     private static func contents(for file: Int32) -> [UInt8] {

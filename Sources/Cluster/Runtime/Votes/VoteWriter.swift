@@ -68,9 +68,7 @@ final class VoteWriter: Sendable {
 
     private func write(_ file: VoteFile, isOriginal: Bool) {
         let before: State = state.withLock { $0 }
-        if isOriginal, !before.isOriginRecorded, DirectoryOrigin.state(of: directory) != .original {
-            DirectoryOrigin.record(in: directory)
-        }
+        if isOriginal { DirectoryOrigin.record(in: directory) }
         var isStored: Bool = true
         do {
             if before.stored != file { try file.write(to: directory) }
