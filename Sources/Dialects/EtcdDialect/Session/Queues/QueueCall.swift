@@ -34,6 +34,8 @@ final class QueueCall: EtcdCall, WatchTarget {
     /// While it is on the way to be made: a key created after this revision is ours.
     private var entersAfter: Int64?
     private var watcher: WatcherID?
+    /// The server has drawn the lease, so the client cannot use the same key through another member.
+    private var ownsLease: Bool = false
 
     override func onMessage(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         guard !hasBegun else { return }
@@ -49,6 +51,7 @@ final class QueueCall: EtcdCall, WatchTarget {
         queue = KeyQueue(name: name)
         guard lease.rawValue == 0 else { return enter() }
         lease = LeaseID(Int64.random(in: 1 ... .max))
+        ownsLease = true
         endpoint.submit(LedgerCommand.grantLease(lease, seconds: Self.leaseSeconds), for: self)
     }
 
@@ -63,7 +66,7 @@ final class QueueCall: EtcdCall, WatchTarget {
         stopWatching()
         // The client may get the lock through another member, with the same key. A deletion that waited here for a quorum
         // would then take the lock away from it, so the key is left to its lease.
-        guard !endpoint.isCutOff else { return }
+        guard ownsLease || !endpoint.isCutOff else { return }
         // Nobody is to wait for somebody who does not want it any more.
         if ownsEntry {
             endpoint.leave(key, .isCreated(key, at: place), credential)
