@@ -181,7 +181,7 @@ def generated_client(cell: Cell) -> None:
 
 def fail_overs(cell: Cell) -> str:
     took = []
-    with Terminal(None, *cell.command("lock", "/ls/local/kept")) as holder:
+    with Terminal(None, *cell.command("lock", "--delay=60", "/ls/local/kept")) as holder:
         sequencer = holder.wait("^exclusive:")
         for turn, how in enumerate((signal.SIGKILL, signal.SIGSTOP, signal.SIGTERM)):
             master, began = cell.master(), time.monotonic()
@@ -197,7 +197,9 @@ def fail_overs(cell: Cell) -> str:
 
 
 def without_quorum(seconds: int) -> str:
-    with Cell(3, *([] if seconds >= 40 else ["--chubby-lease=4s"])) as cell, Terminal(None, *cell.command("lock", "/ls/local/l")) as holder:
+    # A holder gives up when its lock could pass on, so its lock-delay has to outlast the outage.
+    with (Cell(3, *([] if seconds >= 40 else ["--chubby-lease=4s"])) as cell,
+          Terminal(None, *cell.command("lock", "--delay=60", "/ls/local/l")) as holder):
         sequencer, master = holder.wait("^exclusive:"), cell.master()
         session = PlainSession(cell.addresses[master.name])
         handle = session.open("/ls/local/f")["handle"]
@@ -276,7 +278,7 @@ def proxy(cell: Cell) -> None:
     with Terminal(None, places.synod(), "proxy", f"--endpoints={cell.cell_endpoints}", f"--listen={address}", "--principal=proxy") as running:
         running.wait("^Serving /ls/east")
         cell.run("put", "/ls/local/p", "1", at=address)
-        with (Terminal(None, *cell.command("lock", "--principal=behind", "/ls/local/p", at=address)) as holder,
+        with (Terminal(None, *cell.command("lock", "--delay=10", "--principal=behind", "/ls/local/p", at=address)) as holder,
               Terminal(None, *cell.command("watch", "/ls/local/p", at=address)) as watch):
             sequencer = holder.wait("^exclusive:")
             watch.wait("^watching")
