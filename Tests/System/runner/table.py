@@ -68,8 +68,8 @@ class Entry:
         program = ("scripts/pytest", "-q", "--durations=5") if self.is_native else ("python3", "-u")
         priority: tuple[str, ...] = ("nice", "-n", "5") if self.has_low_priority else ()
         command = (*priority, *program, *f"Tests/{self.command}".split())
-        # With a low priority, a stage gets less than half a core while others are busy.
-        limit: float = self.group.limit_seconds * (2 if self.has_low_priority else 1)
+        # With a low priority, a stage gets as little as a fifth of a core while others are busy.
+        limit: float = self.group.limit_seconds * (3 if self.has_low_priority else 1)
         has_own_network = self.group is WAITING and has_namespaces()
         return Stage(self.name, command, limit, resource=self.resource, has_own_network=has_own_network)
 
@@ -113,7 +113,7 @@ ALONE = Group(
 
 # These wait for most of their time. Without network namespaces, the ports suffice for only six of them at once.
 WAITING = Group(
-    lanes=4, extra_lanes=8, entries=[
+    lanes=3, extra_lanes=2 * (os.cpu_count() or 1), entries=[
         Entry("lock-commands", "System/lock_commands.py", "chubby consul"),
         Entry("benchmarks", "System/test_benchmarks.py", "benchmarks", resource="load generator"),
         Entry("joining", "System/test_joining.py", "cluster"),
