@@ -27,6 +27,9 @@ QUICK = -debug-info-format none $(NO_VERIFIERS) $(if $(INCREMENTAL),,$(WHOLE_MOD
 RELEASE = -c release --static-swift-stdlib -Xswiftc -gnone -Xswiftc -enforce-exclusivity=unchecked $(NO_VERIFIERS) \
 	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xlinker --no-export-dynamic
 
+# With only one job for each core, the last large modules would be compiled one after the other.
+RELEASE_BUILD = SYNOD_TESTABLE_RELEASE=1 $(SWIFT_BUILD) $(RELEASE) --jobs $$(($$(nproc) + 1))
+
 # Runs a system test or a benchmark with the release, even if the quick build is newer.
 WITH_RELEASE = SYNOD_BINARY="$${SYNOD_BINARY:-$(CURDIR)/.build/release/synod}"
 SWIFT_TESTS = .build/debug/synodPackageTests.xctest --testing-library swift-testing
@@ -49,9 +52,8 @@ lab: ## Build only the lab and serve its pages; LAB="--listen HOST:PORT"
 build: bootstrap ## Build .build/debug/synod, which is not optimized
 	$(SWIFT_BUILD) $(QUICK) --product synod
 
-# With only one job for each core, the last large modules would be compiled one after the other.
 release: bootstrap ## Build the optimized .build/release/synod
-	$(SWIFT_BUILD) $(RELEASE) --jobs $$(($$(nproc) + 1)) --product synod
+	$(RELEASE_BUILD) --product synod
 
 package: release ## Make a Debian package and a tarball in .build-package
 	scripts/package .build/release/synod .build-package
@@ -90,9 +92,10 @@ check: bootstrap lint ## Lint, build everything with warnings as errors, and che
 
 ##@ Long tests (docs/internals/testing.md describes them)
 
-long-tests: build-tests release bootstrap-test ## Run the tests that `make test` leaves out or shortens
+long-tests: build build-tests release bootstrap-test ## Run the tests that `make test` leaves out or shortens
 	$(WITH_RELEASE) scripts/pytest --parallel -q -m long
 	$(WITH_RELEASE) python3 -u Tests/System/examples.py
+	$(WITH_RELEASE) python3 -u Tests/System/installing.py
 	$(WITH_RELEASE) python3 -u Tests/System/simulation.py
 	$(WITH_RELEASE) python3 -u Tests/System/documented_commands.py --long
 	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest Tests/System/test_lab_solver.py Tests/System/test_manual_tasks.py
@@ -150,9 +153,9 @@ group-faults: release ## Partition groups for GROUP_SECONDS=60 each; needs root
 
 CLIENT_SEEDS ?= 1000
 CLIENT_SECONDS ?= 600
-client-tests: release build-tests bootstrap-test ## Test the Swift client's package, CLIENT_SEEDS=1000 and CLIENT_SECONDS=600
+client-tests: release release-tests bootstrap-test ## Test the Swift client's package, CLIENT_SEEDS=1000 and CLIENT_SECONDS=600
 	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest -s Tests/System/test_client_package.py
-	SYNOD_CLIENT_SEEDS=$(CLIENT_SEEDS) $(SWIFT_TESTS) --filter RecipeFaultTests
+	SYNOD_CLIENT_SEEDS=$(CLIENT_SEEDS) .build/release/synodPackageTests.xctest --testing-library swift-testing --filter RecipeFaultTests
 	$(WITH_RELEASE) python3 -u Tests/System/swift_client.py --seconds $(CLIENT_SECONDS)
 
 # Only a debug build checks the bounds of unsafe buffers.
@@ -185,7 +188,7 @@ reference: build ## Regenerate the pages of flags, ports, metrics, limits and Co
 function-order: release load ## Regenerate the order of the release's functions; needs x86-64
 	$(WITH_RELEASE) python3 -u Benchmarks/function_order.py Packaging/function-order.txt
 	rm .build/release/synod
-	$(SWIFT_BUILD) $(RELEASE) --product synod
+	$(RELEASE_BUILD) --product synod
 
 DOCUMENTED = Automata LogicalTime Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation \
 	ModelChecking Linearizability SpaceTime Exploration
@@ -210,6 +213,12 @@ bootstrap-test:
 build-tests: bootstrap
 	$(SWIFT_BUILD) $(QUICK) --product synodPackageTests
 
+# `make test` links the Swift tests with the release's object files. A second build and unoptimized simulations would add
+# about 20 minutes on two cores.
+release-tests: bootstrap
+	@scripts/link-test-modules "$$(swift build -c release --show-bin-path)"
+	$(RELEASE_BUILD) --product synodPackageTests
+
 # Optimizing across modules halves the time of a simulation.
 sweeper:
 	SYNOD_LAB=1 swift build -c release --scratch-path .build-lab --product synod-lab \
@@ -220,6 +229,3 @@ load:
 
 client-load:
 	swift build --package-path Benchmarks/Clients $(RELEASE)
-
-prepare-examples:
-	python3 -u Tests/System/runner/prepare.py builds

@@ -410,6 +410,10 @@ let part: Part = isStudyOnly ? .lab : isSet("SYNOD_CORE") ? .core : isSet("SYNOD
 /// the executable `synod-fuzz`.
 let fuzzRuntime: String? = part == .server ? Context.environment["SYNOD_FUZZ_RUNTIME"] : nil
 
+/// The Makefile sets this, so that the release and the Swift tests of `make test` share one build. Other builds get none of
+/// its flags, which would keep a package from depending on a tag of this one.
+let isReleaseTestable: Bool = isSet("SYNOD_TESTABLE_RELEASE")
+
 /// `make docs` adds the plugin that writes the pages of the libraries.
 let plugins: [Package.Dependency] =
     isSet("SYNOD_DOCS")
@@ -450,7 +454,8 @@ func target(_ module: Module) -> Target {
             linkerSettings: [.unsafeFlags(["-Xlinker", fuzzRuntime]), .linkedLibrary("stdc++")])
     }
     if name.hasSuffix("Tests") {
-        return .testTarget(name: name, dependencies: uses, path: path, exclude: exclude)
+        return .testTarget(
+            name: name, dependencies: uses, path: path, exclude: exclude, swiftSettings: settings)
     }
     if name == "synod" || name == "SynodLab" {
         return .executableTarget(
@@ -481,11 +486,17 @@ func swiftSettings(of module: Module) -> [SwiftSetting] {
     if fuzzRuntime != nil, module.folder != nil, !module.name.hasSuffix("Protobuf") {
         return [.unsafeFlags(["-sanitize=fuzzer"])]
     }
+    // By default, a second process would check the declarations of an unoptimized module again.
+    let unoptimized: [String] = ["-Onone", "-no-emit-module-separately-wmo"]
+    var flags: [String] = []
+    // Optimizing the tests would take longer than running them.
+    if isReleaseTestable { flags += module.folder == nil ? unoptimized : ["-enable-testing"] }
     // These modules read flags, connect the others and print. The release build ends with them, and optimizing them
     // would keep one core busy for a minute while the others wait. Loops over data belong in lower layers.
-    guard part == .server, ["synod", "StudyCommands", "Lab"].contains(module.name) else { return [] }
-    let flags: [String] = ["-Onone", "-no-emit-module-separately-wmo", "-assert-config", "Release"]
-    return [.unsafeFlags(flags, .when(configuration: .release))]
+    if part == .server, ["synod", "StudyCommands", "Lab"].contains(module.name) {
+        flags += unoptimized + ["-assert-config", "Release"]
+    }
+    return flags.isEmpty ? [] : [.unsafeFlags(flags, .when(configuration: .release))]
 }
 
 /// `Benchmarks/function_order.py` explains why the release orders its functions, which needs lld.

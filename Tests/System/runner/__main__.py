@@ -34,11 +34,9 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     commands = parser.add_subparsers(dest="verb", required=True)
     parser.set_defaults(nice=0)
-    make = commands.add_parser("make", help="make a target")
-    make.add_argument("target")
+    commands.add_parser("make", help="make a target").add_argument("target")
     stage = commands.add_parser("stage", help="run a command that runs tests")
-    for command in make, stage:
-        command.add_argument("--nice", type=int, default=0, help="lower the CPU priority by 1 to 19, in a new session")
+    stage.add_argument("--nice", type=int, default=0, help="lower the CPU priority by 1 to 19, in a new session")
     stage.add_argument("--limit", type=float, default=LIMIT_SECONDS, help="the time limit in seconds")
     stage.add_argument("name")
     stage.add_argument("command", nargs=argparse.REMAINDER)

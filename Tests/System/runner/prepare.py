@@ -43,6 +43,8 @@ def builds() -> None:
                              "Tests/System/torture/programs/LockContenders"], FAST_BUILD),
         ("Benchmarks/Load/.build", ["Benchmarks/Load"], ["-c", "release"]),
     ]
+    # At the lowest priority, these builds get the CPU time that Synod's own builds leave unused.
+    os.nice(19)
     os.environ.update(LD_PRELOAD="libjemalloc.so.2", MALLOC_CONF="thp:always,metadata_thp:always")
     for scratch, packages, options in plan:
         if (ROOT / scratch).exists():
