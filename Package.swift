@@ -229,7 +229,7 @@ let modules: [Module] = [
             Endpoints EtcdDialect ZooKeeperDialect ConsulDialect Hosting ChubbyProtocol ChubbyDialect
             GroupService StudyCommands CommandSupport ConsulCLI ConsulAgent ChubbyCLI ChubbyProxy AdminAPI
             AdminCLI ScheduledBackups Migration TextForms CLinux CJemalloc CResolver CYaml FileAccess CSockets
-            NIOCore NIOPosix NIOHTTP1 ArgumentParser
+            COldGlibc NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
 ]
 
@@ -358,6 +358,7 @@ let cLibraries: [Target] = [
     systemLibrary("CZlib", pkgConfig: "zlib", debian: "zlib1g-dev"),
     cTarget("CConsoleFiles"),
     cTarget("CJemalloc", linking: "jemalloc"),
+    cTarget("COldGlibc", linking: "m"),
     // The name of RE2's shared library changes with each Debian release, so a package could not depend on it.
     cTarget("CRE2", linking: ":libre2.a"),
     cTarget("CSockets"),
