@@ -14,7 +14,7 @@ struct VoteFile: Hashable, Sendable {
     let formation: UInt64
     let record: VoteRecord
 
-    /// Nil if the file is missing, damaged or of another formation. The member then starts to remember anew.
+    /// Nil if the file is missing, damaged or of another formation. The member then starts with an empty record.
     static func read(from directory: DataDirectory) -> VoteRecord? {
         guard let bytes: [UInt8] = try? directory.read(name), bytes.count > 13 else { return nil }
         return bytes.withUnsafeBytes { (all: UnsafeRawBufferPointer) -> VoteRecord? in
