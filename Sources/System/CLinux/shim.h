@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <linux/aio_abi.h>
 #include <linux/futex.h>
+#include <linux/stat.h>
 #include <malloc.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -60,6 +61,14 @@ static inline int linux_write_back(int descriptor) {
     const unsigned write_and_wait = 1 | 2 | 4;
     if (syscall(SYS_sync_file_range, descriptor, (off_t)0, (off_t)0, write_and_wait) == 0) return 0;
     return errno == ENOSYS || errno == EOPNOTSUPP || errno == EINVAL || errno == ESPIPE || errno == EPERM ? 0 : -1;
+}
+
+/// When the file's inode was created, which no program can set (statx(2), STATX_BTIME); 0 if the file system does not say.
+static inline uint64_t linux_birth_nanoseconds(int descriptor) {
+    const int empty_path = 0x1000;
+    struct statx status;
+    if (syscall(SYS_statx, descriptor, "", empty_path, STATX_BTIME, &status) != 0) return 0;
+    return status.stx_mask & STATX_BTIME ? (uint64_t)status.stx_btime.tv_sec * 1000000000 + status.stx_btime.tv_nsec : 0;
 }
 
 /// Takes the pages of a file that are on the disk out of the system's cache.

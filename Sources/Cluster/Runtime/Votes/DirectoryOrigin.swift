@@ -1,3 +1,4 @@
+import CLinux
 import Glibc
 import WriteAheadLog
 
@@ -6,7 +7,7 @@ import WriteAheadLog
 /// A copy is a new inode, whatever attributes the tool preserves. The file also gets a new inode whenever `votes` changes,
 /// so an old copy that is written over the existing files does not match either. Renaming, remounting and changing the owner keep the
 /// generation, and so does a snapshot of the block device. ext4, XFS, Btrfs and ZFS report generations. On other file
-/// systems the file is empty, and shows nothing.
+/// systems, such as tmpfs and overlayfs, the inode's birth time takes that place. Without either, the file is empty and shows nothing.
 enum DirectoryOrigin {
     enum State {
         case original
@@ -50,6 +51,11 @@ enum DirectoryOrigin {
         let result: Int32 = generation.withUnsafeMutableBytes {
             ioctl(file, generationRequest, $0.baseAddress!)
         }
-        return result == 0 ? Array(generation[..<4] + generation[..<4]) : []
+        if result != 0 {
+            let birth: UInt64 = linux_birth_nanoseconds(file)
+            guard birth != 0 else { return [] }
+            generation = withUnsafeBytes(of: (birth ^ birth >> 32).littleEndian) { [UInt8]($0) }
+        }
+        return Array(generation[..<4] + generation[..<4])
     }
 }
