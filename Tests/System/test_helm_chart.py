@@ -17,7 +17,7 @@ import threading
 from pathlib import Path
 
 import pytest
-from harness import control_plane, places, programs
+from harness import control_plane, places, programs, s3
 from harness.certificates import Authority
 from harness.gateway import Gateway, decode
 from harness.helm_release import CHART, Release, Writer
@@ -89,13 +89,33 @@ def test_chart_passes_lint_and_names_this_release(helm):
     ({"consulDNS": True}, "needs consul in apis"),
     ({"backup": {"claimName": "c", "s3": {"url": "s3://b", "secretName": "s"}}}, "cannot be used together"),
     ({"backup": {"s3": {"secretName": "s"}}}, "need backup.s3.url"),
-    ({"backup": {"s3": {"url": "s3://b", "secretName": "s"}}}, "needs backup.s3.endpoint and"),
-    ({"backup": {"s3": {"url": "s3://b", "endpoint": "https://s3"}}}, "and backup.s3.secretName"),
+    ({"backup": {"s3": {"url": "s3://b", "secretName": "s"}}}, "needs backup.s3.endpoint"),
+    ({"backup": {"s3": {"url": "s3://b", "endpoint": "https://s3"}}}, "needs backup.s3.secretName, or a web identity"),
+    ({"backup": {"archiveInterval": "1s"}}, "need backup.claimName or"),
+    ({"replicas": 1, "restoreFrom": "s3://b"}, "the settings of backup.s3"),
+    ({"restoreTo": 5}, "need restoreFrom"),
     ({"restoreFrom": "/backups/file"}, "needs replicas=1"),
 ])
 def test_a_mistaken_value_is_an_error(helm, values, message):
     done = helm("template", CHART, values=values)
     assert done.returncode != 0 and message in done.stderr, done.stderr
+
+
+def test_lists_may_be_commented_out_and_a_large_revision_stays_exact(helm):
+    empty = dict.fromkeys(["extraArgs", "extraEnv", "extraVolumes", "tolerations", "podLabels", "affinity"])
+    done = helm("template", CHART, values={**empty, "replicas": 1, "restoreFrom": "/backups", "restoreTo": 63000000000001})
+    assert 'restore-to: "63000000000001"' in done.stdout, done.stderr
+
+
+def test_the_chart_is_a_conditional_dependency_with_a_web_identity(helm, tmp_path):
+    shutil.copytree(CHART, tmp_path / "charts" / "synod")
+    dependency = {"name": "synod", "version": "*", "condition": "synod.enabled"}
+    (tmp_path / "Chart.yaml").write_text(
+        json.dumps({"apiVersion": "v2", "name": "app", "version": "1.0.0", "dependencies": [dependency]}))
+    values = {"backup": {"s3": {"url": "s3://b", "endpoint": "https://s3"}}, "serviceAccount": {"annotations": {"role": "arn"}}}
+    done = helm("template", tmp_path, values={"synod": {"enabled": True, **values}})
+    assert "kind: StatefulSet" in done.stdout and "role: arn" in done.stdout, done.stderr
+    assert "kind: StatefulSet" not in helm("template", tmp_path, values={"synod": {"enabled": False}}).stdout
 
 
 def test_every_group_of_values_refuses_unknown_keys():
@@ -249,6 +269,27 @@ def test_every_member_uploads_backups_with_the_credentials_of_the_secret(release
             bucket.shutdown()
     for path, authorization in bucket.uploads:
         assert path.startswith("/bucket/prefix/") and "Credential=test-key/" in authorization and "/north/" in authorization
+
+
+def test_a_new_release_restores_a_revision_from_the_encrypted_archive_of_the_old_one(release):
+    key = subprocess.check_output(["age-keygen"], text=True, stderr=subprocess.DEVNULL)
+    release.kubectl("create", "secret", "generic", "key", f"--from-literal=key.txt={key}")
+    release.kubectl("create", "secret", "generic", "s3", f"--from-literal=AWS_ACCESS_KEY_ID={s3.ACCESS_KEY}",
+                    f"--from-literal=AWS_SECRET_ACCESS_KEY={s3.SECRET_KEY}")
+    with s3.Bucket(page_size=1000, host=control_plane.ADDRESS) as bucket:
+        release.change(replicas=1, backup={"archiveInterval": "1s", "keySecretName": "key", "s3": {
+            "url": "s3://bucket/site", "endpoint": bucket.url, "secretName": "s3"}})
+        release.wait(lambda: bucket.names(".backup"), "there is no backup")
+        with release.client() as client:
+            revision = client.put("greeting", "hello")
+            client.put("greeting", "mistake")
+        release.helm("uninstall", "synod")
+        release.kubectl("delete", "pvc", "data-synod-0")
+        release.kubelet.incidents.clear()
+        assert all(content.startswith(b"age-encryption.org/") for content in bucket.objects.values())
+        release.change(restoreFrom="s3://bucket/site", restoreTo=revision)
+        with release.client() as client:
+            assert decode(client.range("greeting")["kvs"][0]["value"]) == b"hello"
 
 
 def listening_ports(release):

@@ -1,5 +1,8 @@
 # docs/operations/kubernetes.md shows how to use these values. A key that is not listed here is an error.
 
+# For `condition: synod.enabled` in a chart that has this one as a dependency. This chart does not read it.
+enabled: true
+
 # The number of members. Three tolerate one failure, and five tolerate two. Change it to add or remove members.
 replicas: 3
 
@@ -48,6 +51,10 @@ backup:
   keep: 24
   # How often each member saves its latest changes, for a restore to any point in time. 0s turns this off.
   archiveInterval: 0s
+  # How often each member restores its backups into a temporary store on its volume, to test them. 0s turns this off.
+  verifyInterval: 24h
+  # A Secret whose key key.txt holds the output of age-keygen. It encrypts the backups, and decrypts them for a restore.
+  keySecretName: ""
   # An existing PersistentVolumeClaim, which all pods mount at /backups. It usually needs the access mode ReadWriteMany.
   claimName: ""
   s3:
@@ -57,12 +64,22 @@ backup:
     endpoint: ""
     # The default is us-east-1.
     region: ""
-    # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+    # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Leave it empty for a web identity, which
+    # your platform grants through serviceAccount.annotations, or you through AWS_WEB_IDENTITY_TOKEN_FILE in extraEnv.
     secretName: ""
 
-# The path in the pod of a backup from which a new cluster starts, such as /backups/FILE. It needs `replicas: 1`, and has
-# no effect on a member that has data.
+# What a new cluster starts from: the path in the pod of a backup, such as /backups/FILE, or scheduled backups in /backups
+# or in s3://BUCKET/PREFIX, which is read with the settings of backup.s3. It needs `replicas: 1`, and has no effect on a
+# member that has data.
 restoreFrom: ""
+# For scheduled backups: latest, a revision, or a time such as 2026-01-02T15:04:05Z. The default is latest.
+restoreTo: ""
+# The value of --from-cluster, if the pod's log says that the backups have several timelines.
+restoreTimeline: ""
+
+serviceAccount:
+  # Such as eks.amazonaws.com/role-arn, for access to S3.
+  annotations: {}
 
 # Only members can reach the peer port. Each list has entries of a NetworkPolicy's `from`, and an empty list admits no pod.
 networkPolicy:

@@ -12,11 +12,25 @@ if [ -e "$DATA_DIR/left-the-cluster" ]; then
     rm -rf "$DATA_DIR.partial"
 fi
 
-# Any other pod that restored the backup would become a second cluster.
-if [ -n "$RESTORE_FROM" ] && [ "${POD_NAME##*-}" = 0 ] && [ ! -e "$DATA_DIR" ]; then
-    synod restore "$RESTORE_FROM" --name="$POD_NAME" --data-dir="$DATA_DIR.partial" \
+# Of the server's flags, those that give access to the backups also apply to a restore.
+restore() {
+    for flag in "$@"; do
+        shift
+        case "$flag" in --backup-s3-* | --backup-key-file=*) set -- "$@" "$flag" ;; esac
+    done
+    if [ -n "${RESTORE_TO:-}" ] || [ "${RESTORE_FROM#s3://}" != "$RESTORE_FROM" ] ||
+        ls "$RESTORE_FROM"/*.backup >/dev/null 2>&1; then
+        set -- "$@" --to="${RESTORE_TO:-latest}"
+    fi
+    if [ -n "${RESTORE_TIMELINE:-}" ]; then set -- "$@" --from-cluster="$RESTORE_TIMELINE"; fi
+    synod restore "$RESTORE_FROM" "$@" --name="$POD_NAME" --data-dir="$DATA_DIR.partial" \
         --initial-cluster="$POD_NAME=$PEER_URL" --initial-advertise-peer-urls="$PEER_URL" \
         --initial-cluster-token="$CLUSTER_TOKEN"
+}
+
+# Any other pod that restored the backup would become a second cluster.
+if [ -n "$RESTORE_FROM" ] && [ "${POD_NAME##*-}" = 0 ] && [ ! -e "$DATA_DIR" ]; then
+    restore "$@"
     mv "$DATA_DIR.partial" "$DATA_DIR"
     sync "${DATA_DIR%/*}"
 fi

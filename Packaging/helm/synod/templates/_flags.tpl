@@ -90,6 +90,13 @@
 --backup-interval={{ .interval }}
 --backup-keep={{ int .keep }}
 --archive-interval={{ .archiveInterval | default "0s" }}
+{{- /* The server's default needs no flag, which an image of release 0.4 would refuse. */}}
+{{- if ne (.verifyInterval | default "24h") "24h" }}
+--backup-verify-interval={{ .verifyInterval }}
+{{- end }}
+{{- if .keySecretName }}
+--backup-key-file=/etc/synod/backup-key/key.txt
+{{- end }}
 {{- end }}
 {{- with .s3.endpoint }}
 --backup-s3-endpoint={{ . }}

@@ -63,12 +63,26 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if and (not .s3.url) (or .s3.endpoint .s3.region .s3.secretName) -}}
 {{- fail "the other values of backup.s3 need backup.s3.url" -}}
 {{- end -}}
-{{- if and .s3.url (not (and .s3.endpoint .s3.secretName)) -}}
-{{- fail "backup.s3.url needs backup.s3.endpoint and backup.s3.secretName" -}}
+{{- if and .s3.url (not .s3.endpoint) -}}
+{{- fail "backup.s3.url needs backup.s3.endpoint" -}}
 {{- end -}}
+{{- $hasIdentity := or ($.Values.serviceAccount | default dict).annotations (contains "AWS_" (toJson $.Values.extraEnv)) -}}
+{{- if and .s3.url (not .s3.secretName) (not $hasIdentity) -}}
+{{- fail "backup.s3.url needs backup.s3.secretName, or a web identity in serviceAccount.annotations or extraEnv" -}}
+{{- end -}}
+{{- $isChanged := or (regexMatch "[1-9]" (.archiveInterval | default "")) .keySecretName (ne (.verifyInterval | default "24h") "24h") -}}
+{{- if and $isChanged (not (or .claimName .s3.url)) -}}
+{{- fail "backup.archiveInterval, backup.verifyInterval and backup.keySecretName need backup.claimName or backup.s3.url" -}}
+{{- end -}}
+{{- end -}}
+{{- if and (hasPrefix "s3://" .Values.restoreFrom) (not .Values.backup.s3.url) -}}
+{{- fail "restoreFrom reads a bucket with the settings of backup.s3, so set those too" -}}
+{{- end -}}
+{{- if and (or .Values.restoreTo .Values.restoreTimeline) (not .Values.restoreFrom) -}}
+{{- fail "restoreTo and restoreTimeline need restoreFrom" -}}
 {{- end -}}
 {{- if and .Values.restoreFrom (ne (int .Values.replicas) 1) -}}
-{{- fail "restoreFrom needs replicas=1. Once the member has restored the backup, clear restoreFrom and raise replicas" -}}
+{{- fail "restoreFrom needs replicas=1. Once the member has restored the backup, clear the restore values and raise replicas" -}}
 {{- end -}}
 {{- $installed := dig "data" "peer-url" "" (lookup "v1" "ConfigMap" .Release.Namespace (include "synod.name" .)) -}}
 {{- if and $installed (ne $installed (include "synod.peerURL" .)) -}}

@@ -16,6 +16,9 @@ data:
   join: {{ join "," $hosts | quote }}
   bootstrap-expect: {{ len $hosts | quote }}
   restore-from: {{ .Values.restoreFrom | quote }}
+  {{- $to := .Values.restoreTo | default "" }}
+  restore-to: {{ ternary $to (int64 $to) (kindIs "string" $to) | quote }}
+  restore-timeline: {{ .Values.restoreTimeline | default "" | quote }}
   # An upgrade compares its own peer URL with this one.
   peer-url: {{ include "synod.peerURL" . | quote }}
   {{- (.Files.Glob "scripts/*").AsConfig | nindent 2 }}

@@ -5,6 +5,9 @@ metadata:
   name: {{ include "synod.name" . }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "synod.labels" . | nindent 4 }}
+  {{- with (.Values.serviceAccount | default dict).annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -4,7 +4,7 @@ kind: ServiceMonitor
 metadata:
   name: {{ include "synod.name" . }}
   namespace: {{ .Release.Namespace | quote }}
-  labels: {{- merge (dict) .Values.serviceMonitor.labels (include "synod.labels" . | fromYaml) | toYaml | nindent 4 }}
+  labels: {{- merge (dict) (.Values.serviceMonitor.labels | default dict) (include "synod.labels" . | fromYaml) | toYaml | nindent 4 }}
 spec:
   selector:
     matchLabels:

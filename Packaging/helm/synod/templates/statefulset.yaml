@@ -14,7 +14,7 @@ spec:
     matchLabels: {{- include "synod.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (include "synod.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      labels: {{- merge (include "synod.selector" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -62,7 +62,7 @@ spec:
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [sh, /etc/synod/scripts/start.sh]
-          args: {{- concat (include "synod.flags" . | splitList "\n") .Values.extraArgs | toYaml | nindent 12 }}
+          args: {{- concat (include "synod.flags" . | splitList "\n") (.Values.extraArgs | default list) | toYaml | nindent 12 }}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
@@ -73,6 +73,8 @@ spec:
             - {name: JOIN, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: join}}}
             - {name: BOOTSTRAP_EXPECT, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: bootstrap-expect}}}
             - {name: RESTORE_FROM, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: restore-from}}}
+            - {name: RESTORE_TO, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: restore-to}}}
+            - {name: RESTORE_TIMELINE, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: restore-timeline}}}
             {{- with .Values.backup.s3.secretName }}
             {{- range $key := list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
             - {name: {{ $key }}, valueFrom: {secretKeyRef: {name: {{ quote $.Values.backup.s3.secretName }}, key: {{ $key }}}}}
@@ -124,6 +126,9 @@ spec:
             {{- if .Values.backup.claimName }}
             - {name: backups, mountPath: /backups}
             {{- end }}
+            {{- if .Values.backup.keySecretName }}
+            - {name: backup-key, mountPath: /etc/synod/backup-key, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -153,6 +158,10 @@ spec:
         {{- with .Values.backup.claimName }}
         - name: backups
           persistentVolumeClaim: {claimName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.backup.keySecretName }}
+        - name: backup-key
+          secret: {secretName: {{ quote . }}, defaultMode: 288, items: [{key: key.txt, path: key.txt}]}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
