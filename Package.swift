@@ -40,6 +40,7 @@ let modules: [Module] = [
     Module("ProtobufWire", in: .base, layer: 0, part: .core),
     Module("TextForms", in: .base, layer: 0, part: .core),
     Module("FileAccess", in: .base, layer: 3, part: .lab),
+    Module("AgeEncryption", in: .base, layer: 3, uses: "TextForms CCrypto"),
 
     Module("ChubbyProtocol", in: .protocols, layer: 1, part: .core, uses: "ProtobufWire"),
     Module("Paxos", in: .protocols, layer: 1, part: .core, uses: "Automata"),
@@ -181,7 +182,7 @@ let modules: [Module] = [
         "CommandSupport", in: .commands, layer: 7,
         uses: """
             Automata CLinux Coordination HTTP Hosting Listening Runtime TLS TextForms WriteAheadLog FileAccess
-            NIOCore NIOPosix NIOHTTP1 ArgumentParser
+            AgeEncryption NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
     Module(
         "ConsulCLI", in: .commands, layer: 8,
@@ -195,7 +196,7 @@ let modules: [Module] = [
         "ScheduledBackups", in: .commands, layer: 8,
         uses: """
             Automata CCrypto CommandSupport Coordination Endpoints TLS WriteAheadLog FileAccess TextForms
-            NIOHTTP1
+            AgeEncryption Replica Runtime NIOCore NIOPosix NIOHTTP1
             """),
     Module(
         "ChubbyCLI", in: .commands, layer: 8,
@@ -279,6 +280,7 @@ let tests: [Module] = [
         uses: "SnapshotSimulation RollbackRecovery GlobalSnapshot Simulation Automata LogicalTime"),
     Module("SpaceTimeTests", part: .lab, uses: "SpaceTime TextForms"),
     Module("StudyCommandsTests", part: .lab, uses: "StudyCommands Lab Linearizability TextForms"),
+    Module("AgeEncryptionTests", uses: "AgeEncryption"),
     Module("AdminAPITests", uses: "AdminAPI Coordination Endpoints NIOCore"),
     Module(
         "ConsulDialectTests",
@@ -323,7 +325,9 @@ let tests: [Module] = [
             Runtime Member Replica Paxos Automata Coordination PeerLinks WriteAheadLog LayeredStore LMDBStore
             NIOCore NIOPosix
             """),
-    Module("ScheduledBackupsTests", uses: "ScheduledBackups CommandSupport Automata Coordination TextForms"),
+    Module(
+        "ScheduledBackupsTests",
+        uses: "ScheduledBackups CommandSupport Automata Coordination Member Paxos Replica Runtime TextForms"),
     Module(
         "SynodClientTests",
         uses: """
@@ -411,9 +415,9 @@ let part: Part = isStudyOnly ? .lab : isSet("SYNOD_CORE") ? .core : isSet("SYNOD
 /// the executable `synod-fuzz`.
 let fuzzRuntime: String? = part == .server ? Context.environment["SYNOD_FUZZ_RUNTIME"] : nil
 
-/// The Makefile sets this, so that the release and the Swift tests of `make test` share one build. Other builds get none of
-/// its flags, which would keep a package from depending on a tag of this one.
-let isReleaseTestable: Bool = isSet("SYNOD_TESTABLE_RELEASE")
+/// The Makefile sets this to `release`, or to `checked` for `make test`. Other builds get none of the flags of these profiles,
+/// which would keep a package from depending on a tag of this one.
+let profile: String? = Context.environment["SYNOD_PROFILE"]
 
 /// `make docs` adds the plugin that writes the pages of the libraries.
 let plugins: [Package.Dependency] =
@@ -491,11 +495,12 @@ func swiftSettings(of module: Module) -> [SwiftSetting] {
     let unoptimized: [String] = ["-Onone", "-no-emit-module-separately-wmo"]
     var flags: [String] = []
     // Optimizing the tests would take longer than running them.
-    if isReleaseTestable { flags += module.folder == nil ? unoptimized : ["-enable-testing"] }
+    if profile == "checked" { flags += module.folder == nil ? unoptimized : ["-enable-testing"] }
     // These modules read flags, connect the others and print. The release build ends with them, and optimizing them
     // would keep one core busy for a minute while the others wait. Loops over data belong in lower layers.
     if part == .server, ["synod", "StudyCommands", "Lab"].contains(module.name) {
-        flags += unoptimized + ["-assert-config", "Release"]
+        // SwiftNIO's assertions must be on in all modules or in none.
+        flags += unoptimized + ["-assert-config", profile == "checked" ? "Debug" : "Release"]
     }
     return flags.isEmpty ? [] : [.unsafeFlags(flags, .when(configuration: .release))]
 }

@@ -61,6 +61,24 @@ groups:
           description: >-
             The member's newest scheduled backup is more than two intervals old, or it has none. Run synod admin doctor,
             which shows why the latest attempt failed.
+      - alert: SynodTrialRestoreFails
+        expr: synod_backup_verify_failed == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot restore its backups"
+          description: >-
+            The member's latest trial restore failed, or gave other data than the member has. Run synod admin doctor, which
+            shows why, and take a backup with synod admin backup.
+      - alert: SynodTrialRestoreIsOverdue
+        expr: time() - synod_backup_verify_last_success_timestamp_seconds > 2 * (synod_backup_verify_interval_seconds > 0)
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not tested its backups recently"
+          description: >-
+            The member's last successful trial restore is more than two intervals old, or it has made none since it started.
+            Run synod admin doctor.
       - alert: SynodMigrationLags
         expr: synod_migration_lag_seconds > 60
         for: 5m

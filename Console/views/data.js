@@ -8,7 +8,7 @@ import {address, fullName, keyAddress} from '../router.js';
 import {openEditor} from './editor.js';
 import {entryView} from './entry.js';
 import {confirmTreeDeletion, exportTree, openImport} from './transfer.js';
-import {openUndo} from './undo.js';
+import {undoPrefix} from './undo.js';
 
 /**
  * @typedef {object} Place
@@ -75,7 +75,7 @@ function undoOffer({context: {session, parameters}, api, isTree}) {
   const name = fullName(session, api, isTree ? parameters.deleted.slice(0, -1) : parameters.deleted);
   const prefix = toText(name);
   return h('p', {class: 'notice accent', role: 'status'}, 'The tree ', bytes(name), ` was deleted after revision ${Number(parameters.since)}. `,
-    session.mayAdminister && prefix !== null && button('Undo…', () => openUndo(api, prefix, Number(parameters.since), true), 'small'));
+    prefix !== null && button('Undo…', () => undoPrefix(api, prefix, Number(parameters.since), true), 'small'));
 }
 
 /**

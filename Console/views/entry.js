@@ -3,11 +3,12 @@
 import {get, post} from '../api.js';
 import {openDialog} from '../dialog.js';
 import {diff} from '../diff.js';
-import {badge, button, bytes, card, empty, failure, fill, h, later, principal, text} from '../dom.js';
+import {badge, button, bytes, card, empty, fill, h, later, principal, text} from '../dom.js';
 import {number, size, time} from '../format.js';
 import {fullName} from '../router.js';
 import {unlessSecret, valueView} from '../value.js';
 import {openEditor} from './editor.js';
+import {undoKey} from './undo.js';
 
 /** @typedef {Pick<import('./data.js').Place, 'context' | 'api'>} Place */
 /** @typedef {{key: string, value: string, version: number}} Entry version 0 stands for a key that does not exist */
@@ -26,33 +27,11 @@ function confirmDeletion({context, api}, {key, version}) {
   });
 }
 
-/**
- * Writes the value that the key had before a change.
- * @param {Place} place
- * @param {Entry} entry
- * @param {any} before
- */
-function confirmUndo(place, entry, before) {
-  if (before.state === 'absent') return confirmDeletion(place, entry);
-  const value = atob(before.value);
-  const parameters = {api: place.api, key: btoa(entry.key), version: entry.version};
-  const name = h('p', {class: 'path'}, bytes(fullName(place.context.session, place.api, entry.key)));
-  openDialog('Restore the value from before this change?', [name, unlessSecret(entry.key, value + entry.value, () => diff(entry.value, value))], {
-    label: 'Restore', submit: () => post('put', parameters, value).then(() => (place.context.reload(), true)),
-  });
-}
-
-/** @param {import('../router.js').Context} context @param {string} api @param {string} key @param {number} revision of the change */
-export async function undoChange(context, api, key, revision) {
-  try {
-    const [found, page] = await Promise.all([get('key', {api, key: btoa(key)}), get('history', {api, key: btoa(key), before: revision + 1})]);
-    const before = page.changes.length && page.changes[0].revision === revision ? page.changes[0].before : {state: 'unavailable'};
-    if (before.state === 'unavailable') throw new Error('The value from before this change is compacted, or was not kept.');
-    if (before.state === 'absent' && !found.exists) throw new Error('This change created the key, which has been deleted since.');
-    confirmUndo({context, api}, {key, value: atob(found.value || ''), version: found.version}, before);
-  } catch (error) {
-    openDialog('This change cannot be undone', failure(error), {label: 'OK', submit: async () => true});
-  }
+/** @param {Place} place @param {Entry} entry @param {any} change */
+function confirmUndo({context, api}, entry, change) {
+  const value = atob(change.before.value || '');
+  undoKey(api, fullName(context.session, api, entry.key), change.revision,
+    unlessSecret(entry.key, value + entry.value, () => diff(entry.value, value)), () => context.reload());
 }
 
 /** @param {Place} place @param {Entry} entry @param {any} change @param {boolean} isOpen */
@@ -66,7 +45,7 @@ function changeView(place, entry, change, isOpen) {
   const toggle = () => body.firstChild || fill(body,
     isKnown ? unlessSecret(entry.key, before + after, () => diff(before, after))
       : h('p', {class: 'muted'}, 'The value of that time is compacted, was not kept, or is not yours to read.'),
-    canUndo && button('Undo this change', () => confirmUndo(place, entry, change.before)));
+    canUndo && button('Undo this change', () => confirmUndo(place, entry, change)));
   return h('details', {class: 'change', open: isOpen, toggle},
     h('summary', {}, action, author(change), h('span', {class: 'muted when', title: change.time}, `${time(change.time)} · revision ${number(change.revision)}`)),
     body);

@@ -5,8 +5,8 @@ import {fromText, toText} from '../bytes.js';
 import {apiBadge, badge, button, bytes, empty, failure, fill, form, h, heading, loading, row, searchInput, table} from '../dom.js';
 import {API_NAMES, number, plural, time} from '../format.js';
 import {address, fullName, keyAddress} from '../router.js';
-import {author, undoChange} from './entry.js';
-import {openUndo} from './undo.js';
+import {author} from './entry.js';
+import {undoRevision} from './undo.js';
 
 const MAX_ROWS = 500;
 const COLUMNS = ['Revision', 'Time', 'API', 'Change', 'By', 'Action'];
@@ -22,14 +22,9 @@ function changeRow(context, change) {
     : change.count === 1 ? h('a', {class: 'path', href: keyAddress(change.api, key)}, bytes(fullName(session, change.api, key)))
       : [plural(change.count, 'key'), directory && ' below ',
         directory && h('a', {class: 'path', href: address('data', {api: change.api, dir: directory})}, bytes(fullName(session, change.api, directory)))];
-  const isDeletion = change.action === 'delete';
-  const isTree = change.api === 'zookeeper' || change.api === 'chubby';
-  // The deleted root of a tree is the common prefix of its row. Other common prefixes end within a name.
-  const prefix = toText(fullName(session, change.api, change.count === 1 || isTree && key === shared || !directory ? shared : directory));
-  // A prefix would also match longer names. A deleted node needs it anyway, to get its parents and its ACL back.
-  const undo = () => change.count === 1 && !(isTree && isDeletion) ? undoChange(context, change.api, key, change.revision)
-    : openUndo(change.api, prefix || '', change.revision - 1, isDeletion);
-  const canUndo = isKey && session.mayAdminister && !session.isReadOnly && prefix !== null;
+  const isTreeDeletion = change.action === 'delete' && (change.api === 'zookeeper' || change.api === 'chubby');
+  const undo = () => undoRevision(change.api, change.revision, isTreeDeletion ? toText(fullName(session, change.api, key)) : null);
+  const canUndo = isKey && !session.isReadOnly;
   return row(COLUMNS, [
     number(change.revision), h('span', {title: change.time}, time(change.time)), apiBadge(change.api),
     [badge(change.action === 'delete' ? 'critical' : 'neutral', change.action), ' ', h('span', {}, subject)], author(change),

@@ -43,7 +43,9 @@ struct SharedJob: Sendable, CustomTestStringConvertible {
             name: "an HTTP/1 client", pattern: #"\b(addHTTPClientHandlers|HTTPRequestEncoder)\("#,
             instead: "MemberCall in a command, or ConnectionPool in an agent",
             // A health check follows Go's client, and `Passage` relays a request within the server.
-            owners: ["MemberCall.swift", "ServerConnection.swift", "HTTPProbe.swift", "Passage.swift"],
+            owners: [
+                "HTTPClientConnection.swift", "ServerConnection.swift", "HTTPProbe.swift", "Passage.swift",
+            ],
             samples: ["try pipeline.addHTTPClientHandlers()"]),
         SharedJob(
             name: "a JSON value", pattern: #"\benum \w*JSON\w*\b[^{]*\{[^}]*(\}[^}]*)?\bcase null\b"#,

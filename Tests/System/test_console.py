@@ -90,7 +90,8 @@ def test_a_key_is_found_and_edited_and_a_conflict_is_shown_as_a_diff(page, clust
     page.see("black", ".value")
 
     page.click("Undo this change")
-    page.click("Restore")
+    page.see("1 to update", "dialog")
+    page.click("Undo", "dialog")
     page.see("red", ".value")
     assert user.read("shop") == {"other": "1", "color": "red"}
 
@@ -182,8 +183,9 @@ def test_the_undo_of_one_change_in_the_timeline_leaves_longer_names_alone(page, 
         etcd.put("one", name, value)
     page.visit(cluster.leader(), "timeline?prefix=/one/")
     page.click("Undo", "tbody tr:nth-child(2)")
-    page.click("Restore")
-    page.wait_for_no_dialog()
+    page.see("1 to update", "dialog")
+    page.click("Undo", "dialog")
+    page.see("1 updated", "dialog")
     assert etcd.read("one") == {"port": "1", "port_admin": "9"}
 
 

@@ -22,7 +22,7 @@ from harness.servers import program
 from harness.session import ANYONE, Session
 
 FILES = Path(__file__).parents[2] / "Console"
-ADMINISTRATIVE = ("overview", "metrics", "undo/preview", "acl/secret")
+ADMINISTRATIVE = ("overview", "metrics", "acl/secret")
 
 
 def decoded(value):
@@ -43,6 +43,7 @@ def everything(routes):
     ]
     answers += [routes.ask("GET", "acl", kind=kind) for kind in ("tokens", "policies", "roles")]
     for api in ("etcd", "zookeeper", "consul", "chubby"):
+        answers.append(routes.ask("GET", "undo/preview", api=api, prefix="", revision=1))
         for directory in ("", "/", "ours/", "/ours/"):
             answers += [routes.ask("GET", route, api=api, directory=directory) for route in ("keys", "export")]
             answers.append(routes.ask("GET", "search", api=api, directory=directory, text="e"))
@@ -59,7 +60,9 @@ def check_tenant(routes, api, root):
     assert routes.get("timeline", prefix=f"{root}theirs/")["changes"] == []
     assert routes.ask("GET", "count", api=api, directory=f"{root}theirs/")[1].get("count", 0) == 0
     assert {routes.ask("GET", route)[0] for route in ADMINISTRATIVE} == {403}
-    assert routes.ask("POST", "undo", api=api, prefix="", revision=2)[0] == 403
+    undone = routes.post("undo", api=api, prefix=f"{root}theirs", revision=1)
+    assert (undone["changes"], undone["skip"]) == ([], 0)
+    assert routes.ask("POST", "undo", api="chubby", prefix="", revision=1)[0] == 403
     for route, parameters in [
         ("put", {"key": f"{root}theirs/new", "version": 0}),
         ("put", {"key": f"{root}theirs/key", "version": 1}),
@@ -76,6 +79,7 @@ def check_tenant(routes, api, root):
         None,
         b64("new"),
     )
+    assert routes.post("undo", api=api, key=b64(f"{root}ours/key"), revision=version)["update"] == 1
 
 
 @pytest.fixture(scope="module")

@@ -197,12 +197,14 @@ def test_an_undo_says_what_the_history_no_longer_has():
     with Secured(Mix(), flags=["--history-max-bytes=20000"]) as server:
         member = server.members[0]
         consul = client("consul", member)
-        for number in range(40):
-            consul.put("a", "key", str(number) * 1000)
+        consul.put("a", "first", "value")
+        began = now().isoformat()
+        for number in range(60):
+            consul.put("a", f"{number:0500}", "value")
         start = admin(member, "history", "a/key", "--limit=100")["completeAfterRevision"]
         assert start > 2
         assert f"starts at revision {start}" in refusal(member, "undo", "--api=consul", "--prefix=a/", "--to=2")
-        assert "cannot tell the revision" in refusal(member, "undo", "--prefix=a/", "--to=1h")
+        assert "cannot return to that time" in refusal(member, "undo", "--api=consul", "--prefix=a/", f"--to={began}")
         assert "in the future" in refusal(member, "undo", "--prefix=a/", "--to=9999")
         assert "cannot be undone" in run("undo", "--prefix=a/", "--to=2", f"--data-dir={member.directory}", code=1).stdout
         admin(member, "undo", "--prefix=a/", f"--to={start}", "--yes")

@@ -84,6 +84,12 @@ enum MetaKey: UInt8 {
     case standby = 10
     /// Followed by the entry's number.
     case standbyEntry = 11
+    /// See `JumpRecord`.
+    case jumps = 12
+    /// See `JournalIndex`.
+    case journalIndex = 13
+    /// See `CommandLink`.
+    case commandLink = 14
 
     var bytes: [UInt8] { [rawValue] }
 

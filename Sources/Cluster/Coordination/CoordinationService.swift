@@ -51,6 +51,8 @@ public protocol ServicePort: AnyObject {
 public enum ServiceRequest: Sendable {
     /// To be ordered and applied on every member: a command in its log form (see `EntryPayload`).
     case command(Payload)
+    /// A command that prefix quotas do not refuse, because an administrator brings data back with it.
+    case restoringCommand(Payload)
     /// Answered with `.ready` once a local read sees everything that was applied anywhere before the
     /// request was made.
     case linearizableRead
@@ -74,6 +76,10 @@ public enum ServiceRequest: Sendable {
 extension ServiceRequest {
     public static func command(_ command: Command) -> ServiceRequest {
         .command(EntryPayload.encode(command))
+    }
+
+    package var passingPrefixQuotas: ServiceRequest {
+        if case .command(let payload) = self { .restoringCommand(payload) } else { self }
     }
 }
 
@@ -226,6 +232,8 @@ public struct ServiceStatus: Sendable {
     public var leaderContact: TimeSpan?
     /// The round of the highest ballot that this process knows of; it never falls.
     public var ballotRound: UInt64 = 0
+    /// Keeps `term` above that of the cluster from whose data this one was recovered.
+    public var termBase: UInt64 = 0
     public var chosenSlot: UInt64 = 0
     public var appliedSlot: UInt64 = 0
     public var revision: Int64 = 1
@@ -249,6 +257,9 @@ public struct ServiceStatus: Sendable {
     public var sourceClusterID: UInt64 = 0
 
     public init() {}
+
+    /// What clients see as the Raft term.
+    public var term: UInt64 { termBase &+ ballotRound }
 
     /// Some clients refuse a server whose cluster ID changes, so they go on seeing that of a migration's source.
     public var clusterIDForClients: UInt64 { sourceClusterID == 0 ? clusterID : sourceClusterID }

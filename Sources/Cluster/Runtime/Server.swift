@@ -129,6 +129,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         let logDirectory = options.logDirectory ?? directory.path(of: "log")
         let found = try DirectoryInventory(directory, logDirectory: logDirectory)
         try found.judge()
+        ScratchStore.remove(from: directory.path)
         let loop = (options.peerEventLoops ?? ownLoops!).next()
         let first = try directory.read(FirstMembers.fileName).map {
             try FirstMembers(decoding: $0, path: directory.path(of: FirstMembers.fileName))
@@ -162,7 +163,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
         }
         if try SoleSurvivor.isWanted(options.forcesNewCluster, in: directory, ownFormation) {
             ownFormation = try SoleSurvivor.beginAnew(
-                from: try recover(identity, acceptsLoss: true), in: directory, ownFormation, report)
+                from: try recover(identity, acceptsLoss: true), in: directory, ownFormation,
+                jump: options.revisionJump, report)
         }
         let secondCluster = try SecondClusterStop(
             options, identity: identity, directory: directory, formation: ownFormation)
@@ -373,6 +375,9 @@ public final class Server: CoordinationService, @unchecked Sendable {
     /// How the cluster was formed, once that is known.
     var formation: Formation? { network.formation.known }
 
+    /// Differs for each bootstrap, restore and forced cluster. It is nil until the cluster has formed.
+    package var formationNonce: UInt64? { formation?.nonce }
+
     /// The addresses that peers can connect to, with the real port where 0 was asked for.
     public var peerAddresses: [SocketAddress] { network.addresses }
 
@@ -413,6 +418,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         status.leaderID = state.member.leader?.rawValue ?? 0
         status.leaderContact = state.member.leaderHeard.map { MonotonicClock.now().since($0) }
         status.ballotRound = state.member.ballotRound
+        status.termBase = state.member.termBase
         status.chosenSlot = state.member.chosen.rawValue
         status.appliedSlot = state.member.applied.rawValue
         status.revision = state.member.revision
@@ -450,6 +456,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         metrics += instruments.comparisons.readings
         metrics += QuorumHealth(status).metrics
         metrics += options.processMetrics()
+        if options.historyRetention != nil { metrics += (try? read(HistoryMetrics.readings)) ?? [] }
         metrics += [
             ServiceMetric(name: "leases", value: .gauge(Double(member.leases))),
             ServiceMetric(name: "pending_events", value: .gauge(Double(feed.pendingEvents))),

@@ -84,6 +84,10 @@ public struct ServerOptions: Sendable {
     package var waitDuringStoreRepair: (@Sendable (_ milliseconds: Int) -> Bool)? = nil
     /// Makes a cluster of this member alone, with the data that it has: the others are lost for good.
     public var forcesNewCluster = false
+    /// What a restore or a forced cluster does to the revision. One that follows the clock gets its time later.
+    package var revisionJump: RevisionJump? = nil
+    /// Makes the last changes to a store that is being restored. They must be the same on every member.
+    package var adjustRestoredStore: @Sendable (any OrderedStore) throws -> Void = { _ in }
     /// Entries that are kept behind a durable point for members that lag.
     public var catchUpEntries = 5_000
     /// The most log that a leader retains beyond those, so that a follower needs no checkpoint, or no second one.

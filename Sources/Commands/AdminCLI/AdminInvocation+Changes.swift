@@ -124,7 +124,7 @@ extension AdminInvocation {
             throw UsageError(
                 message: "backup prints no JSON; run synod backup verify --json on the file", exitCode: 2)
         }
-        let file = try BackupFile(operands[0])
+        let file = try BackupFile(operands[0], keys: try BackupKeys(path: flags[BackupKeys.flagName]))
         do {
             try client.stream(.GET, "backup", patienceSeconds: 60, into: file.write)
             try file.finish()

@@ -52,23 +52,32 @@ extension AdminInvocation {
     }
 
     func undo() throws -> Int32 {
-        guard let prefix: String = flags["prefix"], let target: String = flags["to"] else {
+        let (key, single): (String?, String?) = (operand(0), flags["revision"])
+        guard (single == nil) != (flags["to"] == nil), key == nil || flags["prefix"] == nil,
+            single != nil || key != nil || flags["prefix"] != nil
+        else {
             throw UsageError(
-                message: "usage: synod admin undo --prefix=PREFIX --to=REVISION|TIME", exitCode: 2)
+                message:
+                    "usage: synod admin undo --prefix=PREFIX --to=REVISION|TIME, with KEY in place of --prefix for one key, "
+                    + "or synod admin undo --revision=REVISION", exitCode: 2)
         }
         let common: [String: String?] = [
-            "prefix": prefix, "deleted-only": "\(isSet("deleted-only"))", "limit": flags["limit"],
+            "prefix": flags["prefix"], "key": key, "only-revision": single,
+            "deleted-only": "\(isSet("deleted-only"))",
+            "limit": flags["limit"],
         ]
         var parameters: [String: String?] = common
         parameters["api"] = flags["api"]
-        switch try PointInTime(target) {
-        case .revision(let revision): parameters["revision"] = "\(revision)"
-        case .time(let time): parameters["time"] = "\(time)"
+        switch try flags["to"].map({ try PointInTime($0) }) {
+        case .revision(let revision)?: parameters["revision"] = "\(revision)"
+        case .time(let time)?: parameters["time"] = "\(time)"
+        case nil: break
         }
         let preview: AdminResponse<AdminUndoPreview> = try requestLong("undo/preview", parameters)
         var (pending, untouched, exitCode): ([AdminUndo], [AdminJSON], Int32) = ([], [], 0)
         for (api, json) in zip(preview.apis, preview.json["apis"].list) {
             if case .refused = api { exitCode = 1 }
+            if case .planned(let plan) = api, plan.valuesNotKept ?? 0 > 0 { exitCode = 1 }
             if case .planned(let plan) = api, !plan.changes.isEmpty {
                 pending.append(plan)
             } else {
@@ -82,12 +91,14 @@ extension AdminInvocation {
         }
         try confirm("Write these changes?")
         let wayBack: String =
-            "To take this undo back, run it again with --to=\(preview.previewed)"
-            + (isSet("deleted-only") ? " and without --deleted-only." : ".")
+            single != nil
+            ? "To take this undo back, undo its revisions, which follow \(preview.previewed)."
+            : "To take this undo back, run it again with --to=\(preview.previewed)"
+                + (isSet("deleted-only") ? " and without --deleted-only." : ".")
         // It comes first, because the command may be interrupted.
         if !wantsJSON { writeAll(wayBack + "\n", to: 1) }
         let revisions: [String: String?] = [
-            "revision": "\(preview.revision)", "previewed": "\(preview.previewed)",
+            "revision": single == nil ? "\(preview.revision)" : nil, "previewed": "\(preview.previewed)",
         ]
         let results: [AdminJSON] = try pending.map { (planned: AdminUndo) in
             progress("undoing the changes in \(planned.api)")
@@ -95,8 +106,12 @@ extension AdminInvocation {
             parameters["api"] = planned.api
             let result: AdminResponse<AdminUndo> = try client.request(
                 .POST, "undo", parameters, patienceSeconds: Self.longPatienceSeconds)
+            if result.valuesNotKept ?? 0 > 0 { exitCode = 1 }
             guard !wantsJSON else { return result.json }
             if result.skip != planned.skip { Self.printSkipped(result.body) }
+            for warning in result.warnings where !planned.warnings.contains(warning) {
+                writeAll(printable("  warning: \(warning)") + "\n", to: 1)
+            }
             writeAll(
                 "\(planned.api): \(result.create) created, \(result.update) updated, \(result.delete) deleted, \(result.skip) skipped\n",
                 to: 1)

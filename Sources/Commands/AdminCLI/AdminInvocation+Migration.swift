@@ -40,6 +40,7 @@ extension AdminInvocation {
         }
         let parameters: [String: String?] = [
             "timeout": flags["timeout"], "force": isSet("force") ? "true" : nil,
+            "keep-revisions": isSet("keep-revisions") ? "true" : nil,
         ]
         let accepted: AdminResponse<AcceptedMigrationRequest> = try client.request(
             .POST, isCutover ? "migration/cutover" : "migration/verify", parameters)
@@ -123,8 +124,8 @@ extension AdminInvocation {
             lines.append("fenced: the standby is taking over or has done so. If it has, stop this cluster")
         case "lost":
             lines.append(
-                "standby lost: it fell more than \(byteSize(standby.limitBytes)) behind. Run synod migrate abort, and "
-                    + "create the standby again")
+                "standby lost: it fell more than \(byteSize(standby.limitBytes)) behind, or this cluster was forced. "
+                    + "Run synod migrate abort, and create the standby again")
         default:
             lines.append(
                 "standby attached: \(byteSize(standby.backlogBytes)) of at most \(byteSize(standby.limitBytes)) wait for it"

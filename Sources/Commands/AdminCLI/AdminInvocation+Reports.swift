@@ -42,8 +42,7 @@ extension AdminInvocation {
         guard unixSeconds > 0 else { return "-" }
         let seconds: Int = max(0, time(nil) - unixSeconds)
         return
-            (seconds < 120 ? "\(seconds) s" : seconds < 7200 ? "\(seconds / 60) min" : "\(seconds / 3600) h")
-            + " ago"
+            timeSpan(seconds: seconds) + " ago"
     }
 
     func doctor() throws -> Int32 {
@@ -56,6 +55,7 @@ extension AdminInvocation {
                     "\(finding.severity.rawValue): \(printable(finding.problem))\n  \(printable(finding.remedy))"
                 )
             }
+            for note in response.notes ?? [] { print("note: \(printable(note))") }
         }
         return findings.contains { $0.severity == .error } ? 1 : 0
     }

@@ -46,6 +46,10 @@ extension AdminSubcommand {
                 .option(
                     "force", .bool,
                     "Skip the verification, and take over even if the source cannot be reached or fenced."),
+                .option(
+                    "keep-revisions", .bool,
+                    "With --force: do not raise the revision, although the source may have issued later ones."
+                ),
             ]
         ) { try $0.requestOfMigration(isCutover: true) },
         AdminSubcommand(

@@ -77,10 +77,14 @@ struct AdminSubcommand: Sendable {
             flags: [prefix, api, .option("before", .unsigned, "Only changes before this revision."), limit]
         ) { try $0.history() },
         AdminSubcommand(
-            name: "undo",
-            abstract: "Take the keys below --prefix back to an earlier revision or time, after a preview.",
+            name: "undo", operands: ["[KEY]"],
+            abstract:
+                "Take a key or a --prefix back to an earlier state, or undo one revision, after a preview.",
             flags: [
-                prefix, .option("to", .text, "The state to return to: \(PointInTime.help)."), api,
+                prefix, .option("to", .text, "The state to return to: \(PointInTime.help)."),
+                .option(
+                    "revision", .unsigned,
+                    "Undo only this revision, in place of --to. It skips keys that have changed again."), api,
                 .option(
                     "deleted-only", .bool, "Bring deleted keys back, and leave all existing ones as they are."
                 ),
@@ -135,7 +139,8 @@ struct AdminSubcommand: Sendable {
             abstract: "Shrink the store file of MEMBER, or of each member in turn."
         ) { try $0.defragment() },
         AdminSubcommand(
-            name: "backup", operands: ["FILE"], abstract: "Save the data of all APIs to a backup file."
+            name: "backup", operands: ["FILE"], abstract: "Save the data of all APIs to a backup file.",
+            flags: [BackupKeys.writingFlag]
         ) {
             try $0.backup()
         },

@@ -24,6 +24,9 @@ package enum PointInTime: Equatable, Sendable {
             self = .revision(revision)
         } else if Int64(text) == nil, let span: Int64 = GoDuration.nanoseconds(duration), span >= 0 {
             self = .time(unixMilliseconds: max(0, now - span / 1_000_000))
+        } else if let seconds: Int = UTCTime.unixSeconds(compact: text.uppercased()), seconds >= 0 {
+            // The names of backups have this form.
+            self = .time(unixMilliseconds: Int64(seconds) * 1000)
         } else if let time: Int64 = Self.unixMilliseconds(text.uppercased()), time >= 0 {
             self = .time(unixMilliseconds: time)
         } else {

@@ -1,5 +1,6 @@
 import AdminAPI
 import Automata
+import CommandSupport
 import ConsulDialect
 import Coordination
 import Glibc
@@ -158,7 +159,12 @@ private final class FollowerRun {
             try closing.flatMap { $0.attempt == record.attempt ? $0.changes : nil }
             ?? closingWithoutSource(record)
         command.record.result.text = ([result.text] + changes.notices).joined(separator: "\n")
-        try target.apply(MigrationBatch(changes.items, position: changes.position), by: command)
+        let batch = MigrationBatch(changes.items, position: changes.position)
+        if planner.hasAllWrites || record.request.keepsRevisions {
+            try target.apply(batch, by: command)
+        } else {
+            try target.applyAndJump(batch, by: command)
+        }
         source = nil
         log(.info, "the migration has finished, and the cluster accepts writes: \(result.text, as: "result")")
     }

@@ -43,6 +43,8 @@ final class MigrationTarget {
         do {
             answer = try server.call(
                 .command(command.command), on: MultiThreadedEventLoopGroup.singleton.any())
+        } catch ServiceError.notUnderstoodByAll where command.jump != nil {
+            throw ServiceError.notUnderstoodByAll
         } catch {
             throw MigrationFailure(
                 "this cluster has not accepted a change of the source: \(AdminFailure(error).message)")
@@ -63,6 +65,26 @@ final class MigrationTarget {
         last.bytes = Array(rest)
         try propose(last)
         noteProgress()
+    }
+
+    /// Finishes, and raises the revision above any that the source can have issued after its last change that has arrived.
+    func applyAndJump(_ batch: MigrationBatch, by finish: MigrationCommand) throws {
+        let jump = RevisionJump(toClockAt: Self.unixMilliseconds)
+        var command: MigrationCommand = finish
+        command.jump = jump
+        do { try apply(batch, by: command) } catch ServiceError.notUnderstoodByAll {
+            // A cutover that is forced must not wait for a member that is down or older.
+            let revision: Int64 = jump.revision(after: max(server.status.revision, batch.position))
+            var plain: MigrationBatch = batch
+            plain.items += [
+                try MigrationItem(advancingTo: revision),
+                MigrationItem(KeyValueCommand.compact(revision: revision).command),
+            ]
+            command.jump = nil
+            command.record.result.text +=
+                "\na member is down or runs an earlier release, so only the revision was raised; restart all ZooKeeper and Consul clients"
+            try apply(plain, by: command)
+        }
     }
 
     /// Reads a view of the store, for as long as it takes.

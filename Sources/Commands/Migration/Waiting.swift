@@ -3,10 +3,6 @@ import NIOPosix
 
 // The follower runs on a thread of its own, which may block.
 
-func pause(_ amount: TimeAmount) {
-    try? MultiThreadedEventLoopGroup.singleton.any().scheduleTask(in: amount) {}.futureResult.wait()
-}
-
 func blocking<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) throws -> Value {
     try MultiThreadedEventLoopGroup.singleton.any().makeFutureWithTask(body).wait()
 }

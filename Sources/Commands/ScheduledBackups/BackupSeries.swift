@@ -1,51 +1,69 @@
 import Coordination
-import TextForms
+import Synchronization
 
-/// The scheduled backups of one member. They are named `MEMBER-CLUSTER-TIME-rREVISION.backup`, so members and clusters
-/// can share a destination without deleting each other's files.
-package struct BackupSeries: Sendable {
-    package struct Entry: Equatable, Sendable {
-        package let name: String
-        package let unixSeconds: Int
-        package let revision: Int64
-    }
+/// The scheduled backups and archive segments of one member on one timeline. Members, clusters and timelines can share a
+/// destination, because each deletes only its own files.
+package final class BackupSeries: Sendable {
+    /// A time that is further ahead of the clock than this is taken for an error of the clock at that time.
+    private static let maxClockStepSeconds: Int = 86_400
 
-    private static let suffix: String = ".backup"
-
+    package let timeline: Timeline
     let destination: any BackupDestination
+    /// The beginning of each name.
     let prefix: String
-    let clusterID: UInt64
+    /// This member's prefixes, also the one from before an upgrade.
+    let ownPrefixes: [String]
     private let keep: Int
+    private let latestTime: Mutex<Int> = Mutex(0)
 
-    package init(_ destination: any BackupDestination, member: String, clusterID: UInt64, keep: Int) {
+    package init(_ destination: any BackupDestination, member: String, timeline: Timeline, keep: Int) {
         let safe: [Character] = member.prefix(100).map {
             $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) ? $0 : "_"
         }
-        (self.destination, self.clusterID, self.keep) = (destination, clusterID, keep)
-        prefix = "\(String(safe))-\(String(clusterID, radix: 16))-"
+        (self.destination, self.timeline, self.keep) = (destination, timeline, keep)
+        ownPrefixes = [timeline, timeline.beforeUpgrade].compactMap {
+            $0.map { "\(String(safe))-\($0.inFileName)-" }
+        }
+        prefix = ownPrefixes[0]
     }
 
     /// Oldest first.
-    package func entries() throws -> [Entry] {
-        try destination.names(startingWith: prefix).compactMap(entry(named:))
-            .sorted { ($0.unixSeconds, $0.revision) < ($1.unixSeconds, $1.revision) }
+    package func backups() throws -> [StoredBackup] { try backups(withPrefixes: [prefix]) }
+
+    /// Takes one request, however many backups there are.
+    package func hasBackup() throws -> Bool {
+        var found: Bool = false
+        try destination.scan(prefix: prefix) {
+            found = StoredBackup(name: $0) != nil
+            return !found
+        }
+        return found
     }
 
-    private func entry(named name: String) -> Entry? {
-        let parts: [Substring] = name.dropFirst(prefix.count).dropLast(Self.suffix.count).split(
-            separator: "-r")
-        guard name.hasSuffix(Self.suffix), parts.count == 2,
-            let time: Int = UTCTime.unixSeconds(compact: parts[0]),
-            let revision = Int64(parts[1])
-        else { return nil }
-        return Entry(name: name, unixSeconds: time, revision: revision)
+    func backups(withPrefixes prefixes: [String]) throws -> [StoredBackup] {
+        let found: [StoredBackup] = try prefixes.flatMap(destination.names(startingWith:)).compactMap(
+            StoredBackup.init
+        )
+        .filter { prefixes.contains($0.file.series) }.sorted(by: StoredBackup.byTime)
+        if let last: StoredBackup = found.last { noteFile(at: last.file.unixSeconds) }
+        return found
+    }
+
+    func noteFile(at unixSeconds: Int) { latestTime.withLock { $0 = max($0, unixSeconds) } }
+
+    /// A restore lists the segments from its backup's time on, so their names must not go back when the clock does.
+    func timeOfSegment(sealedAt unixSeconds: Int) -> Int {
+        latestTime.withLock { (latest: inout Int) in
+            if !(0...Self.maxClockStepSeconds).contains(latest - unixSeconds) { latest = unixSeconds }
+            return latest
+        }
     }
 
     /// Saves the view, and returns the new backup.
     ///
     /// - Parameter checkCancellation: is called for each piece, and may throw.
     package func add(_ view: any OrderedReader, at unixSeconds: Int, checkCancellation: () throws -> Void)
-        throws -> Entry
+        throws -> StoredBackup
     {
         // A crash leaves the draft of an unfinished backup behind.
         for name in try destination.names(startingWith: prefix) where name.hasSuffix(".tmp") {
@@ -53,16 +71,24 @@ package struct BackupSeries: Sendable {
         }
         let revision: Int64 = try LedgerReader(view).revision()
         // Backups of one second sort by revision. After a loss of data, the new one must still sort after the old ones.
-        let higher: Set<Int> = Set(try entries().filter { $0.revision > revision }.map(\.unixSeconds))
+        let higher: Set<Int> = Set(try backups().filter { $0.revision > revision }.map(\.file.unixSeconds))
         var unixSeconds: Int = unixSeconds
         while higher.contains(unixSeconds) { unixSeconds += 1 }
-        let name: String = "\(prefix)\(UTCTime(unixSeconds: unixSeconds).compact)-r\(revision)\(Self.suffix)"
+        let backup = StoredBackup(
+            series: prefix, timeline: timeline, unixSeconds: unixSeconds, revision: revision)
+        noteFile(at: unixSeconds)
         var writer = try CheckpointWriter(of: view)
-        try destination.store(name) {
+        var check = CheckpointStream()
+        try destination.store(backup.name) { () throws -> [UInt8]? in
             try checkCancellation()
-            return try writer.next()?.enveloped
+            guard let piece: [UInt8] = try writer.next()?.enveloped else {
+                try check.expectEnd()
+                return nil
+            }
+            try piece.withUnsafeBytes { try check.verify($0) }
+            return piece
         }
-        return Entry(name: name, unixSeconds: unixSeconds, revision: revision)
+        return backup
     }
 
     /// Deletes the oldest backups beyond the number to keep.
@@ -71,15 +97,26 @@ package struct BackupSeries: Sendable {
     /// only copies. They stay, and so does the next one, so that the fall is still visible when the revision has caught up.
     ///
     /// - Returns: the last backup before such a fall.
-    @discardableResult package func prune(after latest: Entry) throws -> Entry? {
-        let all: [Entry] = try entries()
+    @discardableResult package func prune(after latest: StoredBackup) throws -> StoredBackup? {
+        let all: [StoredBackup] = try backups(withPrefixes: ownPrefixes)
         // The clock may have gone back, so the latest backup need not have the highest time.
-        let past: [Entry] = all.filter { $0.unixSeconds <= latest.unixSeconds }
+        let past: [StoredBackup] = all.filter { $0.file.unixSeconds <= latest.file.unixSeconds }
         let fall: Int? = past.indices.dropFirst().last { past[$0].revision < past[$0 - 1].revision }
-        let older: [Entry] = all.dropFirst(fall.map { $0 + 1 } ?? 0).filter {
+        let older: [StoredBackup] = all.dropFirst(fall.map { $0 + 1 } ?? 0).filter {
             $0 != latest && $0.revision <= latest.revision
         }
-        for entry in older.dropLast(keep - 1) { try destination.remove(entry.name) }
+        for backup in older.dropLast(keep - 1) { try destination.remove(backup.name) }
         return fall.map { past[$0 - 1] }
+    }
+
+    /// This member's backup with the highest revision on another timeline of the same cluster ID, if that is above `revision`.
+    package func higherBackupOfOtherTimeline(than revision: Int64) throws -> StoredBackup? {
+        let common = String(
+            prefix.dropLast(timeline.inFileName.count + 1) + String(timeline.clusterID, radix: 16))
+        return try destination.names(startingWith: common).compactMap(StoredBackup.init)
+            .filter {
+                !ownPrefixes.contains($0.file.series) && $0.file.timeline.clusterID == timeline.clusterID
+            }
+            .filter { $0.revision > revision }.max { $0.revision < $1.revision }
     }
 }

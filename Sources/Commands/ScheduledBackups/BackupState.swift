@@ -11,14 +11,18 @@ package final class BackupState: Sendable {
         var lastArchiveSuccess: Int = 0
         var archiveFailures: Int = 0
         var lastArchiveFailure: String?
+        var lastTrialSuccess: Int = 0
+        var lastTrialFailure: String?
     }
 
     private let intervalSeconds: Int
     private let archiveIntervalSeconds: Int
+    private let trialIntervalSeconds: Int
     private let outcomes: Mutex<Outcomes> = Mutex(Outcomes())
 
     /// - Parameter intervalSeconds: 0 if the member takes no backups.
-    package init(intervalSeconds: Int = 0, archiveIntervalSeconds: Int = 0) {
+    package init(intervalSeconds: Int = 0, archiveIntervalSeconds: Int = 0, trialIntervalSeconds: Int = 0) {
+        self.trialIntervalSeconds = trialIntervalSeconds
         (self.intervalSeconds, self.archiveIntervalSeconds) = (intervalSeconds, archiveIntervalSeconds)
     }
 
@@ -38,6 +42,20 @@ package final class BackupState: Sendable {
 
     /// Nil unless the latest attempt to archive failed.
     package var archiveFailure: String? { outcomes.withLock { $0.lastArchiveFailure } }
+
+    /// The archive has every command that the member applied before this time.
+    package var archivedUnixSeconds: Int { outcomes.withLock { $0.lastArchiveSuccess } }
+
+    package func onTrialSuccess(at unixSeconds: Int) {
+        outcomes.withLock { ($0.lastTrialSuccess, $0.lastTrialFailure) = (unixSeconds, nil) }
+    }
+
+    package func onTrialFailure(_ reason: String) {
+        outcomes.withLock { $0.lastTrialFailure = reason }
+    }
+
+    /// Nil unless the latest trial restore failed.
+    package var trialFailure: String? { outcomes.withLock { $0.lastTrialFailure } }
 
     package func onSuccess(at unixSeconds: Int) {
         outcomes.withLock { ($0.lastSuccess, $0.lastFailure) = (unixSeconds, nil) }
@@ -62,6 +80,13 @@ package final class BackupState: Sendable {
                 name: "archive_last_success_timestamp_seconds",
                 value: .gauge(Double(current.lastArchiveSuccess))),
             ServiceMetric(name: "archive_failures_total", value: .counter(Double(current.archiveFailures))),
+            ServiceMetric(
+                name: "backup_verify_interval_seconds", value: .gauge(Double(trialIntervalSeconds))),
+            ServiceMetric(
+                name: "backup_verify_last_success_timestamp_seconds",
+                value: .gauge(Double(current.lastTrialSuccess))),
+            ServiceMetric(
+                name: "backup_verify_failed", value: .gauge(current.lastTrialFailure == nil ? 0 : 1)),
         ]
     }
 }

@@ -34,6 +34,8 @@ package struct MemberConfiguration: Sendable {
     package var backupFailure: String?
     /// Why the latest attempt to archive changes failed; nil if it succeeded.
     package var archiveFailure: String?
+    /// Why the latest trial restore failed; nil if it succeeded.
+    package var trialRestoreFailure: String?
     /// When the member began to archive changes; 0 before that.
     package var archiveStartUnixSeconds: Int = 0
     /// Whether the scheduled backups are saved inside the data directory.

@@ -4,7 +4,10 @@ import Coordination
 extension AdminServer {
     func outcome<Outcome: SpaceOutcome>(of command: Command, from client: ClientLabel) async throws -> Outcome
     {
-        let answer: ServiceAnswer = try await call(traffic.request(for: command, from: client))
+        try Self.outcome(in: try await call(traffic.request(for: command, from: client)))
+    }
+
+    static func outcome<Outcome: SpaceOutcome>(in answer: ServiceAnswer) throws -> Outcome {
         guard case .outcome(let outcome as Outcome, _) = answer else {
             throw AdminFailure(status: 500, "unexpected result of a write: \(answer)")
         }

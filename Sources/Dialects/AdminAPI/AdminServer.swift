@@ -36,6 +36,7 @@ package final class AdminServer: Sendable {
     private let scans = ReadPool(.singleton, limit: 1)
     private let logins = ReadPool(.singleton, limit: 1)
     private let pendingLogins: Atomic<Int> = Atomic(0)
+    let runningUndos: Atomic<Int> = Atomic(0)
 
     package init(service: any CoordinationService, host: any AdminHost, authorizer: ClusterAuthorizer) {
         (self.service, self.host, self.authorizer) = (service, host, authorizer)
@@ -180,15 +181,21 @@ package final class AdminServer: Sendable {
     ) async throws
         -> Value
     {
-        try await run(in: pool ?? scans) { [service] in
-            do {
-                let view: any OrderedView = try service.openView()
-                defer { view.close() }
-                return try body(view)
-            } catch let error as StoreError {
-                service.note(failedReading: error)
-                throw error
-            }
+        try await runScan(in: pool) { [service] in
+            let view: any OrderedView = try service.openView()
+            defer { view.close() }
+            return try body(view)
+        }
+    }
+
+    /// The same for a view that the caller holds.
+    func runScan<Value: Sendable>(in pool: ReadPool? = nil, _ body: @escaping @Sendable () throws -> Value)
+        async throws
+        -> Value
+    {
+        do { return try await run(in: pool ?? scans, body) } catch let error as StoreError {
+            service.note(failedReading: error)
+            throw error
         }
     }
 

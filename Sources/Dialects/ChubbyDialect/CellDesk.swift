@@ -56,6 +56,8 @@ package final class CellDesk: @unchecked Sendable {
     private let audit: AuditLog
     /// Who has made each call that may change a node, until it is answered.
     private var writers: [UInt64: ClientLabel] = [:]
+    /// Those of these calls that no prefix quota may refuse.
+    private(set) var callsPassingQuotas: Set<UInt64> = []
     private var lastNumber: UInt64 = 0
     private var calls: [UInt64: (BackendReply) -> Void] = [:]
     private var links: [UInt64: any SessionLink] = [:]
@@ -126,6 +128,7 @@ package final class CellDesk: @unchecked Sendable {
         guard !isStopped, let backend else { return answer(.notMaster) }
         lastNumber += 1
         (calls[lastNumber], writers[lastNumber]) = ({ answer($0.refusal) }, client)
+        if restoration.passesPrefixQuotas { callsPassingQuotas.insert(lastNumber) }
         backend.take(.restoring(lastNumber, restoration))
         backend.onReadComplete()
     }
@@ -186,6 +189,7 @@ package final class CellDesk: @unchecked Sendable {
         switch output {
         case .answer(let call, let result):
             writers[call] = nil
+            callsPassingQuotas.remove(call)
             calls.removeValue(forKey: call)?(.ready(result))
         case .update(let link, let update): links[link]?.send(update)
         case .hangUp(let link, let refusal): links.removeValue(forKey: link)?.hangUp(refusal)

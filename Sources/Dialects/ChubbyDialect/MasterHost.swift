@@ -139,8 +139,9 @@ package final class MasterHost: CellBackend, Endpoint, TurnReader, @unchecked Se
         guard let (call, principal) = master.origin(ofProposal: token),
             let client: ClientLabel = desk.writer(of: call)
         else { return .command(command.command) }
-        return desk.traffic.request(
+        let request: ServiceRequest = desk.traffic.request(
             for: command.command, from: principal.isEmpty ? client : client.naming(principal.utf8))
+        return desk.callsPassingQuotas.contains(call) ? request.passingPrefixQuotas : request
     }
 
     /// Runs in the read pool. The view is opened here, so that a queued listing does not hold one.

@@ -44,19 +44,27 @@ package enum Gzip {
 
     /// Nil where the bytes are no whole archive, or one of more than `limit` bytes.
     package static func decompress(_ bytes: [UInt8], limit: Int) -> [UInt8]? {
+        try? decompressed(bytes, limit: limit)
+    }
+
+    package enum Failure: Error { case notGzip, damaged, tooLarge }
+
+    package static func decompressed(_ bytes: [UInt8], limit: Int) throws(Failure) -> [UInt8] {
+        guard bytes.starts(with: [0x1F, 0x8B]) else { throw .notGzip }
+        guard bytes.count <= UInt32.max else { throw .tooLarge }
         var stream = z_stream()
         let windowBits: Int32 = 15
         let withHeaderOfGzip: Int32 = 16
         let begun = inflateInit2_(
             &stream, windowBits + withHeaderOfGzip, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
-        guard begun == Z_OK else { return nil }
+        guard begun == Z_OK else { throw .tooLarge }
         defer { inflateEnd(&stream) }
         var output: [UInt8] = []
         // The trailer states the size. It may lie, so it counts only as far as deflate could have compressed.
         let stated: Int = bytes.suffix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
         output.reserveCapacity(min(stated, limit, bytes.count * 1032))
         var piece = [UInt8](repeating: 0, count: 64 << 10)
-        return bytes.withUnsafeBytes { input -> [UInt8]? in
+        return try bytes.withUnsafeBytes { input -> Result<[UInt8], Failure> in
             stream.next_in = UnsafeMutablePointer(mutating: input.bindMemory(to: UInt8.self).baseAddress)
             stream.avail_in = UInt32(input.count)
             while true {
@@ -66,10 +74,10 @@ package enum Gzip {
                     return inflate(&stream, Z_NO_FLUSH)
                 }
                 output += piece.prefix(piece.count - Int(stream.avail_out))
-                guard output.count <= limit else { return nil }
-                if status == Z_STREAM_END { return output }
-                guard status == Z_OK else { return nil }
+                guard output.count <= limit else { return .failure(.tooLarge) }
+                if status == Z_STREAM_END { return .success(output) }
+                guard status == Z_OK else { return .failure(.damaged) }
             }
-        }
+        }.get()
     }
 }

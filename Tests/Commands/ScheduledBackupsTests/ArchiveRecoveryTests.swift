@@ -8,67 +8,81 @@ import TextForms
 @testable import ScheduledBackups
 
 @Suite("Point-in-time recovery") struct ArchiveRecoveryTests {
-    private final class Files: BackupDestination {
-        let stored = Mutex<[String: [UInt8]]>([:])
-        var description: String { "memory" }
-        func names(startingWith prefix: String) -> [String] {
-            stored.withLock { $0.keys.filter { $0.hasPrefix(prefix) }.sorted() }
-        }
-        func store(_ name: String, from next: () throws -> [UInt8]?) { store(name, []) }
-        func store(_ name: String, _ bytes: [UInt8]) { stored.withLock { $0[name] = bytes } }
-        func read(_ name: String, into receive: @escaping ([UInt8]) throws -> Void) throws {
-            try receive(stored.withLock { $0[name] ?? [] })
-        }
-        func remove(_ name: String) { stored.withLock { $0[name] = nil } }
+    private static let start: Int = 1_800_000_000
+    private static let timeline = Timeline(clusterID: 0xFF, nonce: 0x2D6 << 54 | 1_800_000_000_000 << 11)
+
+    private func series(_ files: MemoryDestination, _ member: String = "a") -> BackupSeries {
+        BackupSeries(files, member: member, timeline: Self.timeline, keep: 1)
     }
 
-    private static let start: Int = 1_800_000_000
-
-    /// Three leases with a key each, their expiry in one command, and puts: one command a second, in segments of four slots.
-    private func archive(of members: [String] = ["a"]) throws -> Files {
+    /// Three leases with a key each, their expiry in one command, and puts: one command a second.
+    ///
+    /// - Parameter variant: makes another history with the same slots and revisions.
+    private func items(puts: Int = 12, variant: UInt8 = 0) throws -> [AppliedCommands.Item] {
         var commands = (1...3).map { LedgerCommand.grantLease(LeaseID($0), seconds: 5).command }
-        for number in 1...12 {
-            var put = PutOperation(key: [UInt8(number)], value: [])
+        for number in 1...puts {
+            var put = PutOperation(key: [UInt8(number)], value: [variant])
             put.lease = number <= 3 ? Int64(number) : 0
             commands.append(KeyValueCommand.put(put).command)
             if number == 3 {
                 commands.append(LedgerCommand.expireLeases((1...3).map { LeaseID($0) }).command)
             }
         }
-        let (files, store) = (Files(), MemoryStore())
+        let store = MemoryStore()
         var ledger = try store.read { try Ledger(from: $0) }
-        let items = try commands.enumerated().map { index, command in
+        return try commands.enumerated().map { index, command in
             var consequences = Consequences()
             _ = try store.write { try ledger.apply(command, in: $0, into: &consequences) }
+            let (slot, payload) = (UInt64(index + 1), EntryPayload.encode(command))
             return AppliedCommands.Item(
-                slot: UInt64(index + 1), revision: ledger.revision,
+                slot: slot, revision: ledger.revision,
                 unixMilliseconds: Int64(Self.start + 10 + index) * 1000,
-                payload: EntryPayload.encode(command))
+                link: CommandLink(slot: slot, process: 1, number: UInt64(variant), payload: payload),
+                payload: payload)
         }
-        for member in members {
-            let series = BackupSeries(files, member: member, clusterID: 0xFF, keep: 1)
-            files.store("\(member)-ff-\(UTCTime(unixSeconds: Self.start).compact)-r1.backup", [])
-            for first in stride(from: 0, to: 16, by: 4) {
-                let part = AppliedCommands(
-                    slots: UInt64(first + 1)...UInt64(first + 4), items: Array(items[first..<first + 4]))
-                try series.add(ArchiveSegment(part), at: Self.start + 14 + first)
+    }
+
+    private func segment(_ slots: ClosedRange<Int>, of items: [AppliedCommands.Item]) -> ArchiveSegment {
+        ArchiveSegment(
+            AppliedCommands(
+                slots: UInt64(slots.lowerBound)...UInt64(slots.upperBound),
+                previous: items[..<(slots.lowerBound - 1)].last?.link ?? .unknown,
+                items: Array(items[(slots.lowerBound - 1)..<slots.upperBound])))
+    }
+
+    /// In segments of four slots.
+    private func archive(of members: [String] = ["a"]) throws -> MemoryDestination {
+        let (files, items) = (MemoryDestination(), try items())
+        for series in members.map({ series(files, $0) }) {
+            _ = try MemoryStore().read { try series.add($0, at: Self.start) {} }
+            for first in stride(from: 1, to: 16, by: 4) {
+                try series.add(segment(first...first + 3, of: items), at: Self.start + 13 + first)
             }
         }
         return files
     }
 
     /// The keys that the restored store has, or the error.
-    private func restore(_ files: Files, to target: PointInTime?) -> String {
+    private func restore(_ files: MemoryDestination, to target: PointInTime?, from cluster: String = "")
+        -> String
+    {
         do {
-            let store = MemoryStore()
-            let result = try ArchiveRecovery(from: files, to: target, clusterID: nil).replay(into: store) {
-                _ in
-            }
+            let (store, catalog) = (MemoryStore(), try BackupCatalog(files))
+            let choice = TimelineChoice(in: catalog, for: target)
+            let backup = choice.backups(of: try choice.choose(cluster))[0]
+            let result = try ArchiveRecovery(
+                of: backup, in: catalog, to: target.map { .point($0) } ?? .latest
+            )
+            .replay(into: store) { _ in }
             let keys = try store.read {
                 try KeyValueReader($0).range(RangeQuery(range: KeyRange(key: [0], end: []))).keyValues
             }
             return "r\(result.revision) \(keys.map { $0.key[0] })"
         } catch { return (error as? UsageError)?.message ?? "\(error)" }
+    }
+
+    private func problems(of files: MemoryDestination) throws -> [String] {
+        try ArchiveVerification(of: Self.timeline, in: try BackupCatalog(files)).problems
     }
 
     @Test("it stops at a revision, also within the expiry of several leases, at a time, or at the end")
@@ -90,30 +104,104 @@ import TextForms
     @Test("every damaged, torn or missing segment is reported, unless another member has its slots")
     func damage() throws {
         let (files, shared) = (try archive(), try archive(of: ["a", "b"]))
-        let name = files.names(startingWith: "changes-")[2]
+        let name = try files.names(startingWith: "changes-")[2]
         let intact = files.stored.withLock { $0[name] ?? [] }
         var flipped = intact.indices.map { place in intact.enumerated().map { $0 == place ? $1 ^ 4 : $1 } }
         flipped += intact.indices.map { Array(intact[..<$0]) }
         for bytes in flipped {
-            for each in [files, shared] { each.store(name, bytes) }
+            for each in [files, shared] { try each.store(name, bytes) }
             #expect(restore(files, to: nil).hasPrefix("the archive segment \(name) is damaged"))
             #expect(restore(shared, to: nil).hasPrefix("r16"))
         }
+        #expect(try problems(of: shared).count == 1 && problems(of: archive()).isEmpty)
         files.remove(name)
+        #expect(try problems(of: files) == ["no segment has the slots 9 to 12"])
         #expect(restore(files, to: nil).contains("nothing for slots 9 to 12"))
         #expect(restore(files, to: .revision(8)) == "r8 [4]")
     }
 
-    @Test("a segment of another history does not pass for the next one")
-    func otherHistory() throws {
+    @Test(
+        "a segment of another history is refused, whether it replaces or overlaps one",
+        arguments: [false, true])
+    func otherHistory(overlaps: Bool) throws {
         let files = try archive()
-        files.remove(files.names(startingWith: "changes-")[1])
-        let put = EntryPayload.encode(KeyValueCommand.put(PutOperation(key: [9], value: [])).command)
-        let other = AppliedCommands(
-            slots: 5...8, items: [.init(slot: 5, revision: 40, unixMilliseconds: 0, payload: put)])
-        try BackupSeries(files, member: "a", clusterID: 0xFF, keep: 1).add(
-            ArchiveSegment(other), at: Self.start + 20)
-        #expect(restore(files, to: nil).contains("does not continue the backup"))
+        if !overlaps { files.remove(try files.names(startingWith: "changes-")[2]) }
+        try series(files).add(
+            segment(9...(overlaps ? 10 : 12), of: try items(variant: 1)), at: Self.start + 30)
+        for target in [nil, PointInTime.revision(10)] {
+            #expect(restore(files, to: target).contains("different histories"))
+        }
+        #expect(restore(files, to: .revision(8)) == "r8 [4]")
+        #expect(try problems(of: files).first?.contains("different histories") == true)
+    }
+
+    @Test("a request that two timelines could answer is refused")
+    func timelines() throws {
+        let files = try archive()
+        let other = BackupSeries(files, member: "a", timeline: Timeline(clusterID: 0xFF, nonce: 1), keep: 1)
+        _ = try MemoryStore().read { try other.add($0, at: Self.start) {} }
+        try other.add(segment(1...8, of: try items(variant: 1)), at: Self.start + 20)
+        for target in [nil, PointInTime.revision(4)] {
+            #expect(restore(files, to: target, from: "ff").contains("--from-cluster=ff.1 "))
+        }
+        #expect(restore(files, to: .revision(9)) == "r9 [4, 5]")
+        #expect(restore(files, to: nil, from: "ff.1") == "r8 [4]")
+        #expect(restore(files, to: .revision(99)).contains("no timeline that reaches"))
+    }
+
+    @Test("the files of release 0.4 restore, unless two histories overlap in them")
+    func earlierFormat() throws {
+        let time = UTCTime(unixSeconds: Self.start).compact
+        let files = MemoryDestination(["a-ff-\(time)-r1.backup"])
+        func add(_ items: ArraySlice<AppliedCommands.Item>) throws {
+            let (first, last) = (items[items.startIndex].slot, items[items.endIndex - 1].slot)
+            var bytes = Array("SYNODARC".utf8) + [1]
+            for number in [0xFF, first, last] { bytes.appendBigEndian(number) }
+            for item in items {
+                for number in [
+                    item.slot - first, UInt64(item.revision), UInt64(item.unixMilliseconds),
+                    UInt64(item.payload.count),
+                ] {
+                    bytes.appendNumber(number)
+                }
+                bytes += item.payload.bytes
+            }
+            bytes.appendBigEndian(CRC32C.check(bytes))
+            try files.store("changes-a-ff-\(time)-s\(first)_\(last).archive", bytes)
+        }
+        for part in [0..<6, 6..<16] { try add(try items()[part]) }
+        #expect(restore(files, to: nil) == "r16 \(Array(4...12))")
+        try add(try items(variant: 1)[0..<10])
+        #expect(restore(files, to: nil).contains("different histories"))
+    }
+
+    @Test("small segments are merged, and the archive is complete at each step")
+    func merging() throws {
+        let (files, items) = (MemoryDestination(pageSize: 1000), try items(puts: 200))
+        _ = try MemoryStore().read { try series(files).add($0, at: Self.start) {} }
+        var writer = try ArchiveWriter(series(files))
+        for slot in 1...items.count {
+            try writer.add(segment(slot...slot, of: items), at: Self.start + slot)
+            writer.deleteSomeMergedSegments()
+            if slot % 7 == 1 { #expect(restore(files, to: nil).hasPrefix("r\(items[slot - 1].revision) ")) }
+        }
+        for _ in 0..<32 { writer.deleteSomeMergedSegments() }
+        #expect(try files.all.count == 1 + 3 + items.count % 64 && problems(of: files).isEmpty)
+    }
+
+    @Test("a restore does not list the segments before its backup")
+    func listing() throws {
+        let files = try archive()
+        for age in 1...500 {
+            for member in ["a", "b"] {
+                let time = UTCTime(unixSeconds: Self.start - 4000 - age).compact
+                try files.store("changes-\(member)-\(Self.timeline)-\(time)-s0_0.archive", [])
+            }
+        }
+        let before = files.listedNames.load(ordering: .relaxed)
+        #expect(restore(files, to: nil).hasPrefix("r16"))
+        let listed = files.listedNames.load(ordering: .relaxed) - before
+        #expect(listed < 20)
     }
 
     @Test("the queue drops its oldest segments when the destination does not keep up")
@@ -122,10 +210,10 @@ import TextForms
         for slot in UInt64(1)...5 {
             queue.add(
                 AppliedCommands(
-                    slots: slot...slot,
+                    slots: slot...slot, previous: .unknown,
                     items: [
                         .init(
-                            slot: slot, revision: 1, unixMilliseconds: 0,
+                            slot: slot, revision: 1, unixMilliseconds: 0, link: .unknown,
                             payload: Payload([UInt8](repeating: 0, count: 100)))
                     ]))
             _ = queue.seal()

@@ -91,6 +91,7 @@ public struct CheckpointWriter {
         guard table == .meta else { return false }
         return isBare && key.elementsEqual(MetaKey.countedSlot.bytes)
             || !includesLineage && key.elementsEqual(MetaKey.lineage.bytes)
+            || !includesJournal && key.elementsEqual(MetaKey.journalIndex.bytes)
     }
 
     private static func append(

@@ -13,7 +13,10 @@ public enum NewBeginning {
         try RestoredNumbers(reader: transaction).checkAll()
         try forgetMembers(except: nil, in: transaction)
         try MigrationState.forget(in: transaction)
-        try transaction.remove(MetaKey.configuration.bytes, in: .meta)
+        try JumpRecord.schedule(nil, in: transaction)
+        for key: MetaKey in [.configuration, .journalIndex, .commandLink] {
+            try transaction.remove(key.bytes, in: .meta)
+        }
         try AppliedState.setSlot(slot, in: transaction)
     }
 

@@ -18,6 +18,7 @@ public struct RestoredNumbers {
     func checkAll() throws {
         try check("compacted revision", LedgerState.compactRevision(in: reader))
         try visit(.history) { key, _ in try check("revision", HistoryPosition(historyKey: key).revision) }
+        try check("term", JumpRecord(from: reader).termBase)
         try checkLeases()
         for family in Ledger.families { try family.checkRestored(self) }
     }

@@ -7,6 +7,8 @@ package struct CellRestoration: Hashable, Sendable {
     /// Of the node that is changed. A node is created in whichever directory has the parent's path.
     package let instance: Int64
     package let change: NodeWrite.Change
+    /// An administrator brings data back with it.
+    package var passesPrefixQuotas: Bool = false
 
     package init(path: CellPath, instance: Int64, change: NodeWrite.Change) {
         (self.path, self.instance, self.change) = (path, instance, change)
@@ -17,7 +19,7 @@ extension JournalEntry {
     /// The Chubby node that the change has replaced; nil if there was none, or if it is not kept.
     package func previousCellNode() throws -> (stat: CellStat, contents: [UInt8])? {
         guard case .value(let saved) = previous else { return nil }
-        let node: UndoPlan.SavedNode = try UndoPlan.node(savedAs: [UInt8](saved))
+        let node: CellSpace.SavedNode = try CellSpace.node(savedAs: [UInt8](saved))
         return (node.stat, node.contents)
     }
 }
@@ -26,69 +28,69 @@ package struct CellUndoWrite: UndoWrite {
     package let restorations: [CellRestoration]
 }
 
-extension CellSpace: UndoableSpace {
-    package static func addSteps(to plan: inout UndoPlan, in view: any OrderedReader) throws {
-        try plan.planCellNodes(in: view)
-    }
+package protocol CellUndoCaller: UndoCaller {
+    func passes(chubbyACL name: String) -> Bool
 }
 
-extension UndoPlan {
+extension CellSpace: UndoableSpace {
     fileprivate struct SavedNode {
         let stat: CellStat
         let contents: [UInt8]
     }
 
-    fileprivate mutating func planCellNodes(in view: any OrderedReader) throws {
-        let reader = CellReader(view)
-        let start: UndoPlan = self
-        for change in try changedKeys(of: .cell, in: view, matching: { start.concerns(path: $0) }) {
-            let path = CellPath(bytes: change.key)
-            let now: CellStat? = try reader.stat(of: path)
-            // A parent of the prefix is only ever created.
-            guard now == nil || !request.restoresOnlyDeleted && change.key.starts(with: request.prefix) else {
-                continue
-            }
-            var before: SavedNode?
-            switch change.before {
-            case .absent: break
-            case .value(let saved): before = try Self.node(savedAs: saved)
-            case .notKept:
-                try skip(change.key, .valueNotKept)
-                continue
-            }
-            let planned: [(Action, [NodeWrite.Change])] = try Self.changes(
-                at: path, from: now, to: before, reader)
-            guard !planned.isEmpty else { continue }
-            if before?.stat.isEphemeral == true || now?.isEphemeral == true {
-                try skip(change.key, .ephemeral)
-            } else if try !reader.holds(of: path, limit: 1).isEmpty {
-                try skip(change.key, .lock)
-            } else if try mayWrite(change.key, lastChanged: change.lastChanged) {
-                replacedBytes += Int(min(now?.length ?? 0, 1 << 32))
-                for (action, changes) in planned {
-                    let writes: [CellRestoration] = changes.map {
-                        CellRestoration(path: path, instance: now?.instance ?? 0, change: $0)
-                    }
-                    try add(
-                        action, change.key, valueBytes: before?.contents.count ?? 0,
-                        CellUndoWrite(restorations: writes))
+    /// A node can only name an ACL whose file exists.
+    static var undoPasses: [UndoPass] {
+        let acls: [UInt8] = CellPath.accessLists.bytes + TreePath.root
+        return [
+            .deletions, .writes(selecting: { $0.starts(with: acls) }),
+            .writes(selecting: { !$0.starts(with: acls) }),
+        ]
+    }
+
+    static func changedKeys(for plan: UndoPlan, in pass: UndoPass) -> any ChangedKeySource {
+        JournaledKeys(for: plan, of: .cell, in: pass)
+    }
+
+    static func undoDecision(_ context: UndoContext) throws -> UndoDecision {
+        let (reader, path) = (CellReader(context.view), CellPath(bytes: context.change.key))
+        let now: CellStat? = try reader.stat(of: path)
+        guard now == nil || !context.leavesExisting else { return .nothing }
+        let before: SavedNode? = try context.savedRow().map(node(savedAs:))
+        let isVisible: Bool = context.request.permits { (caller: any CellUndoCaller) in
+            (now != nil || context.isBeforeKnown)
+                && [now, before?.stat].allSatisfy { caller.passes(chubbyACL: $0?.access.read ?? "") }
+        }
+        guard isVisible else { return .nothing }
+        guard context.isBeforeKnown else { return .skip(.valueNotKept) }
+        let planned: [(UndoPlan.Action, [NodeWrite.Change])] = try changes(
+            at: path, from: now, to: before, reader)
+        guard !planned.isEmpty else { return .nothing }
+        guard before?.stat.isEphemeral != true, now?.isEphemeral != true else { return .skip(.ephemeral) }
+        guard try reader.holds(of: path, limit: 1).isEmpty else { return .skip(.lock) }
+        let isAllowed: Bool = try context.request.permits { (caller: any CellUndoCaller) in
+            var acls: [String?] = [now?.access.write, before?.stat.access.write]
+            if planned.last?.0 == .create { acls.append(try path.parent.flatMap(reader.stat)?.access.write) }
+            if let now, let before, now.access != before.stat.access { acls.append(now.access.change) }
+            return acls.allSatisfy { caller.passes(chubbyACL: $0 ?? "") }
+        }
+        guard isAllowed else { return .skip(.permission) }
+        return .write(
+            planned.map { (action: UndoPlan.Action, changes: [NodeWrite.Change]) in
+                let writes: [CellRestoration] = changes.map {
+                    CellRestoration(path: path, instance: now?.instance ?? 0, change: $0)
                 }
-            }
-        }
-        orderTreeSteps { !$0.key.starts(with: start.request.prefix) }
-        // A node can only name an ACL whose file exists.
-        let aclPrefix: [UInt8] = CellPath.accessLists.bytes + TreePath.root
-        func rank(_ step: Step) -> Int {
-            step.action == .delete ? 0 : step.key.starts(with: aclPrefix) ? 1 : 2
-        }
-        let ordered: [Step] = steps
-        steps = (0...2).flatMap { (wanted: Int) in ordered.filter { rank($0) == wanted } }
+                var step = UndoPlan.Step(
+                    action, path.bytes, valueBytes: before?.contents.count ?? 0,
+                    CellUndoWrite(restorations: writes))
+                step.replacedBytes = action == .create ? 0 : Int(min(now?.length ?? 0, 1 << 32))
+                return step
+            })
     }
 
     private static func changes(
         at path: CellPath, from now: CellStat?, to before: SavedNode?, _ reader: CellReader
     ) throws
-        -> [(Action, [NodeWrite.Change])]
+        -> [(UndoPlan.Action, [NodeWrite.Change])]
     {
         guard let before else { return now == nil ? [] : [(.delete, [.delete])] }
         guard let now, now.isDirectory == before.stat.isDirectory else {

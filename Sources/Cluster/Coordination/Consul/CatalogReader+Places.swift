@@ -60,9 +60,11 @@ extension CatalogReader {
 
     /// When anything about a node or a service's name has changed last; 0 for one that never was.
     public func index(of kind: CatalogKind, _ name: String) throws -> Int64 {
-        try CatalogTable.places.withValue(of: [kind.rawValue] + CatalogNames.key(name), in: reader) {
-            $0.bigEndian(Int64.self, at: 0)
-        } ?? 0
+        func index(of place: [UInt8]) throws -> Int64? {
+            try CatalogTable.places.withValue(of: place, in: reader) { $0.bigEndian(Int64.self, at: 0) }
+        }
+        return try index(of: [kind.rawValue] + CatalogNames.key(name)) ?? index(of: CatalogTable.unknownPlace)
+            ?? 0
     }
 
     /// When the last node went that had offered some service; 0 before that.

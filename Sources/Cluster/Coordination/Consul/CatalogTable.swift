@@ -35,6 +35,8 @@ enum CatalogTable {
     /// The key of a node or of a service's name behind the byte of its `CatalogKind`, to the revision (8 bytes, big-endian) at
     /// which anything about it has changed last. It stays when the thing goes, so that no index goes backwards.
     static let places = FamilyTable(13, of: .catalog)
+    /// The row of `places` for all names that have none of their own. Only a `RevisionJump` writes it.
+    static let unknownPlace: [UInt8] = [0xFF]
     /// The key of a node and the id of a session of it, to nothing.
     static let sessionsOfNodes = FamilyTable(14, of: .catalog)
     /// The number of an event (8 bytes, big-endian), to its `CatalogEvent`.

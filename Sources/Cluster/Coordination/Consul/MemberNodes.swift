@@ -51,6 +51,8 @@ public struct MemberNodes {
             // A member may register its node before the leader knows its name.
             let owner: ServiceMember? = members.first { "\(Self.id(of: $0.id))" == node.id }
             if let owner, owner.name.isEmpty || owner.name == node.name { continue }
+            // After a restore, a member with a new ID takes the node of its name over, with its services.
+            if members.contains(where: { CatalogNames.areSame($0.name, node.name) }) { continue }
             commands.append(.deregister(node: node.name, service: nil, check: nil))
         }
         return commands

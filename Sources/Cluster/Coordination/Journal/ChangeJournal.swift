@@ -4,7 +4,7 @@ import Automata
 ///
 /// The journal is in the store, so it is written in the transaction of its changes and travels with a checkpoint. It is not
 /// replicated state: each member has its own retention and its own rows, and no digest or backup includes them.
-/// A row's key is the number of bytes that precede it, so the size of the journal needs no counter.
+/// A row's key is the number of bytes that had been appended before it.
 package struct ChangeJournal: Sendable {
     package struct Retention: Hashable, Sendable {
         package let milliseconds: Int64
@@ -18,118 +18,91 @@ package struct ChangeJournal: Sendable {
         }
     }
 
-    private struct Bounds: Sendable {
-        var start: UInt64 = 0
-        var end: UInt64 = 0
-        /// At most the time of the oldest row that may expire.
-        var oldestTime: Int64 = 0
-    }
-
     static let table = FamilyTable(1, of: .ledger)
-    /// For a row's key and its place in a page.
-    private static let rowOverheadBytes: Int = 32
-    private static let rowsPerTrim: Int = 256
+    /// A reader has to go through this much of the journal's end to bring the stored index up to date.
+    private static let bytesBetweenIndexes: UInt64 = 32 << 10
+    private static let rowsPerRemoval: Int = 256
 
     private let retention: Retention
     /// Nil until it has been read from the store.
-    private var bounds: Bounds?
+    private var index: JournalIndex?
+    /// Whether a journal that is turned off has no rows left.
+    private var isRemoved: Bool = false
 
     package init(_ retention: Retention) { self.retention = retention }
 
     /// Another store has taken the place of the one that the journal was written to.
-    package mutating func forgetStore() { bounds = nil }
+    package mutating func forgetStore() { (index, isRemoved) = (nil, false) }
 
     /// Lets the turn collect the changes of the commands that follow `revision`.
     package func begin(_ turn: inout Turn, after revision: Int64, at unixMilliseconds: Int64) {
         guard retention != .off else { return }
         turn.journalDraft = JournalDraft(
-            after: revision, at: unixMilliseconds, valueAllowance: retention.bytes / 4 * 3, end: bounds?.end)
+            after: revision, at: unixMilliseconds, valueAllowance: retention.bytes / 4 * 3, end: index?.end)
     }
 
-    /// Writes what the turn has collected, and removes some rows that are too old or too many.
+    /// Writes what the turn has collected, and removes some of what is too old or too much.
     package mutating func finish(_ turn: inout Turn, through revision: Int64, at unixMilliseconds: Int64)
         throws
     {
-        var current: Bounds = try bounds ?? Self.readBounds(turn.transaction)
-        current.end = turn.journalDraft?.end ?? current.end
-        let rows: [[UInt8]] =
-            turn.journalDraft?.finish(through: revision, isFirst: current.start == current.end) ?? []
-        let added: UInt64 = rows.reduce(0) { $0 + Self.size(ofRow: $1.count) }
-        let rowCount: Int = rows.count + (turn.journalDraft?.writtenRows ?? 0)
-        try trim(&current, adding: added, rows: rowCount, at: unixMilliseconds, in: turn.transaction)
-        current.end = try Self.append(rows, at: current.end, in: turn.transaction)
-        bounds = current
+        let transaction: any OrderedTransaction = turn.transaction
+        guard var draft: JournalDraft = turn.journalDraft.take() else { return try remove(in: transaction) }
+        var current: JournalIndex = try index.take() ?? JournalIndex(from: transaction)
+        let before: UInt64 = current.end
+        if draft.writtenRows > 0 { try current.addRows(in: transaction) }
+        for row in draft.finish(through: revision, isFirst: current.isEmpty) {
+            try Self.table.put(row, for: Self.key(current.end), in: transaction)
+            try row.withUnsafeBytes { try current.add($0, at: current.end) }
+        }
+        let expiry: Int64 = unixMilliseconds - retention.milliseconds
+        // Expiry starts a little late, so that few transactions have to trim.
+        let hasExpired: Bool =
+            current.start < current.last
+            && current.oldestTime < expiry - min(retention.milliseconds / 16, 60_000)
+        let isFull: Bool = current.bytes > retention.bytes
+        if hasExpired || isFull {
+            var trim = JournalTrim(current, addedBytes: Int(current.end - before), in: transaction)
+            if hasExpired { try trim.removeRows(before: expiry) }
+            if isFull { try trim.shrink(toBytes: Int64(retention.bytes)) }
+            current = trim.index
+        }
+        if hasExpired || isFull || current.end - current.storedEnd > Self.bytesBetweenIndexes {
+            try current.write(to: transaction)
+        }
+        index = current
+    }
+
+    private mutating func remove(in transaction: any OrderedTransaction) throws {
+        guard !isRemoved else { return }
+        var count: Int = 0
+        try Self.table.removeAll(in: transaction) { _, _ in
+            count += 1
+            return count <= Self.rowsPerRemoval
+        }
+        if count > 0 { try transaction.remove(MetaKey.journalIndex.bytes, in: .meta) }
+        isRemoved = count <= Self.rowsPerRemoval
     }
 
     /// Returns the new end of the journal. If `end` is nil, it is read from the store.
     static func append(_ rows: [[UInt8]], at end: UInt64?, in transaction: any OrderedTransaction) throws
         -> UInt64
     {
-        var offset: UInt64 = try end ?? readBounds(transaction).end
+        var offset: UInt64 = try end ?? JournalIndex(from: transaction).end
         for row: [UInt8] in rows {
             try table.put(row, for: key(offset), in: transaction)
-            offset += size(ofRow: row.count)
+            offset += UInt64(row.count + JournalIndex.rowOverheadBytes)
         }
         return offset
     }
 
-    /// It starts a little beyond the time limit and ends a little below the size limit, so few transactions have to trim.
-    private func trim(
-        _ bounds: inout Bounds, adding added: UInt64, rows: Int, at now: Int64,
-        in transaction: any OrderedTransaction
-    ) throws {
-        let (limit, end): (UInt64, UInt64) = (UInt64(retention.bytes), bounds.end + added)
-        let expiry: Int64 = now - retention.milliseconds
-        guard bounds.start < bounds.end,
-            end - bounds.start > limit
-                || bounds.oldestTime < expiry - min(retention.milliseconds / 16, 60_000)
-        else { return }
-        var removed: [UInt64] = []
-        var next = Bounds(start: bounds.end, end: bounds.end, oldestTime: now)
-        try Self.table.visit(atOrAfter: Self.key(bounds.start), in: transaction) { key, value in
-            let (offset, time): (UInt64, Int64) = (
-                try Self.offset(of: key), try JournalRow(value).unixMilliseconds
-            )
-            guard removed.count < Self.rowsPerTrim + 2 * rows,
-                end - offset > limit - limit / 64 || time < expiry
-            else {
-                (next.start, next.oldestTime) = (offset, time)
-                return false
-            }
-            removed.append(offset)
-            return true
-        }
-        // The latest of the expired rows stays, because it tells which revision was current since then.
-        if let last: UInt64 = removed.last, end - last <= limit - limit / 64 {
-            next.start = removed.removeLast()
-        }
-        for offset in removed { try Self.table.remove(Self.key(offset), in: transaction) }
-        bounds = next
-    }
-
     /// The bytes that the journal takes in the store.
     package static func size(in reader: any OrderedReader) throws -> Int {
-        let bounds: Bounds = try readBounds(reader)
-        return Int(clamping: bounds.end - bounds.start)
+        Int(try JournalIndex(from: reader).bytes)
     }
-
-    private static func readBounds(_ reader: any OrderedReader) throws -> Bounds {
-        var bounds = Bounds()
-        try table.visit(in: reader) { key, _ in
-            bounds.start = try offset(of: key)
-            return false
-        }
-        bounds.end =
-            try table.withLast(notAfter: key(.max), in: reader) { try offset(of: $0) + size(ofRow: $1.count) }
-            ?? 0
-        return bounds
-    }
-
-    private static func size(ofRow count: Int) -> UInt64 { UInt64(count + rowOverheadBytes) }
 
     static func key(_ offset: UInt64) -> [UInt8] { withUnsafeBytes(of: offset.bigEndian) { [UInt8]($0) } }
 
-    private static func offset(of key: UnsafeRawBufferPointer) throws -> UInt64 {
+    static func offset(of key: UnsafeRawBufferPointer) throws -> UInt64 {
         guard key.count == 8, key[0] == 0 else {
             throw StoreError(.damaged, "a key of the change history is malformed")
         }

@@ -67,6 +67,11 @@ package struct JournalDraft: Sendable {
         row.append(contentsOf: kept)
     }
 
+    /// Annotates the change that was added last.
+    mutating func annotate(_ number: UInt64) {
+        JournalRow.append(annotation: withUnsafeBytes(of: number.bigEndian) { [UInt8]($0) }, to: &row)
+    }
+
     /// Whether a command that changes many keys should call `writeFullRows`, so that their values are not held twice.
     var hasFullRows: Bool { finished.count >= Self.rowsPerWrite }
 

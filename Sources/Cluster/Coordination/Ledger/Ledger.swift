@@ -17,6 +17,8 @@ public struct Ledger: Sendable {
     private var applied: [UInt8]
     private var isSettled = false
     package internal(set) var migration: MigrationState
+    /// See `JumpRecord.termBase`.
+    package private(set) var termBase: UInt64
 
     /// Reads revision, compaction and alarms from the store.
     public init(_ families: [any Space.Type] = Ledger.families, from reader: any OrderedReader) throws {
@@ -26,6 +28,7 @@ public struct Ledger: Sendable {
         revision = try LedgerReader(reader).revision()
         state = try LedgerState(from: reader)
         migration = try MigrationState(from: reader)
+        termBase = try JumpRecord(from: reader).termBase
         self.families = families
         spaces = try families.map { try $0.init(from: reader) }
         ids = families.map { $0.id }
@@ -43,7 +46,29 @@ public struct Ledger: Sendable {
     public mutating func settle(in turn: inout Turn) throws {
         guard !isSettled else { return }
         for index in spaces.indices { try spaces[index].settle(in: &turn) }
+        if let pending: RevisionJump = try JumpRecord(from: turn.transaction).pending {
+            try jump(pending, in: &turn)
+        }
         isSettled = true
+    }
+
+    /// All members must do this at the same place in the log. Throws as `apply` does.
+    package mutating func jump(_ jump: RevisionJump, in turn: inout Turn) throws {
+        turn.begin(after: revision, state)
+        var record = try JumpRecord(from: turn.transaction)
+        record.pending = nil
+        if case let target = jump.revision(after: revision), target > revision {
+            try turn.advance(to: target)
+            for index in spaces.indices where try FamilyTable.holdsAny(of: ids[index], in: turn.transaction) {
+                guard var space = spaces[index] as? any JumpingSpace else { continue }
+                try space.onJump(jump, in: &turn)
+                spaces[index] = space
+            }
+            record.termBase = jump.counter(after: record.termBase)
+        }
+        if jump.marksCompacted { try turn.compact(at: turn.revision) }
+        try record.write(to: turn.transaction)
+        (revision, state, termBase) = (turn.revision, turn.state, record.termBase)
     }
 
     /// Executes one command. Deterministic: the same commands in the same order give every member the same store,
@@ -58,7 +83,7 @@ public struct Ledger: Sendable {
     public mutating func apply(
         _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, in turn: inout Turn
     ) throws -> any SpaceOutcome {
-        if space == .ledger, version == MigrationCommand.version {
+        if space == .ledger, MigrationCommand.versions.contains(version) {
             return try apply(try MigrationCommand(payload: payload), in: &turn)
         }
         if migration.affectsCommands, try concernsData(payload, version: version, of: space) {
@@ -174,7 +199,7 @@ public struct Ledger: Sendable {
             return (try? LedgerCommand(decoding: payload, version: version))?.takesRoom ?? true
         }
         if space == .ledger {
-            return version == MigrationCommand.version
+            return MigrationCommand.versions.contains(version)
                 && (try? MigrationCommand(payload: payload))?.takesRoom == true
         }
         guard let index = try? index(of: space, version) else { return true }
@@ -193,7 +218,7 @@ public struct Ledger: Sendable {
     private func refused(
         _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, _ refusal: LedgerRefusal
     ) -> any SpaceOutcome {
-        if space == .ledger, version == MigrationCommand.version {
+        if space == .ledger, MigrationCommand.versions.contains(version) {
             return MigrationOutcome(refused: refusal, revision: revision)
         }
         guard !LedgerCommand.isEncoded(in: payload, version: version, of: space),

@@ -131,6 +131,7 @@ extension Ledger {
         case .finish:
             try require(isOfRequest && record.phase == .fencing, "the request has ended")
             try applyBatch(of: command, &record, in: &turn)
+            if let wanted: RevisionJump = command.jump { try jump(wanted, in: &turn) }
             (record.phase, record.result, record.report) = (
                 .finished, command.record.result, MigrationReport()
             )

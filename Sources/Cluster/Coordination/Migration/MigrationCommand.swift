@@ -66,6 +66,8 @@ package struct MigrationBatch: CodedMessage {
 /// A command of the ledger's own that changes the `MigrationRecord` or the `StandbySlot`.
 package struct MigrationCommand: CodedMessage {
     static let version: UInt8 = 4
+    /// The later version has a `jump`, and releases before 0.5 do not understand it.
+    static let versions: ClosedRange<UInt8> = version...5
 
     package enum Action: UInt64, CodedEnumeration {
         // From an operator.
@@ -107,12 +109,17 @@ package struct MigrationCommand: CodedMessage {
     package var slot = StandbySlot()
     package var number: UInt64 = 0
     package var bytes: [UInt8] = []
+    /// Follows the batch of a `finish` that may lack writes of the source.
+    package var jump: RevisionJump?
 
     package init() {}
 
     package init(_ action: Action, number: UInt64 = 0) { (self.action, self.number) = (action, number) }
 
-    package var command: Command { Command(space: .ledger, version: Self.version, payload: encoded) }
+    package var command: Command {
+        Command(
+            space: .ledger, version: jump == nil ? Self.version : Self.versions.upperBound, payload: encoded)
+    }
 
     init(payload: UnsafeRawBufferPointer) throws {
         do { try self.init(decoding: [UInt8](payload)[...]) } catch { throw CommandDecodingError.malformed }
@@ -126,6 +133,7 @@ package struct MigrationCommand: CodedMessage {
         coder.code(3, "slot", &slot)
         coder.code(4, "number", &number)
         coder.code(5, "bytes", &bytes)
+        coder.code(6, "jump", &jump)
     }
 }
 

@@ -58,6 +58,9 @@ package struct MigrationPlanner: Sendable {
 
     package init() {}
 
+    /// Whether the source has provably stopped, and all of its writes have been copied.
+    package var hasAllWrites: Bool { progress.isStopped && progress.isDrained }
+
     package mutating func next(_ record: MigrationRecord, at now: Instant) -> Action {
         if record.phase == .finished || record.isReleased { return .wait }
         if let problem { return .claim(problem: problem) }

@@ -54,6 +54,8 @@ package struct MigrationRequest: CodedMessage {
     /// The cutover skips the verification, and finishes even if the source cannot be fenced.
     package var isForced: Bool = false
     package var timeoutSeconds: UInt64 = 0
+    /// A forced cutover makes no `RevisionJump`.
+    package var keepsRevisions: Bool = false
 
     package init() {}
 
@@ -62,6 +64,7 @@ package struct MigrationRequest: CodedMessage {
         coder.code(2, "isCutover", &isCutover)
         coder.code(3, "isForced", &isForced)
         coder.code(4, "timeoutSeconds", &timeoutSeconds)
+        coder.code(5, "keepsRevisions", &keepsRevisions)
     }
 }
 

@@ -31,6 +31,14 @@ package struct StandbySlot: CodedMessage {
         try transaction.put(encoded, for: MetaKey.standby.bytes, in: .meta)
     }
 
+    /// The primary has lost a part of its log, which the standby may have applied.
+    package static func invalidate(in turn: Turn) throws {
+        guard var slot: StandbySlot = try read(from: turn.transaction) else { return }
+        try slot.acknowledge(slot.last, in: turn)
+        slot.isLost = true
+        try slot.write(to: turn.transaction)
+    }
+
     /// The entries after `position`, until they have `byteLimit` bytes.
     package func entries(after position: UInt64, byteLimit: Int, in reader: any OrderedReader) throws
         -> [MigrationItem]

@@ -1,57 +1,88 @@
 package struct TreeUndoWrite: UndoWrite {
     package let operations: [TreeOperation]
+    /// Applies after the operations.
+    package let counter: SequenceCounters.Counter?
+}
+
+package protocol TreeUndoCaller: UndoCaller {
+    func may(_ permission: Permissions, by access: [AccessEntry]) -> Bool
 }
 
 extension TreeSpace: UndoableSpace {
-    package static func addSteps(to plan: inout UndoPlan, in view: any OrderedReader) throws {
-        try plan.planZnodes(in: view)
-    }
-}
+    static var undoPasses: [UndoPass] { [.deletions, .writes(selecting: { _ in true })] }
 
-extension UndoPlan {
-    fileprivate mutating func planZnodes(in view: any OrderedReader) throws {
-        let reader = TreeReader(view)
-        let start: UndoPlan = self
-        for change in try changedKeys(of: .tree, in: view, matching: { start.concerns(path: $0) }) {
-            let path: [UInt8] = change.key
-            let now: NodeRecord? = try reader.record(at: path, withData: true)?.record
-            // A parent of the prefix is only ever created.
-            guard now == nil || !request.restoresOnlyDeleted && path.starts(with: request.prefix) else {
-                continue
+    static func changedKeys(for plan: UndoPlan, in pass: UndoPass) -> any ChangedKeySource {
+        JournaledKeys(for: plan, of: .tree, in: pass)
+    }
+
+    static func undoDecision(_ context: UndoContext) throws -> UndoDecision {
+        let (reader, path) = (TreeReader(context.view), context.change.key)
+        let now: NodeRecord? = try reader.record(at: path, withData: true)?.record
+        let before: NodeRecord? =
+            try context.savedRow().map(record(savedAs:)) ?? BuiltInNodes.record(at: path)
+        let isVisible: Bool = context.request.permits { (caller: any TreeUndoCaller) in
+            (now != nil || context.isBeforeKnown)
+                && [now, before].allSatisfy { $0.map { caller.may(.read, by: $0.access) } ?? true }
+        }
+        guard isVisible else { return .nothing }
+        let isLeft: Bool = now != nil && context.leavesExisting
+        guard isLeft || context.isBeforeKnown else { return .skip(.valueNotKept) }
+        let operations: [TreeOperation] = isLeft ? [] : operations(at: path, from: now, to: before)
+        let created = Int64(clamping: context.change.annotation)
+        let raisesCounter: Bool =
+            try before != nil && created > now.map { try reader.tally(of: path, $0).created } ?? 0
+        guard !operations.isEmpty || raisesCounter else { return .nothing }
+        guard before?.owner == nil, now?.owner == nil else { return .skip(.ephemeral) }
+        guard path != BuiltInNodes.configuration else { return .skip(.managed) }
+        guard try mayApply(operations, to: now, restoring: before, context) else { return .skip(.permission) }
+        if now == nil, before?.hasTally == true, created == 0 { context.plan.warn(unknownCounter) }
+
+        let aclBytes: Int = before?.access.reduce(0) { $0 + 16 + $1.identity.id.count } ?? 0
+        var step = UndoPlan.Step(
+            UndoPlan.Action(wasThere: before != nil, isThere: now != nil), path,
+            valueBytes: operations.isEmpty ? 0 : (before?.data?.count ?? 0) + aclBytes,
+            TreeUndoWrite(
+                operations: operations, counter: raisesCounter ? .init(path: path, created: created) : nil))
+        step.replacedBytes = operations.isEmpty ? 0 : now?.data?.count ?? 0
+        // The server removes a container that has had a child and has none.
+        step.isOptional =
+            isLeft || now == nil && before?.kind == .container && (created > 0 || before?.hasTally == true)
+        return .write([step])
+    }
+
+    private static let unknownCounter: String =
+        "Release 0.4 recorded the deletion of some parents, without their sequence numbers. New sequential children can sort "
+        + "before restored ones, or collide with them."
+
+    private static func record(savedAs row: [UInt8]) throws -> NodeRecord {
+        var record = NodeRecord()
+        try row.withUnsafeBytes { _ = try record.decode($0, withData: true) }
+        return record
+    }
+
+    /// The state machine checks the operations again, which covers a parent that the undo itself creates. To bring a znode
+    /// back, the caller must also have been allowed to write it.
+    private static func mayApply(
+        _ operations: [TreeOperation], to now: NodeRecord?, restoring before: NodeRecord?,
+        _ context: UndoContext
+    ) throws -> Bool {
+        try context.request.permits { (caller: any TreeUndoCaller) in
+            let parent: NodeRecord? = try TreeReader(context.view).record(
+                at: TreePath.parent(of: context.change.key), withData: false)?.record
+            func may(_ permission: Permissions, _ node: NodeRecord?) -> Bool {
+                node.map { caller.may(permission, by: $0.access) } ?? true
             }
-            var before: NodeRecord? = BuiltInNodes.record(at: path)
-            switch change.before {
-            case .absent: break
-            case .value(let row):
-                var record = NodeRecord()
-                try row.withUnsafeBytes { _ = try record.decode($0, withData: true) }
-                before = record
-            case .notKept:
-                try skip(path, .valueNotKept)
-                continue
-            }
-            let operations: [TreeOperation] = Self.operations(at: path, from: now, to: before)
-            guard !operations.isEmpty else { continue }
-            if before?.owner != nil || now?.owner != nil {
-                try skip(path, .ephemeral)
-            } else if path == BuiltInNodes.configuration {
-                try skip(path, .managed)
-            } else if try mayWrite(path, lastChanged: change.lastChanged) {
-                replacedBytes += now?.data?.count ?? 0
-                let aclBytes: Int = before?.access.reduce(0) { $0 + 16 + $1.identity.id.count } ?? 0
-                try add(
-                    Self.action(wasThere: before != nil, isThere: now != nil), path,
-                    valueBytes: (before?.data?.count ?? 0) + aclBytes, TreeUndoWrite(operations: operations))
+            // Whoever may create children can raise the counter anyway.
+            guard !operations.isEmpty else { return may(.create, now) }
+            return operations.allSatisfy {
+                switch $0 {
+                case .create: may(.create, parent) && may(.write, before)
+                case .delete: may(.delete, parent)
+                case .setAccess: may(.administer, now)
+                case .setData, .check, .collect: may(.write, now)
+                }
             }
         }
-        // ZooKeeper never removes a container that has had no child.
-        orderTreeSteps { (step: Step) in
-            guard case .create(let create)? = (step.write as? TreeUndoWrite)?.operations.first else {
-                return false
-            }
-            return create.kind == .container || !step.key.starts(with: start.request.prefix)
-        }
-        try warnOfSequenceNumbers(reader)
     }
 
     private static func operations(at path: [UInt8], from now: NodeRecord?, to before: NodeRecord?)
@@ -72,20 +103,14 @@ extension UndoPlan {
         }
         return operations
     }
+}
 
-    /// A parent that is created again counts its children from 0, and no command can set that counter.
-    private mutating func warnOfSequenceNumbers(_ reader: TreeReader) throws {
-        let digits: ClosedRange<UInt8> = UInt8(ascii: "0")...UInt8(ascii: "9")
-        for step in steps
-        where step.action == .create && step.key.count > 10 && step.key.suffix(10).allSatisfy(digits.contains)
-        {
-            let parent: [UInt8] = TreePath.parent(of: step.key)
-            guard try reader.record(at: parent, withData: false) == nil else { continue }
-            return warnings.append(
-                "A parent of sequential znodes, such as \(String(decoding: parent, as: UTF8.self)), restarts its sequence "
-                    + "number when it is created again. New children can then sort before restored ones, or collide with them."
-            )
-        }
+extension Turn {
+    /// Annotates the deletion of a znode in the journal with the number of children that it has had.
+    mutating func journalSequenceCounter(of path: [UInt8], _ node: NodeRecord) throws {
+        guard journalDraft != nil else { return }
+        let created: Int64 = try TreeReader(transaction).tally(of: path, node).created
+        journalDraft?.annotate(UInt64(clamping: created))
     }
 }
 

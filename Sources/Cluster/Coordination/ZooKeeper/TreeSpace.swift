@@ -214,11 +214,12 @@ public struct TreeSpace: Space {
     /// Writes what the execution has come to. What only was checked leaves no trace.
     private mutating func commit(_ execution: TreeExecution, in turn: inout Turn) throws {
         guard !execution.changes.isEmpty else { return }
-        for (kind, change, _) in execution.changes {
+        for (kind, change, node) in execution.changes {
             let isNew: Bool = kind == .created && execution.changes.count == 1
             try turn.journal(
                 change.kind, change.key, of: .tree, replacing: isNew ? nil : TreePath.key(of: change.key),
                 in: TreeTable.nodes)
+            if kind == .deleted, node.hasTally { try turn.journalSequenceCounter(of: change.key, node) }
         }
         try execution.draft.write(in: &turn)
         try execution.quotas.write(to: turn.transaction, within: turn.allowance)

@@ -75,6 +75,7 @@ public struct Applier: Sendable {
         var turn = Turn(in: transaction, within: allowance)
         try batch.ledger.settle(in: &turn)
         batch.recording.begin(&turn, after: ledger.revision)
+        if recording.keepsCommands { batch.previousLink = try CommandLink(from: transaction) }
         filling: while batch.queueIndex < queue.count {
             let (first, entries) = queue[batch.queueIndex]
             while batch.position < entries.count {
@@ -101,6 +102,10 @@ public struct Applier: Sendable {
         batch.consequences = turn.consequences
         if turn.consequences.hasChangedMembers { batch.members = try LedgerReader(transaction).members() }
         batch.lineage.dropLoweredAlarms(raised: batch.ledger.alarms)
+        if recording.keepsCommands {
+            try (batch.commands.last?.link ?? batch.previousLink).write(
+                at: batch.reached.rawValue, to: transaction)
+        }
         if batch.lineage != storedLineage { try batch.lineage.write(to: transaction) }
         try AppliedState.setSlot(batch.reached.rawValue, in: transaction)
         if let configuration = batch.configuration {
@@ -128,6 +133,9 @@ public struct Applier: Sendable {
                 batch.commands.append(
                     .init(
                         slot: slot.rawValue, revision: batch.ledger.revision, unixMilliseconds: time,
+                        link: CommandLink(
+                            slot: slot.rawValue, process: id.process.rawValue, number: id.number,
+                            payload: payload),
                         payload: payload))
             }
             batch.bytes += payload.count + turn.response.usedBytes
@@ -190,6 +198,7 @@ public struct AppliedBatch: Sendable {
     fileprivate var members: [ServiceMember]?
     fileprivate var bytes = 0
     fileprivate var commands: [AppliedCommands.Item] = []
+    fileprivate var previousLink: CommandLink = .unknown
 
     // Where it leaves the applier.
     fileprivate var ledger: Ledger
@@ -216,7 +225,8 @@ public struct AppliedBatch: Sendable {
     package var appliedCommands: AppliedCommands? {
         guard recording.keepsCommands, entries > 0 else { return nil }
         return AppliedCommands(
-            slots: reached.rawValue + 1 - UInt64(entries)...reached.rawValue, items: commands)
+            slots: reached.rawValue + 1 - UInt64(entries)...reached.rawValue, previous: previousLink,
+            items: commands)
     }
 
     var hasChangedMembers: Bool { configuration != nil || members != nil }

@@ -60,6 +60,7 @@ struct MemoryHost {
         status.leaderID = hasLeader ? described.id : 0
         status.leaderContact = glance.leaderHeard.map { now.since($0) }
         status.ballotRound = glance.ballotRound
+        status.termBase = glance.termBase
         status.members = [described]
         status.appliedSlot = glance.applied.rawValue
         status.chosenSlot = glance.chosen.rawValue

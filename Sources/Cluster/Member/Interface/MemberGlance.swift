@@ -11,6 +11,7 @@ public struct MemberGlance: Sendable {
     public fileprivate(set) var leaderHeard: Instant?
     /// The round of the highest ballot that this process knows of.
     public fileprivate(set) var ballotRound: UInt64 = 0
+    public fileprivate(set) var termBase: UInt64 = 0
     public fileprivate(set) var chosen = Slot.zero
     public fileprivate(set) var applied = Slot.zero
     public fileprivate(set) var revision: Int64 = 1
@@ -34,6 +35,7 @@ extension MemberCore {
         glance.isLeading = leadership.leader == me
         glance.leaderHeard = replica.leaderHeard
         glance.ballotRound = max(glance.ballotRound, replica.ballot.round)
+        glance.termBase = applier.ledger.termBase
         glance.applied = applier.applied
         glance.chosen = max(applier.applied, replica.chosenUpTo)
         glance.revision = applier.ledger.revision

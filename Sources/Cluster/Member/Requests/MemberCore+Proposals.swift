@@ -15,7 +15,7 @@ extension MemberCore {
             }
         }
         switch request {
-        case .command(let payload): onCommand(payload, client, &outputs)
+        case .command(let payload), .restoringCommand(let payload): onCommand(payload, client, &outputs)
         // Another cluster accepts writes and counts the time of leases.
         case .linearizableRead where applier.ledger.migration.isFenced,
             .renewLease where applier.ledger.migration.isReadOnly:

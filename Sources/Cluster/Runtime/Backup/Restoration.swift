@@ -96,8 +96,16 @@ public struct Restoration: Sendable {
     ) throws -> Restoration {
         let folders = try StoreFolders(directory) { try openLMDBStore($0, options) }
         let store = try folders.open(folders.current)
-        let contents = try fill(store)
+        var contents = try fill(store)
         try store.write { try NewBeginning.begin(in: $0) }
+        try options.adjustRestoredStore(store)
+        if let jump: RevisionJump = options.revisionJump {
+            try store.write { try JumpRecord.schedule(jump, in: $0) }
+            // Members that would jump differently are of different clusters.
+            var hash = StableHash()
+            hash.combine(jump.encoded)
+            contents.digest ^= hash.value.low
+        }
         try store.synchronizeCompleteCopy()
 
         let identity = try Identity(options, owner: nil, origin: contents.digest)
@@ -111,37 +119,11 @@ public struct Restoration: Sendable {
             contents: contents, clusterID: identity.clusterID, memberID: identity.memberID.rawValue)
     }
 
-    private static func removeContents(of path: String) {
+    static func removeContents(of path: String) {
         for name in (try? SystemFiles.shared.names(in: path)) ?? [] where !innocent.contains(name) {
             if unlink("\(path)/\(name)") == 0 { continue }
             removeContents(of: "\(path)/\(name)")
             rmdir("\(path)/\(name)")
         }
-    }
-}
-
-/// Puts a checkpoint into a store, and syncs now and then so that not all of it waits for the disk at the end.
-private final class CheckpointSink {
-    private static let syncBytes = 64 << 20
-
-    private let store: any OrderedStore
-    private var stream = CheckpointStream()
-    private var sinceSync = 0
-
-    init(_ store: any OrderedStore) { self.store = store }
-
-    func receive(_ bytes: [UInt8]) throws {
-        try bytes.withUnsafeBytes { try stream.receive($0, into: store) }
-        sinceSync += bytes.count
-        guard sinceSync >= Self.syncBytes else { return }
-        sinceSync = 0
-        try store.synchronize()
-    }
-
-    func end() throws -> Restoration.Contents {
-        try stream.expectEnd()
-        try store.read { try stream.contents.judge($0) }
-        guard let head = stream.contents.head else { preconditionFailure("a whole checkpoint has a head") }
-        return .init(revision: head.revision ?? 0, entries: stream.contents.rows, digest: stream.digest)
     }
 }

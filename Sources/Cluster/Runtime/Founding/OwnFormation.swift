@@ -79,6 +79,9 @@ extension Formation {
             learners: recorded.learners.map { ProcessID($0) })
     }
 
+    /// The same on all members; 0 if the nonce has no `FormationStamp`.
+    var unixMilliseconds: Int64 { FormationStamp(nonce: nonce)?.unixMilliseconds ?? 0 }
+
     /// Of every cluster that was formed before formations were written down.
     static let unrecorded = Formation(nonce: 0, founders: [])
 }

@@ -34,7 +34,8 @@ enum SoleSurvivor {
 
     /// Returns how the cluster of one began. What was recovered is closed then.
     static func beginAnew(
-        from recovery: HostRecovery, in directory: DataDirectory, _ own: OwnFormation, _ report: Reporter
+        from recovery: HostRecovery, in directory: DataDirectory, _ own: OwnFormation, jump: RevisionJump?,
+        _ report: Reporter
     ) throws -> OwnFormation {
         defer {
             recovery.log.close()
@@ -49,7 +50,16 @@ enum SoleSurvivor {
         let store = try recovery.store.store
         let me = recovery.member.replica.settings.process
         let added = try applyAccepted(by: recovery.member, to: store)
+        let revisions: (before: Int64, after: Int64) = try store.write {
+            try leaveLostHistory(by: jump, recovery.member.applier.ledger.families, in: $0)
+        }
         try store.synchronize()
+        if revisions.after > revisions.before {
+            report(
+                .info,
+                "raised the revision from \(revisions.before, as: "from") to \(revisions.after, as: "revision"), above any that the lost members can have issued"
+            )
+        }
 
         let formation = Formation(
             nonce: FormationStamp.newNonce(isDeliberate: true), founders: [.init(me, disk)])
@@ -84,6 +94,23 @@ enum SoleSurvivor {
             """
         )
         return OwnFormation(disk: disk, formation: formation)
+    }
+
+    /// Clients and a standby may have seen writes that only the other members had.
+    private static func leaveLostHistory(
+        by wanted: RevisionJump?, _ families: [any Space.Type], in transaction: any OrderedTransaction
+    ) throws -> (before: Int64, after: Int64) {
+        var turn = Turn(in: transaction)
+        try StandbySlot.invalidate(in: turn)
+        var ledger = try Ledger(families, from: transaction)
+        let before: Int64 = ledger.revision
+        try ledger.settle(in: &turn)
+        // A cluster that follows another one must keep that one's revisions.
+        if var jump: RevisionJump = wanted, !ledger.migration.isReadOnly || ledger.migration.isFenced {
+            jump.unixMilliseconds = WallClock.unixMilliseconds
+            try ledger.jump(jump, in: &turn)
+        }
+        return (before, ledger.revision)
     }
 
     /// Returns how many there were. At most `limit` entries are applied.

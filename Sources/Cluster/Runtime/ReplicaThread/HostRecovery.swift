@@ -23,7 +23,7 @@ struct HostRecovery {
     ) throws {
         store = CurrentStore(try folders.open(folders.current))
         let first = HostRecovery.firstConfiguration(ownFormation, identity)
-        let applied = try HostRecovery.appliedState(of: try store.store, first)
+        let applied = try HostRecovery.appliedState(of: try store.store, first, ownFormation.known)
         // What was restored has no configuration before its cluster is formed.
         if ownFormation.known == nil, applied.slot > 0, applied.configuration != .unknown {
             throw ServerError(
@@ -142,7 +142,7 @@ struct HostRecovery {
     }
 
     private static func appliedState(
-        of store: any OrderedStore, _ first: Configuration
+        of store: any OrderedStore, _ first: Configuration, _ formation: Formation?
     ) throws -> (slot: UInt64, configuration: Configuration) {
         let applied = try store.read { try AppliedState(from: $0) }
         if !applied.configuration.isEmpty {
@@ -152,6 +152,7 @@ struct HostRecovery {
         try store.write { transaction in
             try AppliedState.setSlot(applied.slot, in: transaction)
             try AppliedState.setConfiguration(ConfigurationCodec.encode(first), in: transaction)
+            try JumpRecord.onFormed(atUnixMilliseconds: formation?.unixMilliseconds ?? 0, in: transaction)
         }
         return (applied.slot, first)
     }

@@ -93,6 +93,7 @@ extension ReplicaThread {
             try AppliedState.setSlot(applied.slot, in: transaction)
             try AppliedState.setConfiguration(
                 ConfigurationCodec.encode(formation.configuration), in: transaction)
+            try JumpRecord.onFormed(atUnixMilliseconds: formation.unixMilliseconds, in: transaction)
         }
     }
 

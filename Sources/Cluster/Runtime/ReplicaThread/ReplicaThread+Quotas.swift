@@ -27,14 +27,16 @@ extension ReplicaThread {
     }
 
     /// Whether the command may be proposed. If not, the client has received the refusal.
-    func admit(_ payload: Payload, from client: ClientToken) -> Bool {
+    func admit(_ payload: Payload, from client: ClientToken, passesPrefixQuotas: Bool = false) -> Bool {
         // The member rejects a payload that holds no command.
         let isAdmitted = try? EntryPayload.withCommand(in: payload) { (command, version, space) -> Bool in
             let account = StorageUsage.account(of: space)
             releaseQuota(of: client)
+            let underPrefix: LogLine? =
+                passesPrefixQuotas
+                ? nil : reserveUnderPrefixes(command, version: version, of: space, for: client)
             guard
-                let cause: LogLine = reserveUnderPrefixes(command, version: version, of: space, for: client)
-                    ?? reserve(command, version: version, of: space, for: client)
+                let cause: LogLine = underPrefix ?? reserve(command, version: version, of: space, for: client)
             else { return true }
             reportRefusal(cause, of: account)
             let outcome = member.applier.ledger.refuse(command, version: version, of: space, .noSpace)

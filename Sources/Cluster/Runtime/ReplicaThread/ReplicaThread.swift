@@ -221,6 +221,8 @@ final class ReplicaThread {
         let client = ClientToken(port: port.number, token: request.token)
         switch request.content {
         case .command(let payload): guard admit(payload, from: client) else { return }
+        case .restoringCommand(let payload):
+            guard admit(payload, from: client, passesPrefixQuotas: true) else { return }
         case .renewLease, .leaseTimeToLive: readClock()
         default: break
         }

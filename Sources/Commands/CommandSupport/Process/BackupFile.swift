@@ -1,3 +1,4 @@
+import AgeEncryption
 import Coordination
 import FileAccess
 import Glibc
@@ -8,10 +9,12 @@ package final class BackupFile {
     private let file: FileReplacement
     private var stream = CheckpointStream()
     private var bytes = 0
+    private var encryptor: AgeEncryptor?
 
     /// - Parameter path: `-` is standard output.
-    package init(_ path: String) throws {
+    package init(_ path: String, keys: BackupKeys) throws {
         self.path = path
+        encryptor = keys.keys.map(AgeEncryptor.init)
         file = try Self.attempt { try FileReplacement(path == "-" ? "/dev/stdout" : path, mode: 0o600) }
     }
 
@@ -25,13 +28,15 @@ package final class BackupFile {
                     "the member has no data to back up: it has not joined a cluster, or has not received "
                     + "the cluster's data yet. Take the backup from another member")
         }
-        try Self.attempt { try file.write(piece) }
+        let stored: [UInt8] = encryptor?.encrypt(piece) ?? piece
+        try Self.attempt { try file.write(stored) }
         bytes += piece.count
     }
 
     /// Makes the backup durable under its name.
     package func commit() throws {
         try stream.expectEnd()
+        if let last: [UInt8] = encryptor?.finish() { try Self.attempt { try file.write(last) } }
         try Self.attempt { try file.commit() }
     }
 
@@ -63,23 +68,43 @@ package final class BackupSource {
 
     private let path: String
     private let descriptor: Int32
+    private let keys: BackupKeys?
+    private var decryptor: AgeDecryptor
 
-    package init(_ path: String) throws {
-        self.path = path
+    /// - Parameter keys: nil reads an encrypted file as it is.
+    package init(_ path: String, keys: BackupKeys? = nil) throws {
+        (self.path, self.keys, decryptor) = (path, keys, AgeDecryptor(with: keys?.keys))
         descriptor = path == "-" ? 0 : open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw UsageError(message: BackupFile.failure("open", path)) }
     }
 
     deinit { close(descriptor) }
 
+    package static func isEncrypted(_ beginning: [UInt8]) -> Bool { AgeDecryptor.isEncrypted(beginning) }
+
     /// The next bytes; none at the end.
     package func read() throws -> [UInt8] {
-        var chunk = [UInt8](repeating: 0, count: Self.chunkBytes)
+        guard let keys else { return try readStored() }
+        let name: String = path == "-" ? "standard input" : path
         while true {
-            let count = Glibc.read(descriptor, &chunk, chunk.count)
-            if count < 0, errno == EINTR { continue }
+            let stored: [UInt8] = try readStored()
+            do {
+                let plain: [UInt8] = try stored.isEmpty ? decryptor.finish() : decryptor.decrypt(stored)
+                if stored.isEmpty || !plain.isEmpty { return plain }
+            } catch AgeFailure.noMatchingKey {
+                throw keys.mismatch(of: name)
+            } catch { throw UsageError(message: "\(name) is \(error)") }
+        }
+    }
+
+    private func readStored() throws -> [UInt8] {
+        try [UInt8](unsafeUninitializedCapacity: Self.chunkBytes) { chunk, filled in
+            var count: Int
+            repeat {
+                count = Glibc.read(descriptor, chunk.baseAddress, Self.chunkBytes)
+            } while count < 0 && errno == EINTR
             guard count >= 0 else { throw UsageError(message: BackupFile.failure("read", path)) }
-            return Array(chunk[..<count])
+            filled = count
         }
     }
 }

@@ -1,28 +1,49 @@
+import TextForms
+
 // The archive segments of one member, which stand beside its backups.
 extension BackupSeries {
-    /// Oldest first. It also removes the drafts that a crash has left behind, so no segment may be on its way.
-    package func segmentsAtStartup() throws -> [StoredFile] {
-        let names: [String] = try destination.names(startingWith: StoredFile.segmentPrefix + prefix)
-        for name in names where name.hasSuffix(".tmp") { try destination.remove(name) }
-        return names.compactMap(StoredFile.init).sorted {
-            ($0.unixSeconds, $0.slots?.upperBound ?? 0) < ($1.unixSeconds, $1.slots?.upperBound ?? 0)
+    /// The last slot that this member has archived since its previous backup, or 0.
+    ///
+    /// It also removes the drafts that a crash has left behind, so no segment may be on its way.
+    func lastSlotAtStartup() throws -> UInt64 {
+        let own: String = StoredSegment.prefix + prefix
+        let since: Int = try backups().dropLast().last?.file.unixSeconds ?? 0
+        var slot: UInt64 = 0
+        try destination.scan(prefix: own, after: own + UTCTime(unixSeconds: since).compact) {
+            (name: String) in
+            if name.hasSuffix(".tmp") { try destination.remove(name) }
+            guard let segment = StoredSegment(name: name) else { return true }
+            slot = max(slot, segment.slots.upperBound)
+            noteFile(at: segment.file.unixSeconds)
+            return true
         }
+        return slot
     }
 
-    package func add(_ segment: ArchiveSegment, at unixSeconds: Int) throws {
-        try destination.store(
-            StoredFile.name(ofSegment: segment.slots, in: prefix, at: unixSeconds),
-            segment.encoded(clusterID: clusterID))
+    @discardableResult package func add(_ segment: ArchiveSegment, at unixSeconds: Int) throws
+        -> StoredSegment
+    {
+        let stored = StoredSegment(
+            series: prefix, timeline: timeline, unixSeconds: timeOfSegment(sealedAt: unixSeconds),
+            slots: segment.slots)
+        try destination.store(stored.name, segment.encoded(for: timeline))
+        return stored
     }
 
     /// Deletes the segments that no remaining backup of this member needs.
     package func pruneSegments() throws {
-        guard let oldest: Entry = try entries().first else { return }
-        let slackSeconds: Int = 60
-        for file in try destination.names(startingWith: StoredFile.segmentPrefix + prefix).compactMap(
-            StoredFile.init)
-        where file.unixSeconds < oldest.unixSeconds - slackSeconds {
-            try destination.remove(file.name)
+        guard let oldest: StoredBackup = try backups(withPrefixes: ownPrefixes).first else { return }
+        for series in ownPrefixes {
+            try destination.scan(prefix: StoredSegment.prefix + series) { (name: String) in
+                guard let segment = StoredSegment(name: name), segment.file.series == series else {
+                    return true
+                }
+                guard segment.file.unixSeconds < oldest.file.unixSeconds - BackupCatalog.slackSeconds else {
+                    return false
+                }
+                try destination.remove(name)
+                return true
+            }
         }
     }
 }

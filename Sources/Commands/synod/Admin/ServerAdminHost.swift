@@ -31,6 +31,7 @@ struct ServerAdminHost: AdminHost {
             ($0.name, $0.address)
         }
         configuration.backupFailure = backups.failure
+        configuration.trialRestoreFailure = backups.trialFailure
         configuration.archiveFailure = backups.archiveFailure
         configuration.archiveStartUnixSeconds = backups.archiveStartUnixSeconds
         configuration.backsUpIntoDataDirectory =

@@ -23,12 +23,18 @@ final class BackupScheduler: Sendable {
     /// The change archive has a gap, so the next backup must not wait for the interval.
     private let isBackupWanted: Atomic<Bool> = Atomic(false)
     private let archiver: Mutex<ChangeArchiver?> = Mutex(nil)
+    /// Nil if the member makes no trial restores.
+    private let trials: BackupTrials?
 
+    /// The server's cluster must have formed.
     init(_ schedule: BackupSchedule, of server: Server, state: BackupState, log: Reporter) {
         (self.schedule, self.server, self.state, self.log) = (schedule, server, state, log)
+        let timeline = Timeline(clusterID: server.status.clusterID, nonce: server.formationNonce ?? 0)
         series = BackupSeries(
-            schedule.destination, member: server.options.name, clusterID: server.status.clusterID,
-            keep: schedule.keep)
+            schedule.destination, member: server.options.name, timeline: timeline, keep: schedule.keep)
+        trials =
+            schedule.trialInterval == .zero
+            ? nil : BackupTrials(schedule, of: series, on: server, state: state, log: log)
     }
 
     /// - Parameter queue: nil if the member archives no changes.
@@ -43,21 +49,37 @@ final class BackupScheduler: Sendable {
             started.start()
         }
         Task {
-            var wait: Int = await attempt(secondsUntilDue)
+            var seconds: Int = await attempt(secondsUntilDue)
             while true {
-                for second in 0..<wait {
-                    try await Task.sleep(for: .seconds(1))
-                    if isBackupWanted.exchange(false, ordering: .relaxed) { break }
-                    if (second + 1).isMultiple(of: checkSeconds),
-                        (try? await thread.runIfActive(hasLostItsBackups)) == true
-                    {
-                        break
-                    }
-                }
+                try await waitForNextBackup(at: .now + .seconds(seconds))
                 guard !isStopped.load(ordering: .relaxed) else { return }
-                wait = await attempt(takeBackup)
+                seconds = await attempt(takeBackup)
             }
         }
+    }
+
+    /// Makes the trial restores meanwhile, so that no backup is taken or deleted during one.
+    private func waitForNextBackup(at due: ContinuousClock.Instant) async throws {
+        var second: Int = 0
+        while .now < due, !isStopped.load(ordering: .relaxed) {
+            try await Task.sleep(for: .seconds(1))
+            second += 1
+            if isBackupWanted.exchange(false, ordering: .relaxed) { return }
+            if second.isMultiple(of: checkSeconds), (try? await thread.runIfActive(hasLostItsBackups)) == true
+            {
+                return
+            }
+            guard let trials, trials.isDue else { continue }
+            try await thread.runIfActive { [self] in
+                trials.run(
+                    archiver: archiver.withLock { $0 }, takeBackup: { _ = try takeBackup() },
+                    checkCancellation: checkCancellation)
+            }
+        }
+    }
+
+    private func checkCancellation() throws {
+        if isStopped.load(ordering: .relaxed) { throw CancellationError() }
     }
 
     /// Abandons a backup that is under way. It does not wait, because the destination may not respond.
@@ -87,7 +109,7 @@ final class BackupScheduler: Sendable {
 
     /// Somebody has emptied the destination, or mounted another volume there.
     @Sendable private func hasLostItsBackups() throws -> Bool {
-        guard state.failure == nil, try series.entries().isEmpty else { return false }
+        guard state.failure == nil, try !series.hasBackup() else { return false }
         log(
             .warning,
             "\(schedule.destination.description, as: "destination") no longer has a backup of this member; taking one now"
@@ -96,18 +118,34 @@ final class BackupScheduler: Sendable {
     }
 
     @Sendable private func secondsUntilDue() throws -> Int {
-        guard let newest: BackupSeries.Entry = try series.entries().last else { return 0 }
+        guard let newest: StoredBackup = try series.backups().last else {
+            if let other: StoredBackup = try series.higherBackupOfOtherTimeline(than: try currentRevision()) {
+                warnOfLoss(after: other)
+            }
+            return 0
+        }
         if server.status.revision < newest.revision {
             // The member is still catching up, or the cluster has lost data. A backup now records the loss for `prune`.
-            _ = try? server.call(.linearizableRead, on: MultiThreadedEventLoopGroup.singleton.any())
-            guard try server.read({ try LedgerReader($0).revision() }) >= newest.revision else { return 0 }
+            guard try currentRevision() >= newest.revision else { return 0 }
         }
-        state.onSuccess(at: newest.unixSeconds)
+        state.onSuccess(at: newest.file.unixSeconds)
         return remainingInterval(after: newest)
     }
 
-    private func remainingInterval(after backup: BackupSeries.Entry) -> Int {
-        min(max(0, backup.unixSeconds + schedule.intervalSeconds - time(nil)), schedule.intervalSeconds)
+    private func currentRevision() throws -> Int64 {
+        _ = try? server.call(.linearizableRead, on: MultiThreadedEventLoopGroup.singleton.any())
+        return try server.read { try LedgerReader($0).revision() }
+    }
+
+    private func warnOfLoss(after backup: StoredBackup) {
+        log(
+            .warning,
+            "the cluster's revision fell after the backup \(backup.name, as: "file"), so it may have lost data; "
+                + "that backup and the earlier ones stay until you move or delete them")
+    }
+
+    private func remainingInterval(after backup: StoredBackup) -> Int {
+        min(max(0, backup.file.unixSeconds + schedule.intervalSeconds - time(nil)), schedule.intervalSeconds)
     }
 
     @Sendable private func takeBackup() throws -> Int {
@@ -116,26 +154,20 @@ final class BackupScheduler: Sendable {
             throw UsageError(
                 message: "the member cannot confirm with a quorum that its data is current (\(error))")
         }
-        let backup: BackupSeries.Entry
+        let backup: StoredBackup
         do {
             let view: any OrderedView = try server.openView()
             defer { view.close() }
-            backup = try series.add(view, at: time(nil)) {
-                if isStopped.load(ordering: .relaxed) { throw CancellationError() }
-            }
+            backup = try series.add(view, at: time(nil), checkCancellation: checkCancellation)
+            try trials?.onBackup(backup, of: view)
         }
-        state.onSuccess(at: backup.unixSeconds)
+        state.onSuccess(at: backup.file.unixSeconds)
         log(
             .info,
             "saved the scheduled backup \(backup.name, as: "file") to \(schedule.destination.description, as: "destination")"
         )
         do {
-            if let last: BackupSeries.Entry = try series.prune(after: backup) {
-                log(
-                    .warning,
-                    "the cluster's revision fell after the backup \(last.name, as: "file"), so it may have lost data; "
-                        + "that backup and the earlier ones stay until you move or delete them")
-            }
+            if let last: StoredBackup = try series.prune(after: backup) { warnOfLoss(after: last) }
             try series.pruneSegments()
         } catch {
             log(

@@ -7,8 +7,8 @@ import Synchronization
 /// Stores the commands that a member applies beside its scheduled backups, once in each interval.
 final class ChangeArchiver: Sendable {
     private struct Progress {
-        /// Nil until the destination has been listed; 0 if it has no segment of this member.
-        var lastSlot: UInt64?
+        /// Nil until the destination has been listed.
+        var writer: ArchiveWriter?
         var hasFailed: Bool = false
     }
 
@@ -26,6 +26,7 @@ final class ChangeArchiver: Sendable {
     private let thread = NIOThreadPool(numberOfThreads: 1)
     private let progress: Mutex<Progress> = Mutex(Progress())
     private let isStopping: Atomic<Bool> = Atomic(false)
+    private let isFlushWanted: Atomic<Bool> = Atomic(false)
     private let isRunning: Atomic<Bool> = Atomic(false)
 
     /// - Parameter onGap: is called when the archive lacks slots, so that only a new backup lets it continue.
@@ -48,7 +49,7 @@ final class ChangeArchiver: Sendable {
                 let due: ContinuousClock.Instant = .now + interval
                 let hasStored: Bool = (try? await thread.runIfActive(attempt)) == true
                 while !isLast, !isStopping.load(ordering: .relaxed), .now < due,
-                    !(hasStored && queue.hasBacklog)
+                    !(hasStored && (queue.hasBacklog || isFlushWanted.exchange(false, ordering: .relaxed)))
                 {
                     try? await Task.sleep(until: min(due, .now + Self.tick))
                 }
@@ -56,6 +57,9 @@ final class ChangeArchiver: Sendable {
             isRunning.store(false, ordering: .relaxed)
         }
     }
+
+    /// Does not wait for the end of the interval with the next upload.
+    func flush() { isFlushWanted.store(true, ordering: .relaxed) }
 
     /// Stores what is left, unless the destination takes too long. Call it when the member applies no more commands.
     func stop() async {
@@ -87,14 +91,13 @@ final class ChangeArchiver: Sendable {
     }
 
     private func storeQueue() throws {
-        var lastSlot: UInt64 =
-            try progress.withLock { $0.lastSlot } ?? series.segmentsAtStartup().last?.slots?.upperBound ?? 0
-        progress.withLock { $0.lastSlot = lastSlot }
+        var writer: ArchiveWriter = try progress.withLock { $0.writer } ?? ArchiveWriter(series)
+        defer { progress.withLock { $0.writer = writer } }
         let now: Int = time(nil)
         for _ in 0..<queue.seal() {
             guard let sealed: ArchiveQueue.Sealed = queue.oldest else { break }
-            let segment: ArchiveSegment = sealed.segment
-            try series.add(segment, at: sealed.unixSeconds)
+            let (segment, lastSlot): (ArchiveSegment, UInt64) = (sealed.segment, writer.lastSlot)
+            try writer.add(segment, at: sealed.unixSeconds)
             queue.remove(segment)
             if segment.slots.lowerBound > lastSlot + 1 {
                 log(
@@ -103,9 +106,8 @@ final class ChangeArchiver: Sendable {
                 )
                 onGap()
             }
-            lastSlot = segment.slots.upperBound
-            progress.withLock { $0.lastSlot = lastSlot }
         }
         state.onArchiveSuccess(at: now)
+        writer.deleteSomeMergedSegments()
     }
 }

@@ -1,11 +1,9 @@
 import CommandSupport
 import Coordination
-import EtcdDialect
 import Glibc
 import Runtime
 import StudyCommands
 import TextForms
-import ZooKeeperDialect
 
 /// A command about one file, with flags as those of `synod serve` before or behind it.
 struct FileCommand: Sendable {
@@ -57,10 +55,7 @@ struct FileCommand: Sendable {
         let values = try FlagValues(
             arguments: arguments.dropLast(rest.count),
             environment: environmentPrefix == nil ? [:] : ProcessInput.environment,
-            prefix: environmentPrefix ?? "", flags: flags
-        ) { path throws(UsageError) in
-            throw UsageError(message: "cannot use \(path): this command takes no configuration file")
-        }
+            prefix: environmentPrefix ?? "", flags: flags, read: nil)
         return (file, values)
     }
 }
@@ -96,7 +91,7 @@ extension FileCommand {
                 message: "--ignore-checksums requires the --data-dir of a stopped member", exitCode: 2)
         }
         let connection = values.isGiven("data-dir") ? nil : try BackupConnection(values)
-        let sink = try BackupFile(file)
+        let sink = try BackupFile(file, keys: try BackupKeys(path: values[BackupKeys.flagName]))
         do {
             if let connection {
                 try connection.read(into: sink.write)
@@ -118,8 +113,19 @@ extension FileCommand {
         }
     }
 
+    private static let keptRevisions: String = """
+        As in etcd, revisions continue from the backup's, so some are issued a second time. To prevent that, use \
+        --bump-revision and --mark-compacted, or synod restore.
+        """
+    private static let raisedRevisions: String = """
+        The new cluster's revisions start above any that the old one can have issued, so fencing tokens keep rising and \
+        watchers read their keys again. --keep-revisions turns that off.
+        """
+
     /// Where no directory is named it makes the one that a server of this personality starts with.
-    static func restore(as personality: Personality) -> FileCommand {
+    ///
+    /// - Parameter keepsRevisions: the default of the commands that stand in for etcd's.
+    static func restore(as personality: Personality, keepsRevisions: Bool = false) -> FileCommand {
         FileCommand(
             name: "restore", abstract: "Restore a backup into the data directory of a new member.",
             discussion: HelpText.wrapped(
@@ -135,100 +141,14 @@ extension FileCommand {
                 flags that you used here. The old cluster's member list and alarms are not restored. The \
                 default data directory is NAME.\(personality.directorySuffix).
 
+                \(keepsRevisions ? keptRevisions : raisedRevisions)
+
                 """), flags: restoreFlags,
             // As etcd's tool, which is told the same in scripts by flags and variables at once.
             environmentPrefix: personality == .etcd ? nil : personality.environmentPrefix
-        ) { file, values in try restore(file, values, personality) }
-    }
-
-    private static func restore(_ file: String, _ values: FlagValues, _ personality: Personality) throws {
-        var (values, log) = (values, values.given["data-log-dir"])
-        if let path = values.given["zoo-cfg"] {
-            let configuration = try ZooConfiguration(
-                text: try ProcessInput.contents(path), path: path, .system)
-            values.supply(configuration.flags.filter { name, _ in restoreFlags.contains { $0.name == name } })
-            let own = configuration.apacheDirectories
-            if log == nil, own.data.split(separator: "/") == file.split(separator: "/") { log = own.log }
-        }
-        var memberValues: FlagValues = values
-        memberValues.withdraw(PointInTimeRestore.flags)
-        let options = try ServeSettings(memberValues, personality: personality).server
-        let restored: Restoration
-        if !values.isGiven("to") { try PointInTimeRestore.checkUnused(for: file, values) }
-        if values.isGiven("to") {
-            try refuseSnapshotFlags(values, for: file)
-            restored = try PointInTimeRestore.run(from: file, values, options)
-        } else if access("\(file)/.", F_OK) == 0 {
-            try refuseSnapshotFlags(values, for: file)
-            restored = try ApacheDirectories(data: file, log: log).restore(options) {
-                writeAll("synod restore: \($0)\n", to: 2)
-            }
-        } else {
-            restored = try restoreFile(file, values, options)
-        }
-        print(
-            "restored member \"\(options.name)\" into \(options.dataDirectory): member ID "
-                + "\(String(restored.memberID, radix: 16)), cluster ID "
-                + "\(String(restored.clusterID, radix: 16)), revision \(restored.contents.revision), "
-                + "\(restored.contents.entries) entries")
-    }
-
-    private static func refuseSnapshotFlags(_ values: FlagValues, for file: String) throws {
-        guard let flag = ["skip-hash-check", "bump-revision", "mark-compacted"].first(where: values.isGiven)
-        else { return }
-        throw UsageError(message: "--\(flag) applies only to etcd snapshots, and \(file) is not one")
-    }
-
-    private static func restoreFile(_ file: String, _ values: FlagValues, _ options: ServerOptions) throws
-        -> Restoration
-    {
-        let source = try BackupSource(file)
-        do {
-            let beginning = try source.read()
-            if EtcdSnapshot.isOne(beginning) { return try restoreSnapshot(file, values, options) }
-            try refuseSnapshotFlags(values, for: file)
-            if ApacheData.isSnapshot(beginning) { return try restoreZooKeeperSnapshot(file, options) }
-            var next: [UInt8]? = beginning
-            return try Restoration.restore(options) {
-                defer { next = nil }
-                return try next ?? source.read()
-            }
-        } catch let error as CheckpointError {
-            throw UsageError(message: "\(file == "-" ? "standard input" : file) is \(error)")
-        } catch let error as EtcdSnapshotError {
-            throw UsageError(message: "\(file) is \(error)")
-        }
-    }
-
-    private static func restoreZooKeeperSnapshot(_ file: String, _ options: ServerOptions) throws
-        -> Restoration
-    {
-        guard file != "-" else {
-            throw UsageError(
-                message: "cannot restore a ZooKeeper snapshot from standard input; name a file instead")
-        }
-        var snapshot: ApacheData = try ApacheData(snapshot: file)
-        return try snapshot.restore(options) { writeAll("synod restore: \($0)\n", to: 2) }
-    }
-
-    private static func restoreSnapshot(
-        _ file: String, _ values: FlagValues, _ options: ServerOptions
-    ) throws -> Restoration {
-        func isSet(_ flag: String) -> Bool { values.given[flag].flatMap(GoSyntax.bool) == true }
-        guard file != "-" else {
-            throw UsageError(
-                message: "cannot restore an etcd snapshot from standard input; name a file instead")
-        }
-        guard let bump = Int64(values.given["bump-revision"] ?? "0"), bump < 1 << 60 else {
-            throw UsageError(message: "--bump-revision must be less than 2^60")
-        }
-        let marks = isSet("mark-compacted")
-        let snapshot = try EtcdSnapshot(file, checksHash: !isSet("skip-hash-check"))
-        return try Restoration.restore(options) { store in
-            let (revision, events) = try snapshot.fill(store, bump: bump, marksCompacted: marks)
-            // Members that were raised differently are of different clusters.
-            let digest = snapshot.digest ^ UInt64(bump) << 1 ^ (marks ? 1 : 0)
-            return .init(revision: revision, entries: UInt64(events), digest: digest)
+        ) { file, values in
+            var command = try RestoreCommand(file, values, personality, keepsRevisions: keepsRevisions)
+            try command.run()
         }
     }
 }

@@ -19,7 +19,7 @@ enum SnapshotCommand {
 
         commands:
           restore  Restore FILE into the data directory of a new member. For the flags,
-                   see synod restore --help.
+                   see synod snapshot restore --help.
           status   Verify FILE and print its hash, revision, number of keys and size.
 
         flags of status:
@@ -32,7 +32,7 @@ enum SnapshotCommand {
         let rest = Array(arguments.dropFirst())
         let asksForHelp = rest.contains { ["--help", "-h"].contains($0) }
         switch arguments.first {
-        case "restore": return FileCommand.restore(as: personality).run(rest)
+        case "restore": return FileCommand.restore(as: personality, keepsRevisions: true).run(rest)
         case "status" where !asksForHelp:
             do throws(UsageError) { try status(rest) } catch {
                 writeAll("synod snapshot status: \(error.message)\n", to: 2)
@@ -105,6 +105,10 @@ enum SnapshotCommand {
             // Only a file that begins like a snapshot is known to be a damaged one.
             let beginning: [UInt8] = try BackupSource(file).read()
             if EtcdSnapshot.isOne(beginning) { throw EtcdSnapshotError.damaged(reason) }
+            guard !BackupSource.isEncrypted(beginning) else {
+                throw UsageError(
+                    message: "\(file) is encrypted; use synod backup verify with --\(BackupKeys.flagName)")
+            }
             let isGzip: Bool = beginning.starts(with: [0x1F, 0x8B])
             let hint: String = isGzip ? "; for a Consul snapshot, use synod consul snapshot inspect" : ""
             throw UsageError(message: "\(file) is not a Synod backup or an etcd snapshot\(hint)")

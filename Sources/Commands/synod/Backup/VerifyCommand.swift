@@ -7,15 +7,29 @@ import TextForms
 
 extension FileCommand {
     static let verify = FileCommand(
-        name: "backup verify", abstract: "Check a backup file and print what it holds.",
+        name: "backup verify", abstract: "Check a backup file, or all scheduled backups and their archive.",
         discussion: HelpText.wrapped(
             """
             The command reads the whole file and checks its checksums, the order of its entries and its end marker. \
-            Use - to read standard input. It also checks a segment of the change archive. It exits with 1 if the file is damaged or truncated.
+            FILE may also be a segment of the change archive, or - for standard input.
 
-            """), flags: [.option("json", .bool, "Print the result as JSON.")]
+            If FILE is a directory or s3://BUCKET/PREFIX, the command checks every backup and segment there, and that the \
+            segments of each timeline connect its backups without a gap. It exits with 1 if it finds a problem.
+
+            """),
+        flags: [.option("json", .bool, "Print the result as JSON."), BackupKeys.readingFlag]
+            + BackupLocation.s3Flags,
+        environmentPrefix: Personality.synod.environmentPrefix
     ) { (file: String, values: FlagValues) in
-        let source = try BackupSource(file)
+        let (keys, location) = (
+            try BackupKeys(path: values[BackupKeys.flagName]), BackupLocation(file, values)
+        )
+        if location.isBucket || location.isDirectory {
+            let destination: any BackupDestination = try location.open(
+                keys: keys, attempts: BackupLocation.commandAttempts)
+            return try DestinationVerification(of: destination).report(asJSON: values.isTrue("json"))
+        }
+        let source = try BackupSource(file, keys: keys)
         var (stream, usage): (CheckpointStream, StorageUsage) = (CheckpointStream(), StorageUsage())
         var bytes: Int = 0
         do {
@@ -53,7 +67,9 @@ extension FileCommand {
         _ file: String, _ beginning: [UInt8], _ source: BackupSource, asJSON: Bool
     ) throws {
         var bytes: [UInt8] = beginning
-        while bytes.count <= 256 << 20, case let chunk = try source.read(), !chunk.isEmpty { bytes += chunk }
+        while bytes.count <= ArchiveSegment.maxFileBytes, case let chunk = try source.read(), !chunk.isEmpty {
+            bytes += chunk
+        }
         let commands: AppliedCommands
         do { commands = try ArchiveSegment.decode(bytes).commands } catch {
             throw UsageError(message: "\(file) is a damaged archive segment: \(error)")

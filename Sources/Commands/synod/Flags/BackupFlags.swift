@@ -52,17 +52,25 @@ let backupFlags: [ServerFlag] = [
         help:
             "Leave out the WAL entry at this slot and all later ones, to recover from an entry that crashes "
             + "members on replay. Requires the --data-dir of a stopped member."),
+    BackupKeys.writingFlag,
 ]
 
-/// What a member of a new cluster is to be told besides its backup: of the flags of `synod serve` those that say who it
-/// is. They have the same environment variables.
+/// The flags of `synod serve` that say who a member of a new cluster is.
+let restoredMemberFlagNames: [String] = [
+    "name", "data-dir", "initial-cluster", "initial-cluster-learners", "initial-cluster-token",
+    "initial-advertise-peer-urls", "wal-dir",
+]
+
+/// They have the same environment variables as the flags of `synod serve`.
 let restoreFlags: [ServerFlag] =
-    serverFlags.filter {
-        [
-            "name", "data-dir", "initial-cluster", "initial-cluster-learners", "initial-cluster-token",
-            "initial-advertise-peer-urls", "wal-dir",
-        ].contains($0.name)
-    } + [
+    serverFlags.filter { restoredMemberFlagNames.contains($0.name) } + [
+        ServerFlag(
+            name: "config-file", section: .member, kind: .text, standard: "",
+            help: """
+                Path to the configuration file that the restored member will start from. It supplies each flag of this \
+                command that is not given.
+                """),
+        BackupKeys.readingFlag,
         ServerFlag(
             name: "zoo-cfg", section: .member, kind: .text, standard: "",
             help: """
@@ -82,15 +90,19 @@ let restoreFlags: [ServerFlag] =
                 file, which has no checksum.
                 """),
         ServerFlag(
-            name: "bump-revision", section: .member, kind: .unsigned, standard: "0",
+            name: "keep-revisions", section: .member, kind: .bool, standard: "false",
             help: """
-                Number to add to the revision of an etcd snapshot, so that clients do not see revisions go \
-                backward.
+                Continue with the backup's revisions, zxids and indexes, so that later ones are issued a second time. This is \
+                the default for a dataDir of ZooKeeper, and of synod snapshot restore.
                 """),
         ServerFlag(
+            name: "bump-revision", section: .member, kind: .unsigned, standard: "0",
+            help:
+                "Add exactly this number to the backup's revision, as etcd does, in place of the command's default."
+        ),
+        ServerFlag(
             name: "mark-compacted", section: .member, kind: .bool, standard: "false",
-            help: """
-                Mark the history before the restored revision of an etcd snapshot as compacted, so that \
-                watchers must read their keys again.
-                """),
+            help:
+                "With --bump-revision, mark etcd's earlier history as compacted, so that watchers must read their keys again."
+        ),
     ] + PointInTimeRestore.flags

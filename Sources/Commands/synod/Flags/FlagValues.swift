@@ -18,10 +18,10 @@ struct FlagValues: Equatable, Sendable {
     /// - Parameters:
     ///   - prefix: `SYNOD` or, when run as etcd, `ETCD`.
     ///   - beneath: what holds where neither line nor environment says otherwise, by the flag's own name.
-    ///   - read: reads a file, or throws a sentence that says why it cannot.
+    ///   - read: reads a file, or throws a sentence that says why it cannot. With nil, `--config-file` is left to the caller.
     init(
         arguments: [String], environment: [String: String], prefix: String, flags: [ServerFlag] = serverFlags,
-        beneath: [String: String] = [:], read: (String) throws(UsageError) -> String
+        beneath: [String: String] = [:], read: ((String) throws(UsageError) -> String)?
     ) throws(UsageError) {
         // A command that takes a few of the flags has the standards of the others.
         standards = Dictionary((serverFlags + flags).map { ($0.name, $0.standard) }) { $1 }
@@ -44,7 +44,7 @@ struct FlagValues: Equatable, Sendable {
             own
         }
         translated = Set(beneath.keys).subtracting(line.values.keys).subtracting(environmentValues.keys)
-        if let path = given["config-file"], !path.isEmpty {
+        if let read, let path = given["config-file"], !path.isEmpty {
             let ignored = given.keys.filter { $0 != "config-file" }.sorted()
             if !ignored.isEmpty {
                 notices.append(

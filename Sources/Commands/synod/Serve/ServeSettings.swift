@@ -1,6 +1,7 @@
 import Automata
 import CommandSupport
 import ConsulAgent
+import Coordination
 import Endpoints
 import Listening
 import Runtime
@@ -83,6 +84,12 @@ struct ServeSettings: Sendable {
         try takeJoin(values)
         try takeTimes(values)
         try takeLimits(values)
+        let keepsRevisions: Bool? = values.given["keep-revisions"].flatMap(GoSyntax.bool)
+        if server.forcesNewCluster, !(keepsRevisions ?? (personality == .etcd)) {
+            server.revisionJump = RevisionJump(toClockAt: 0)
+        } else if !server.forcesNewCluster, keepsRevisions == true {
+            notices.append("--keep-revisions has no effect without --force-new-cluster")
+        }
         resourceLimits = try ResourceLimits.Settings(flags: { values[$0] })
         admin = try AdminSettings(values)
         console = try ConsoleSettings(values, personality: personality)

@@ -58,10 +58,8 @@ struct ServerProcess: Sendable {
         for notice in settings.notices { log(.warning, LogLine(notice)) }
         var options = settings.server
         options.log = output.write
-        let archiveSeconds: Int = Int(settings.backups?.archiveInterval.components.seconds ?? 0)
-        let backups: BackupState = BackupState(
-            intervalSeconds: settings.backups?.intervalSeconds ?? 0, archiveIntervalSeconds: archiveSeconds)
-        let archive: ArchiveQueue? = archiveSeconds > 0 ? ArchiveQueue() : nil
+        let backups: BackupState = settings.backups?.makeState() ?? BackupState()
+        let archive: ArchiveQueue? = settings.backups?.archiveInterval ?? .zero > .zero ? ArchiveQueue() : nil
         options.archive = archive?.add
         let authorizer: ClusterAuthorizer = makeAuthorizer(auditFile: auditFile)
         let follower: MigrationFollower = MigrationFollower()
@@ -163,9 +161,7 @@ struct ServerProcess: Sendable {
         ) {
             listeners() + peerListeners
         }
-        let scheduler: BackupScheduler? = settings.backups.map {
-            BackupScheduler($0, of: server, state: backups, log: log)
-        }
+        var scheduler: BackupScheduler?
         func open(waitingForCluster: Bool) -> Bool {
             do {
                 try wait {
@@ -199,6 +195,7 @@ struct ServerProcess: Sendable {
             for line in personality.readiness(name: settings.server.name) { log(.info, line) }
             noteStrangers(among: server.status.members)
             Supervisor.tell(.ready)
+            scheduler = settings.backups.map { BackupScheduler($0, of: server, state: backups, log: log) }
             scheduler?.start(archiving: archive)
             signal = signals.wait()
         }

@@ -4,6 +4,7 @@ import Coordination
 extension MemberReport {
     var findings: [Finding] {
         space + history + disk + certificates + listeners + backups + archive + backupLocation
+            + recoveryFindings
     }
 
     private var space: [Finding] {

@@ -6,6 +6,8 @@ struct MemberReport: Sendable {
     var metrics: [ServiceMetric]
     var quotaBytes: Int
     var configuration: MemberConfiguration
+    /// Empty if the member records no history.
+    var reaches: [JournalReader.Reach] = []
 
     var name: String { status.members.first { $0.id == status.memberID }?.label ?? "this member" }
 
@@ -16,7 +18,8 @@ struct MemberReport: Sendable {
             storeBytesInUse: status.storeBytesInUse, quotaBytes: quotaBytes > 0 ? quotaBytes : nil,
             dataDirectory: configuration.dataDirectory,
             backupIntervalSeconds: number("backup_interval_seconds"),
-            lastBackupUnixSeconds: number("backup_last_success_timestamp_seconds"), findings: findings)
+            lastBackupUnixSeconds: number("backup_last_success_timestamp_seconds"), findings: findings,
+            notes: notes)
     }
 
     func readings(_ name: String) -> [(label: String, value: Double)] {
@@ -39,5 +42,8 @@ extension MemberReport {
         self.init(
             status: service.status, metrics: service.metrics, quotaBytes: service.limits.quotaBytes,
             configuration: configuration)
+        guard configuration.recordsHistory else { return }
+        reaches =
+            (try? service.read { try JournalReader($0).reaches(of: DataAPI.allCases.map(\.space)) }) ?? []
     }
 }

@@ -45,8 +45,21 @@ extension ConsoleCall {
         ]
     }
 
+    /// Also where no API is secured, only an administrator passes the ACLs of znodes and Chubby nodes.
+    func undoCall() throws(AdminFailure) -> UndoCall {
+        UndoCall(
+            arguments: arguments, key: arguments["key"] == nil ? nil : try bytes("key"),
+            viewer: viewer.isAdministrator ? nil : viewer)
+    }
+
     func undo() async throws -> AdminJSON {
-        try await audited("undo" + arguments.summary) { try await server.undo(arguments) }
+        let counted: ClientAPI? = ClientAPI(rawValue: try api.rawValue)
+        guard
+            viewer.mayAdminister
+                || counted.map({ server.traffic.admits(on: $0, isWrite: true, key: [], from: viewer.label) })
+                    == true
+        else { throw AdminFailure(status: 429, "the rate limit of this client is exceeded; try again") }
+        return try await audited("undo" + arguments.summary) { try await server.undo(try undoCall()) }
     }
 
     func audited(_ action: String, _ body: () async throws -> AdminJSON) async throws -> AdminJSON {

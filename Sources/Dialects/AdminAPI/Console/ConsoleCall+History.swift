@@ -14,7 +14,7 @@ extension ConsoleCall {
                 try api.browser(for: viewer, in: view), JournalReader(view)
             )
             var later: PastValue = try browser.entry(key).map { .value($0.value) } ?? .absent
-            let coverage: JournalReader.Coverage = try journal.coverage()
+            let coverage: JournalReader.Coverage = try journal.coverage(of: [api.space])
             let recorded: [UInt8] = api == .consul ? [CatalogKind.key.rawValue] + key : key
             var (changes, bytes, hasMore): ([AdminJSON], Int, Bool) = ([], 0, false)
             try journal.visitNewestFirst { (entry: JournalEntry) in
@@ -22,7 +22,9 @@ extension ConsoleCall {
                 guard entry.space == api.space, entry.key.elementsEqual(recorded) else { return true }
                 hasMore = changes.count >= Self.historyPageSize || bytes > Self.historyPageBytes
                 let earlier: PastValue = try browser.value(replacedBy: entry)
-                if entry.revision < before, !hasMore {
+                if entry.revision < before, !hasMore,
+                    try (browser as? any NodeBrowser)?.mayKnow(of: entry) ?? true
+                {
                     changes.append(
                         entry.consoleJSON(for: viewer).merging(["before": earlier.json, "after": later.json]))
                     if case .value(let value) = earlier { bytes += 2 * value.count }
@@ -102,7 +104,7 @@ struct TimelinePage: Sendable {
             else { return true }
             let kind: CatalogKind =
                 source.api == .consul ? entry.key.first.flatMap(CatalogKind.init) ?? .key : .key
-            if try mayKnow([UInt8](name), kind, source.browser) {
+            if try mayKnow(entry, kind, source.browser) {
                 add(entry, of: source.api, kind, named: name, to: &rows)
             }
             return true
@@ -113,14 +115,12 @@ struct TimelinePage: Sendable {
         ]
     }
 
-    private func mayKnow(_ name: [UInt8], _ kind: CatalogKind, _ browser: any KeyBrowser) throws -> Bool {
+    private func mayKnow(_ entry: JournalEntry, _ kind: CatalogKind, _ browser: any KeyBrowser) throws -> Bool
+    {
         switch kind {
         case .key:
-            guard let tree: any NodeBrowser = browser as? any NodeBrowser else {
-                return try browser.mayKnow(name)
-            }
-            return try viewer.isAdministrator || tree.mayKnow(name)
-                || tree.mayKnowAbsence(of: name) && !viewer.isClusterSecured
+            return try (browser as? any NodeBrowser)?.mayKnow(of: entry)
+                ?? browser.mayKnow([UInt8](RecordedChange.storedName(of: entry)))
         // The journal has these names in lowercase, and ACL rules match by case.
         default: return viewer.mayAdminister
         }

@@ -47,10 +47,10 @@ struct ConsoleRoute: Sendable {
         ConsoleRoute(.POST, "delete-tree", .viewers, ["api", "directory", "count"]) {
             try await $0.deleteTree()
         },
-        ConsoleRoute(.GET, "undo/preview", .administrators, AdminServer.undoParameters) {
-            try await $0.server.previewUndo($0.arguments)
+        ConsoleRoute(.GET, "undo/preview", .viewers, AdminServer.undoParameters) {
+            try await $0.server.previewUndo(try $0.undoCall())
         },
-        ConsoleRoute(.POST, "undo", .administrators, AdminServer.undoParameters + ["previewed"]) {
+        ConsoleRoute(.POST, "undo", .viewers, AdminServer.undoParameters + ["previewed"]) {
             try await $0.undo()
         },
         ConsoleRoute(.GET, "timeline", .viewers, ["api", "prefix", "principal", "after", "before"]) {

@@ -41,6 +41,14 @@ struct Viewer: Sendable {
         }
     }
 
+    func mayWrite(_ range: KeyRange) -> Bool {
+        if !isAdministrator, case .etcd(_, let grants)? = account?.rights {
+            grants.mayWrite(range)
+        } else {
+            mayAdminister
+        }
+    }
+
     /// The state machine checks the rights of this user for every write.
     func etcdUser(_ rules: AccessRules) -> ActingUser? {
         if case .etcd(let user, _)? = account?.rights { return user }

@@ -66,7 +66,7 @@ struct HistorySearch: Sendable {
             }
             return !isTruncated
         }
-        let coverage: JournalReader.Coverage = try journal.coverage()
+        let coverage: JournalReader.Coverage = try journal.coverage(of: apis.map(\.space))
         return AdminHistory(
             changes: rows.map { $0.change.row(count: $0.count) }, truncated: isTruncated,
             completeAfterRevision: Int(coverage.after),

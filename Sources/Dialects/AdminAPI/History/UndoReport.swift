@@ -6,16 +6,16 @@ struct UndoReport: Sendable {
     private let limit: Int
     /// What precedes the keys of the plan in their full names.
     private let root: [UInt8]
-    var warnings: [String]
+    private var warnings: [String] = []
     private var counts: [UndoPlan.Action: Int] = [:]
     private var changes: [AdminUndo.Change] = []
     private var skipped: [AdminUndo.Skipped] = []
     private var skippedCount: Int = 0
+    private var valuesNotKept: Int = 0
 
-    init(_ request: UndoRequest, _ plan: UndoPlan?, in view: any OrderedReader) throws {
-        (api, limit, warnings) = (request.api, request.limit, plan?.warnings ?? [])
+    init(_ request: UndoRequest, in view: any OrderedReader) throws {
+        (api, limit) = (request.api, request.limit)
         root = try api.root(in: view).dropLast()
-        for (key, reason) in plan?.skipped ?? [] { skip(key, because: reason.rawValue) }
     }
 
     var written: Int { counts.values.reduce(0, +) }
@@ -25,6 +25,13 @@ struct UndoReport: Sendable {
         if changes.count < limit {
             changes.append(.init(action: step.action.rawValue, key: AdminJSON.text(ofKey: root + step.key)))
         }
+    }
+
+    mutating func warn(_ text: String) { if !warnings.contains(text) { warnings.append(text) } }
+
+    mutating func skip(_ key: [UInt8], because reason: UndoPlan.SkipReason) {
+        if reason == .valueNotKept { valuesNotKept += 1 }
+        skip(key, because: reason.rawValue)
     }
 
     mutating func skip(_ key: [UInt8], because reason: String) {
@@ -38,6 +45,7 @@ struct UndoReport: Sendable {
         AdminUndo(
             api: api.rawValue, create: counts[.create] ?? 0, update: counts[.update] ?? 0,
             delete: counts[.delete] ?? 0,
-            skip: skippedCount, changes: changes, skipped: skipped, warnings: warnings)
+            skip: skippedCount, changes: changes, skipped: skipped, warnings: warnings,
+            valuesNotKept: valuesNotKept)
     }
 }

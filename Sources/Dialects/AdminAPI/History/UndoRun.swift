@@ -13,13 +13,18 @@ struct UndoRun {
 
     private let server: AdminServer
     private let client: ClientLabel
-    private(set) var report: UndoReport
-    /// ZooKeeper's writes need a session. It bypasses all ACLs, and owns no znode.
-    private var superuser: TreeActor?
+    /// Nil for an administrator.
+    private let viewer: Viewer?
+    var report: UndoReport
+    /// ZooKeeper's writes need a session. It owns no znode.
+    private var actor: TreeActor?
 
-    init(server: AdminServer, client: ClientLabel, report: UndoReport) {
-        (self.server, self.client, self.report) = (server, client, report)
+    init(of request: UndoRequest, on server: AdminServer, report: UndoReport) {
+        (self.server, client, viewer, self.report) = (server, request.client, request.viewer, report)
     }
+
+    /// The data was there before, so quotas of a prefix or a znode do not stop an administrator from bringing it back.
+    private var passesQuotas: Bool { viewer?.mayAdminister ?? true }
 
     mutating func apply(_ steps: [UndoPlan.Step]) async throws {
         var rest: Steps = steps[...]
@@ -33,8 +38,11 @@ struct UndoRun {
                 try await applyOrSplit(group)
             }
         }
-        // After a failure the session expires.
-        guard let actor: TreeActor = superuser.take() else { return }
+    }
+
+    /// After a failure, the session is left to expire.
+    mutating func finish() async {
+        guard let actor: TreeActor = actor.take() else { return }
         _ = try? await server.call(
             .command(TreeCommand.closeSession(actor.session, attachment: actor.attachment).command))
     }
@@ -71,19 +79,19 @@ struct UndoRun {
     /// Nil if all of the steps have taken effect; otherwise none has.
     private mutating func refusal(of steps: Steps) async throws -> String? {
         var transaction = KeyValueTransaction()
-        var (treeOperations, consulOperations): ([TreeOperation], [TransactionOperation]) = ([], [])
+        var (treeWrites, consulOperations): ([TreeUndoWrite], [TransactionOperation]) = ([], [])
         for step in steps {
             switch step.write {
             case let write as KeyValueUndoWrite:
                 transaction.compares.append(write.condition)
                 transaction.success.append(write.operation)
-            case let write as TreeUndoWrite: treeOperations += write.operations
+            case let write as TreeUndoWrite: treeWrites.append(write)
             case let operation as KeyOperation: consulOperations.append(.key(operation))
             default:
                 throw AdminFailure(status: 500, "\(type(of: step.write)) does not fit into a transaction")
             }
         }
-        if !treeOperations.isEmpty { return try await refusal(of: treeOperations) }
+        if !treeWrites.isEmpty { return try await refusal(of: treeWrites) }
         guard !consulOperations.isEmpty else { return try await refusal(of: transaction) }
         switch try await outcome(of: CatalogCommand.transaction(consulOperations).command) as CatalogOutcome {
         case .refused(let refusal, _): throw AdminFailure(refusal: refusal)
@@ -96,11 +104,10 @@ struct UndoRun {
         let rules: AccessRules = try server.service.read { try UserReader($0).rules() }
         var command: Command = KeyValueCommand.transaction(transaction).command
         // The user root exists while authentication is enabled.
-        if rules.areEnabled {
-            command =
-                ActingCommand(
-                    command, by: ActingUser(name: Array("root".utf8), rulesRevision: rules.revision)
-                ).encoded
+        let root: ActingUser? =
+            rules.areEnabled ? ActingUser(name: Array("root".utf8), rulesRevision: rules.revision) : nil
+        if let user: ActingUser = viewer.map({ $0.etcdUser(rules) }) ?? root {
+            command = ActingCommand(command, by: user).encoded
         }
         switch try await outcome(of: command) as KeyValueOutcome {
         case .transaction(let result, _): return result.succeeded ? nil : Self.conflict
@@ -109,12 +116,26 @@ struct UndoRun {
         }
     }
 
-    private mutating func refusal(of operations: [TreeOperation]) async throws -> String? {
-        let request = TreeChangeRequest(
-            operations, by: try await liveSuperuser(), at: ClientTraffic.unixMilliseconds)
-        guard
-            case .refused(let refusal, _, _) = try await outcome(of: TreeCommand.change(request).command)
-                as TreeOutcome
+    private mutating func refusal(of writes: [TreeUndoWrite]) async throws -> String? {
+        var request = TreeChangeRequest(
+            writes.flatMap(\.operations), by: try await liveActor(), at: ClientTraffic.unixMilliseconds)
+        request.enforcesQuotas = !passesQuotas
+        let change: [ServiceRequest] =
+            writes.allSatisfy(\.operations.isEmpty)
+            ? [] : [serviceRequest(for: TreeCommand.change(request).command)]
+        let counters: [SequenceCounters.Counter] = writes.compactMap(\.counter)
+        // Submitted together, they leave a client little chance to create a sequential child in between.
+        let answers: [Result<ServiceAnswer, ServiceError>] = await server.call(
+            all: change + (counters.isEmpty ? [] : [.command(SequenceCounters(counters).command)]))
+        switch answers.dropFirst(change.count).first {
+        case .failure(.notUnderstoodByAll)?:
+            report.warn(
+                "A member still runs release 0.4, so restored parents number their sequential children anew.")
+        case .failure(let error)?: throw error
+        case .success?, nil: break
+        }
+        guard !change.isEmpty,
+            case .refused(let refusal, _, _) = try AdminServer.outcome(in: answers[0].get()) as TreeOutcome
         else { return nil }
         switch refusal {
         case .ledger(let refusal): throw AdminFailure(refusal: refusal)
@@ -124,28 +145,32 @@ struct UndoRun {
         case .noNode, .noChildrenForEphemerals:
             return "it or its parent has changed meanwhile, or was skipped"
         case .badVersion, .nodeExists: return Self.conflict
-        case .badArguments, .noAuthority, .invalidAccess, .quotaExceeded:
+        case .noAuthority: return UndoPlan.SkipReason.permission.rawValue
+        case .badArguments, .invalidAccess, .quotaExceeded:
             return "ZooKeeper refuses it: \(refusal)"
         }
     }
 
-    private mutating func liveSuperuser() async throws -> TreeActor {
-        if let superuser {
-            try await server.call(.renewLeases([superuser.session.lease(over: superuser.attachment)]))
-            return superuser
+    private mutating func liveActor() async throws -> TreeActor {
+        if let actor {
+            try await server.call(.renewLeases([actor.session.lease(over: actor.attachment)]))
+            return actor
         }
         let session: (id: SessionID, attachment: Int64) = try await server.openTreeSession(
             milliseconds: Self.sessionMilliseconds)
-        var actor = TreeActor(session: session.id, attachment: session.attachment)
-        actor.isSuperuser = true
-        superuser = actor
-        return actor
+        var superuser = TreeActor(session: session.id, attachment: session.attachment)
+        superuser.isSuperuser = true
+        let opened: TreeActor =
+            viewer?.actor(session: session.id, attachment: session.attachment) ?? superuser
+        actor = opened
+        return opened
     }
 
     private mutating func applyToCell(_ steps: Steps) async throws {
         let writes: [[CellRestoration]] = steps.map { ($0.write as? CellUndoWrite)?.restorations ?? [] }
-        var refusals: ArraySlice<CellRefusal?> = await server.host.restore(
-            writes.flatMap(\.self), for: client)[...]
+        var all: [CellRestoration] = writes.flatMap(\.self)
+        for index in all.indices { all[index].passesPrefixQuotas = passesQuotas }
+        var refusals: ArraySlice<CellRefusal?> = await server.host.restore(all, for: client)[...]
         var failure: AdminFailure?
         for (step, own) in zip(steps, writes) {
             let refusal: CellRefusal? = refusals.prefix(own.count).compactMap(\.self).first
@@ -163,6 +188,11 @@ struct UndoRun {
     }
 
     private func outcome<Outcome: SpaceOutcome>(of command: Command) async throws -> Outcome {
-        try await server.outcome(of: command, from: client)
+        try AdminServer.outcome(in: try await server.call(serviceRequest(for: command)))
+    }
+
+    private func serviceRequest(for command: Command) -> ServiceRequest {
+        let request: ServiceRequest = server.traffic.request(for: command, from: client)
+        return passesQuotas ? request.passingPrefixQuotas : request
     }
 }

@@ -29,6 +29,8 @@ package struct AdminStatus: AdminMessage {
 /// The response to `doctor`.
 package struct AdminFindings: AdminMessage {
     package let findings: [Finding]
+    /// Facts that are no problem, such as the age of a trial restore.
+    package let notes: [String]?
 }
 
 /// The response to `members/add`.

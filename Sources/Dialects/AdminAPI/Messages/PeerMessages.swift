@@ -8,6 +8,7 @@ struct MemberSummary: AdminMessage {
     let dataDirectory: String
     let backupIntervalSeconds, lastBackupUnixSeconds: Int
     let findings: [Finding]
+    var notes: [String]?
 }
 
 /// The response to `MemberRequest.cellWaits`.

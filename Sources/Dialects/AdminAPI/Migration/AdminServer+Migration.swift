@@ -74,6 +74,10 @@ extension AdminServer {
             try arguments.integer("timeout", in: 1...86_400) ?? seconds)
         command.record.request.isCutover = isCutover
         command.record.request.isForced = try arguments.flag("force")
+        command.record.request.keepsRevisions = try arguments.flag("keep-revisions")
+        guard command.record.request.isForced || !command.record.request.keepsRevisions else {
+            throw AdminFailure.invalid("--keep-revisions has no effect without --force")
+        }
         return AcceptedMigrationRequest(request: Int(try await propose(command))).json
     }
 

@@ -31,7 +31,10 @@ struct AdminRoute: Sendable {
     static let all: [AdminRoute] = [
         AdminRoute(.GET, "status", .inspection) { server, _ in await server.survey().json },
         AdminRoute(.GET, "doctor", .inspection) { server, _ in
-            AdminFindings(findings: await server.survey().findings).json
+            let survey: ClusterSurvey = await server.survey()
+            return AdminFindings(
+                findings: survey.findings, notes: survey.members.flatMap { $0.report?.notes ?? [] }
+            ).json
         },
         AdminRoute(.GET, "usage", .inspection, ["api", "prefix", "depth", "limit"]) {
             try await $0.usage($1)
@@ -42,10 +45,10 @@ struct AdminRoute: Sendable {
             try await $0.history($1)
         },
         AdminRoute(.GET, "undo/preview", .inspection, AdminServer.undoParameters) {
-            try await $0.previewUndo($1)
+            try await $0.previewUndo(UndoCall($1))
         },
         AdminRoute(.POST, "undo", .undo, AdminServer.undoParameters + ["previewed"]) {
-            try await $0.undo($1)
+            try await $0.undo(UndoCall($1))
         },
         AdminRoute(.GET, "backup", .backup, [], nil),
         AdminRoute(.POST, "members/add", .membership, ["peer-urls", "learner"]) {
@@ -73,7 +76,7 @@ struct AdminRoute: Sendable {
         AdminRoute(.POST, "migration/verify", .migration, ["timeout"]) {
             try await $0.requestOfMigration($1, isCutover: false)
         },
-        AdminRoute(.POST, "migration/cutover", .migration, ["timeout", "force"]) {
+        AdminRoute(.POST, "migration/cutover", .migration, ["timeout", "force", "keep-revisions"]) {
             try await $0.requestOfMigration($1, isCutover: true)
         },
         AdminRoute(.POST, "migration/abort", .migration) { server, _ in try await server.abortMigration() },

@@ -31,6 +31,10 @@ final class RequestBody {
         let isSnapshot = Self.isSnapshotUpload(head)
         let limit = isSnapshot ? SnapshotArchive.mostBytes : server.settings.maxBodyBytes
         guard total <= limit else {
+            if isSnapshot {
+                throw ConsulFault(
+                    .payloadTooLarge, "The snapshot is too large: it exceeds \(SnapshotArchive.limitText).")
+            }
             // Vault matches this wording.
             let setting = head.uri.hasPrefix("/v1/txn") ? "txn_max_req_len" : "kv_max_value_size"
             throw ConsulFault(

@@ -15,6 +15,11 @@ extension ConsulCall {
                 // It would keep the event loop for long.
                 guard allowance == nil else { throw WorkAllowance.Spent() }
                 let rows = try reader.all.snapshot()
+                guard SnapshotArchive.isRestorable(rows) else {
+                    throw ConsulFault(
+                        "the snapshot could not be restored, because it would exceed \(SnapshotArchive.limitText). "
+                            + "Use synod backup, which has no limit")
+                }
                 let index = max(
                     try reader.all.keysIndex(), try reader.all.servicesIndex(),
                     try reader.all.documentsIndex())

@@ -1,12 +1,19 @@
 import CCrypto
 import Coordination
 import HTTP
+import Listening
 
 /// A picture of the catalog as a file: in the form that Consul's command line looks at, with content of our own.
 ///
 ///     tar of meta.json, state.bin and the SHA-256 of both, compressed by gzip
 package enum SnapshotArchive {
-    static let mostBytes = 256 << 20
+    /// A restore holds several copies of a snapshot in memory.
+    static let mostBytes: Int = min(max(256 << 20, ProcessResources.memoryBytes / 8), largestBytes)
+    private static let largestBytes: Int = 2 << 30
+
+    static var limitText: String {
+        "this server's limit of \(mostBytes >> 20) MiB, which is an eighth of its memory, at least 256 MiB and at most 2 GiB"
+    }
 
     package struct Fault: Error { package let text: String }
 
@@ -14,6 +21,12 @@ package enum SnapshotArchive {
     private static let mark = Array("synod catalog 1\n".utf8)
 
     // MARK: Writing
+
+    /// Whether this server could restore a snapshot of these rows.
+    static func isRestorable(_ rows: [SnapshotRow]) -> Bool {
+        // The rest is for the other files, and for what gzip adds to data that it cannot compress.
+        rows.reduce(0) { $0 + 9 + $1.key.count + $1.value.count } <= mostBytes - (1 << 20)
+    }
 
     static func encoded(_ rows: [SnapshotRow], index: Int64) -> [UInt8] {
         var content = mark
@@ -70,7 +83,7 @@ package enum SnapshotArchive {
 
     /// What a snapshot says of itself, be it of a Synod or of a Consul, once its sums are right.
     package static func summary(of archive: [UInt8]) throws(Fault) -> JSONValue {
-        let files = try verifiedFiles(in: archive)
+        let files = try verifiedFiles(in: archive, limit: largestBytes)
         do { return try JSONReader.value(in: files["meta.json"] ?? []) } catch {
             throw Fault(text: "failed to read snapshot metadata: \(error)")
         }
@@ -87,7 +100,7 @@ package enum SnapshotArchive {
     ///
     /// - Parameter needsTokens: refuses a snapshot of Consul without ACL tokens, which would lock every client out.
     static func contents(of archive: [UInt8], needsTokens: Bool = false) throws(Fault) -> Contents {
-        let content: [UInt8] = try verifiedFiles(in: archive)["state.bin"] ?? []
+        let content: [UInt8] = try verifiedFiles(in: archive, limit: mostBytes)["state.bin"] ?? []
         if content.starts(with: mark) { return Contents(rows: try rows(in: content)) }
         let imported: ConsulStateImport
         do { imported = try ConsulStateImport(content) } catch { throw Fault(text: error.text) }
@@ -128,10 +141,16 @@ package enum SnapshotArchive {
         return rows
     }
 
-    private static func verifiedFiles(in archive: [UInt8]) throws(Fault) -> [String: [UInt8]] {
-        guard let tar = Gzip.decompress(archive, limit: mostBytes) else {
-            throw Fault(
-                text: "failed to decompress snapshot: \(archive.isEmpty ? "EOF" : "gzip: invalid header")")
+    private static func verifiedFiles(in archive: [UInt8], limit: Int) throws(Fault) -> [String: [UInt8]] {
+        let tar: [UInt8]
+        do { tar = try Gzip.decompressed(archive, limit: limit) } catch {
+            let reason: String =
+                switch error {
+                case .notGzip: archive.isEmpty ? "EOF" : "gzip: invalid header"
+                case .damaged: "the file is truncated or damaged"
+                case .tooLarge: "its contents exceed \(limit == mostBytes ? limitText : "the limit of 2 GiB")"
+                }
+            throw Fault(text: "failed to decompress snapshot: \(reason)")
         }
         let files = files(in: tar)
         guard let content = files["state.bin"], let sums = files["SHA256SUMS"] else {

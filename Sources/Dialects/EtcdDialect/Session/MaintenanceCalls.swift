@@ -39,7 +39,7 @@ extension UnaryCall {
         response.dbSizeInUse = Int64(status.storeBytesInUse)
         response.leader = status.leaderID
         response.raftIndex = status.chosenSlot
-        response.raftTerm = status.ballotRound
+        response.raftTerm = status.term
         response.raftAppliedIndex = status.appliedSlot
         response.isLearner = status.isLearner
         response.storageVersion = EtcdServer.clusterVersion

@@ -180,6 +180,19 @@ enum MetricNames {
         ),
         "archive_failures_total": .init(
             "synod_archive_failures_total", "Number of failed attempts to archive changes."),
+        "backup_verify_interval_seconds": .init(
+            "synod_backup_verify_interval_seconds",
+            "Interval between this member's trial restores, or 0 if it makes none."),
+        "backup_verify_last_success_timestamp_seconds": .init(
+            "synod_backup_verify_last_success_timestamp_seconds",
+            "Unix time of the last trial restore that equaled this member's store, or 0 if there was none since it started."
+        ),
+        "backup_verify_failed": .init(
+            "synod_backup_verify_failed", "1 if this member's latest trial restore failed, otherwise 0."),
+        "history_reach_seconds": .init(
+            "synod_history_reach_seconds",
+            "How far back this member's change history of an API is complete: who changed what (changes), and what undo needs (values)."
+        ),
         "prefix_usage_bytes": .init(
             "synod_prefix_usage_bytes", "Size of the data below each prefix that has a quota, in bytes."),
         "prefix_quota_bytes": .init(

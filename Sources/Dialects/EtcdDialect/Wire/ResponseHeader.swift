@@ -12,7 +12,7 @@ struct ResponseHeader: Hashable {
     init(_ status: ServiceStatus) {
         clusterID = status.clusterIDForClients
         memberID = status.memberID
-        term = status.ballotRound
+        term = status.term
     }
 }
 

@@ -41,6 +41,15 @@ extension ClientConnection {
     }
 
     func attach(_ request: ConnectRequest) {
+        // Its watches and ephemeral znodes may belong to writes that a recovery has lost.
+        if request.session != nil,
+            (try? endpoint.server.service.read { try TreeSpace.hasSkipped(request.lastZxidSeen, in: $0) })
+                == true
+        {
+            return refuse(
+                request,
+                "it has seen zxid 0x\(String(request.lastZxidSeen, radix: 16)), which this cluster has lost")
+        }
         let timeout = endpoint.settings.sessionTimeout(wanted: request.timeout)
         password = request.session == nil ? endpoint.drawPassword() : request.password
         let command: TreeCommand =

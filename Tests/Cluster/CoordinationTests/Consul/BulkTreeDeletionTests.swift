@@ -54,10 +54,10 @@ import Testing
         try store.apply(BulkTreeDeletion(prefix: bytes("t/")))
         try fill(["later"], in: store)
         let plan = try store.store.read {
-            try UndoPlan(UndoPlan.Request(prefix: bytes("t/"), revision: before), of: .catalog, in: $0)
+            try PlannedUndo(UndoPlan.Request(prefix: bytes("t/"), revision: before), of: .catalog, in: $0)
         }
         #expect(plan.steps.count == 2_000 && plan.skipped.isEmpty)
-        #expect(try store.journal { try $0.coverage().after } == 1)
+        #expect(try store.journal { try $0.coverage(of: [.catalog]).after } == 1)
     }
 
     @Test("the change history stays within its size")

@@ -84,12 +84,35 @@ import Testing
             }
             try store.apply(KeyValueCommand.transaction(transaction))
             if Bool.random(using: &random) { try store.restart() }
-            let start = try store.journal { try $0.coverage().after }
+            let start = try store.journal { try $0.coverage(of: [.keyValue]).after }
             #expect(try store.journalBytes() <= 300_000)
             #expect(start < store.revision)
             #expect(
                 try store.lines(after: start).map(\.key) == written.filter { $0.revision > start }.map(\.key))
         }
+    }
+
+    @Test(
+        "a busy API loses its own oldest values first, and nothing of another API", arguments: [false, true])
+    func shares(restarts: Bool) throws {
+        let store = try JournaledStore(bytes: 400_000)
+        func put(_ key: String, bytes: Int) throws {
+            let value = [UInt8](repeating: 1, count: bytes)
+            try store.apply(
+                CatalogCommand.key(.put(Array(key.utf8), value: value, flags: 0, .none), fence: nil))
+        }
+        try store.apply(JournaledStore.put("quiet"), by: "ann")
+        for _ in 0..<200 {
+            try put("busy", bytes: 10_000)
+            if restarts { try store.restart() }
+        }
+        let reaches = try store.journal { try $0.reaches(of: [.keyValue, .catalog]) }
+        #expect(reaches.map(\.changes.after) == [1, 1])
+        #expect(reaches[1].values?.isCutBySize == true && reaches[1].values?.after ?? 0 > 100)
+        #expect(try store.lines().count == 201 && store.journalBytes() <= 400_000)
+        for number in 0..<600 { try put("\(number)" + String(repeating: "k", count: 1000), bytes: 0) }
+        #expect(try store.journal { try $0.coverage(of: [.catalog]).after } > 200)
+        #expect(try store.lines().first == Line(revision: 2, key: "quiet", time: 1000, principal: "ann"))
     }
 
     @Test("expired changes go, but the journal still tells which revision was current during a long pause")
@@ -116,7 +139,7 @@ import Testing
         var gaps: [ClosedRange<Int64>] = []
         try store.journal { try $0.visit(after: 1, onGap: { gaps.append($0) }) { _ in } }
         #expect(gaps == [3...4])
-        #expect(try store.journal { try $0.coverage().after } == 4)
+        #expect(try store.journal { try $0.coverage(of: [.keyValue]).after } == 4)
         #expect(throws: UndoPlan.Failure.historyStarts(at: 4)) {
             try store.store.read {
                 try UndoPlan(UndoPlan.Request(prefix: [], revision: 3), of: .catalog, in: $0)

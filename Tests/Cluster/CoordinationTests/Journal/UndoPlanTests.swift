@@ -99,15 +99,15 @@ import Testing
         }
 
         func plan(_ prefix: String, to revision: Int64, _ adjust: (inout UndoPlan.Request) -> Void = { _ in })
-            throws -> UndoPlan
+            throws -> PlannedUndo
         {
             var request = UndoPlan.Request(prefix: Array(prefix.utf8), revision: revision)
             adjust(&request)
-            return try store.store.read { try UndoPlan(request, of: space, in: $0) }
+            return try store.store.read { try PlannedUndo(request, of: space, in: $0) }
         }
 
         /// Returns how many steps were refused.
-        @discardableResult func run(_ plan: UndoPlan) throws -> Int {
+        @discardableResult func run(_ plan: PlannedUndo) throws -> Int {
             try plan.steps.count { step in
                 switch step.write {
                 case let write as KeyValueUndoWrite:
@@ -123,7 +123,10 @@ import Testing
                         return false
                     }
                     return true
-                case let write as TreeUndoWrite: return try !change(write.operations)
+                case let write as TreeUndoWrite:
+                    let isApplied = try write.operations.isEmpty || change(write.operations)
+                    if let counter = write.counter { try store.apply(SequenceCounters([counter])) }
+                    return !isApplied
                 default:
                     let write = try #require(step.write as? CellUndoWrite)
                     return try !write.restorations.allSatisfy { try change($0.path, $0.change) }
@@ -157,7 +160,8 @@ import Testing
             let (revision, wanted) = (world.store.revision, try Self.names.map(world.state))
             try scramble()
             let others = try Self.names.map(world.state)
-            let plan = try world.plan("/a", to: revision)
+            // Small pages make the plan scan the journal several times.
+            let plan = try world.plan("/a", to: revision) { if seed.isMultiple(of: 2) { $0.pageBytes = 600 } }
             steps += plan.steps.count
             #expect(try world.run(plan) == 0, "seed \(seed)")
             let expected = Self.names.indices.map { Self.names[$0].hasPrefix("/a") ? wanted[$0] : others[$0] }
@@ -178,14 +182,70 @@ import Testing
         for name in ["/kept", "/late", "/new"] { try world.write(name, [2, 2]) }
         let previewed = world.store.revision
         try world.write("/late", [3, 3])
-        func keys(_ plan: UndoPlan) -> [String] {
+        func keys(_ plan: PlannedUndo) -> [String] {
             plan.steps.map { "\($0.action) \(String(decoding: $0.key, as: UTF8.self))" }.sorted()
         }
         let plan = try world.plan("/", to: revision) { $0.previewedRevision = previewed }
         #expect(keys(plan) == ["create /gone", "delete /new", "update /kept"])
         #expect(plan.skipped.map(\.reason) == [.changedMeanwhile])
         #expect(keys(try world.plan("/", to: revision) { $0.restoresOnlyDeleted = true }) == ["create /gone"])
-        #expect(throws: UndoPlan.Failure.tooLarge) { try world.plan("/", to: revision) { $0.maxBytes = 300 } }
+    }
+
+    @Test("one revision or one key is undone alone", arguments: spaces)
+    func selection(space: SpaceID) throws {
+        let world = try World(space)
+        for name in ["/file", "/file2"] { try world.write(name, [1, 1]) }
+        let revision = world.store.revision
+        try world.write("/file2", nil)
+        for name in ["/file", "/later"] { try world.write(name, [2, 2]) }
+        func keys(_ plan: PlannedUndo) -> [String] {
+            plan.steps.map { String(decoding: $0.key, as: UTF8.self) }
+        }
+        #expect(keys(try world.plan("", to: revision) { $0.isSingleRevision = true }) == ["/file2"])
+        #expect(keys(try world.plan("/file", to: revision) { $0.isExactKey = true }) == ["/file"])
+        try world.write("/file2", [3, 3])
+        let again = try world.plan("", to: revision) { $0.isSingleRevision = true }
+        #expect(again.steps.isEmpty && again.skipped.map(\.reason) == [.changedAgain])
+    }
+
+    @Test("a restored parent continues its sequence numbers")
+    func sequenceCounter() throws {
+        let world = try World(.tree)
+        let names = ["/a", "/a/1", "/a/2", "/a/3"]
+        for name in names { try world.write(name, []) }
+        try world.write("/a/1", nil)
+        let revision = world.store.revision
+        for name in names.reversed() { try world.write(name, nil) }
+        #expect(try world.run(try world.plan("/a", to: revision)) == 0)
+        let created = try world.store.store.read { view in
+            let (reader, path) = (TreeReader(view), Array("/a".utf8))
+            return try reader.tally(
+                of: path, try #require(try reader.record(at: path, withData: false)).record
+            ).created
+        }
+        #expect(created >= 3)
+    }
+
+    @Test("a caller sees only the znodes that it may read, and changes only those that it may write")
+    func permissions() throws {
+        struct Anybody: TreeUndoCaller {
+            func may(_ permission: Permissions, by access: [AccessEntry]) -> Bool {
+                access.contains { $0.permissions.contains(permission) }
+            }
+        }
+        let world = try World(.tree)
+        let nodes: [(path: [UInt8], allowed: Permissions)] = [
+            (Array("/hidden".utf8), .write), (Array("/open".utf8), [.read, .write]),
+            (Array("/read".utf8), .read),
+        ]
+        try world.change(
+            nodes.map { .create(.init(path: $0.path, data: [1], access: [AccessEntry($0.allowed, .anyone)])) }
+        )
+        let revision = world.store.revision
+        try world.change(nodes.map { .setData($0.path, [2], version: nil) })
+        let plan = try world.plan("/", to: revision) { $0.caller = Anybody() }
+        #expect(plan.steps.map(\.key) == [nodes[1].path])
+        #expect(plan.skipped.map(\.key) == [nodes[2].path] && plan.skipped.map(\.reason) == [.permission])
     }
 
     @Test("the deleted parents of the prefix come back with it", arguments: [SpaceID.tree, .cell])

@@ -23,6 +23,8 @@ package enum TreeTable {
 
     /// For a session that another server began: its `SessionID.short` (8 bytes, big-endian), to its id (the same).
     static let adopted = FamilyTable(9, of: .tree)
+    /// The revision at which a `RevisionJump` has ended, to the tree's revision before it (8 bytes each, big-endian).
+    static let jumps = FamilyTable(10, of: .tree)
 
     /// All that follow from the log alone, but for the sessions.
     package static let ofNodes = [state, nodes, tallies, counts, owned, passing, quotas]

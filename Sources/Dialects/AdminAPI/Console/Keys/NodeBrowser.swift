@@ -3,6 +3,8 @@ import Coordination
 
 /// A tree of nodes, in which the permission to read a node includes listing its children.
 protocol NodeBrowser: KeyBrowser {
+    var viewer: Viewer { get }
+
     /// Nil if the node does not exist.
     func mayRead(_ path: [UInt8]) throws -> Bool?
     func childPaths(of path: [UInt8], atOrAfter name: [UInt8], limit: Int) throws -> [[UInt8]]
@@ -14,6 +16,18 @@ extension NodeBrowser {
 
     func mayKnow(_ key: [UInt8]) throws -> Bool {
         try mayRead(TreePath.parent(of: key)) == true || mayRead(key) == true
+    }
+
+    /// Whoever may list a node learns when its children come and go. Only a node's readers learn of its writes.
+    func mayKnow(of change: JournalEntry) throws -> Bool {
+        guard !viewer.isAdministrator else { return true }
+        let path = [UInt8](change.key)
+        guard !change.isCreation, !change.isDeletion else {
+            return try mayKnow(path) || mayKnowAbsence(of: path) && !viewer.isClusterSecured
+        }
+        let now: Bool? = try mayRead(path)
+        if !change.hasPreviousValue { return now == true }
+        return try now != false && value(replacedBy: change) != .unavailable
     }
 
     func visitChildren(of directory: [UInt8], after: [UInt8], _ body: (ListedKey) throws -> Bool) throws {

@@ -52,6 +52,13 @@ package struct S3Signer: Sendable {
         )
     }
 
+    /// The checksum that buckets with Object Lock require. Nil if libcrypto lacks MD5, as in FIPS mode.
+    static func contentMD5(of bytes: [UInt8]) -> String? {
+        var digest = [UInt8](repeating: 0, count: 16)
+        guard EVP_Digest(bytes, bytes.count, &digest, nil, EVP_md5(), nil) == 1 else { return nil }
+        return String(decoding: Base64.encode(digest), as: UTF8.self)
+    }
+
     private static func sha256(_ bytes: [UInt8]) -> String {
         var digest: [UInt8] = [UInt8](repeating: 0, count: 32)
         let succeeded: Bool = EVP_Digest(bytes, bytes.count, &digest, nil, EVP_sha256(), nil) == 1

@@ -1,0 +1,47 @@
+import ProtobufWire
+
+/// What the store remembers of `RevisionJump`s.
+package struct JumpRecord: CodedMessage {
+    /// Is added to the round of the ballot, to give the term that clients see.
+    package internal(set) var termBase: UInt64 = 0
+    /// The members of a restored cluster must all jump to the same revision, although they were restored at different
+    /// times. The jump therefore waits for the time of the cluster's formation, and precedes its first command.
+    var pending: RevisionJump?
+
+    package init() {}
+
+    package init(from reader: any OrderedReader) throws {
+        self =
+            try MetaKey.jumps.bytes.withUnsafeBytes { try reader.value(of: $0, in: .meta) }
+            .map { try JumpRecord(stored: $0) } ?? JumpRecord()
+    }
+
+    func write(to transaction: any OrderedTransaction) throws {
+        if self == JumpRecord() {
+            try transaction.remove(MetaKey.jumps.bytes, in: .meta)
+        } else {
+            try transaction.put(encoded, for: MetaKey.jumps.bytes, in: .meta)
+        }
+    }
+
+    /// Replaces the pending jump of a restored store.
+    package static func schedule(_ jump: RevisionJump?, in transaction: any OrderedTransaction) throws {
+        var record = try JumpRecord(from: transaction)
+        record.pending = jump
+        try record.write(to: transaction)
+    }
+
+    /// Gives a pending jump the time of the cluster's formation.
+    package static func onFormed(atUnixMilliseconds time: Int64, in transaction: any OrderedTransaction)
+        throws
+    {
+        guard var jump: RevisionJump = try JumpRecord(from: transaction).pending else { return }
+        jump.unixMilliseconds = time
+        try schedule(jump, in: transaction)
+    }
+
+    package mutating func fields(_ coder: inout some FieldCoder) {
+        coder.code(1, "termBase", &termBase)
+        coder.code(2, "pending", &pending)
+    }
+}

@@ -1,0 +1,31 @@
+import Automata
+
+extension TreeSpace: JumpingSpace {
+    mutating func onJump(_ jump: RevisionJump, in turn: inout Turn) throws {
+        let revision: Int64 = turn.nextRevision
+        // Clients take the zxid of an empty tree to be 1.
+        try TreeTable.jumps.put(
+            Self.bigEndian(max(1, state.revision)), for: Self.bigEndian(revision), in: turn.transaction)
+        // Responses wait until the watches have heard of the tree's revision. This kind of change triggers no watch.
+        try turn.record(TreeChange(.accessChanged, TreePath.root, AccessEntry.open, at: revision).change)
+        state.revision = revision
+        try state.write(to: turn.transaction)
+    }
+
+    private static func bigEndian(_ revision: Int64) -> [UInt8] {
+        withUnsafeBytes(of: revision.bigEndian) { [UInt8]($0) }
+    }
+
+    /// Whether a `RevisionJump` has skipped the zxid, so that a client can have seen it only in a history that is lost.
+    package static func hasSkipped(_ zxid: Int64, in reader: any OrderedReader) throws -> Bool {
+        var isSkipped: Bool = false
+        try TreeTable.jumps.visit(in: reader) { key, value in
+            guard key.count == 8, value.count == 8 else {
+                throw StoreError(.damaged, "a range of skipped zxids is malformed")
+            }
+            isSkipped = zxid > value.bigEndian(Int64.self, at: 0) && zxid < key.bigEndian(Int64.self, at: 0)
+            return !isSkipped
+        }
+        return isSkipped
+    }
+}

@@ -1,0 +1,45 @@
+import AgeEncryption
+import CommandSupport
+
+/// Encrypts what is stored at another destination, if there are keys.
+///
+/// A file shows by its contents whether it is encrypted, so a destination can hold files from before a key was set.
+package struct EncryptedDestination: BackupDestination {
+    private let base: any BackupDestination
+    private let keys: BackupKeys
+
+    package init(_ base: any BackupDestination, keys: BackupKeys) { (self.base, self.keys) = (base, keys) }
+
+    package var description: String { base.description }
+
+    package func list(prefix: String, after start: String) throws -> (names: [String], hasMore: Bool) {
+        try base.list(prefix: prefix, after: start)
+    }
+
+    package func store(_ name: String, from next: () throws -> [UInt8]?) throws {
+        guard var encryptor: AgeEncryptor = keys.keys.map(AgeEncryptor.init) else {
+            return try base.store(name, from: next)
+        }
+        var hasEnded: Bool = false
+        try base.store(name) { () throws -> [UInt8]? in
+            guard !hasEnded else { return nil }
+            if let piece: [UInt8] = try next() { return encryptor.encrypt(piece) }
+            hasEnded = true
+            return encryptor.finish()
+        }
+    }
+
+    package func read(_ name: String, into receive: ([UInt8]) throws -> Void) throws {
+        var decryptor = AgeDecryptor(with: keys.keys)
+        do {
+            try base.read(name) { try receive(try decryptor.decrypt($0)) }
+            try receive(try decryptor.finish())
+        } catch AgeFailure.noMatchingKey {
+            throw keys.mismatch(of: name)
+        } catch AgeFailure.damaged {
+            throw UnreadableFile(name, damage: "it is \(AgeFailure.damaged)")
+        }
+    }
+
+    package func remove(_ name: String) throws { try base.remove(name) }
+}

@@ -1,0 +1,121 @@
+import Coordination
+
+/// Reads every file of one timeline, and checks that the segments connect its backups without a gap or a fork.
+package struct ArchiveVerification {
+    private struct Checked {
+        let backup: StoredBackup
+        let slot: UInt64
+        let link: CommandLink
+    }
+
+    package private(set) var timeline: Timeline
+    package private(set) var intactBackups: [StoredBackup] = []
+    package private(set) var intactSegments: Int = 0
+    /// The revisions that the archive can restore, each of them.
+    package private(set) var coverage: [ClosedRange<Int64>] = []
+    /// Of the last archived command.
+    package private(set) var lastUnixMilliseconds: Int64?
+    package private(set) var problems: [String] = []
+
+    package init(of timeline: Timeline, in catalog: BackupCatalog) throws {
+        self.timeline = timeline
+        var backups: [Checked] = []
+        for backup in catalog.backups(of: timeline) {
+            do { backups.append(try Self.check(backup, in: catalog.destination)) } catch let file
+                as UnreadableFile
+            {
+                // A running member deletes old backups.
+                if file.damage != nil { problems.append(file.description) }
+            }
+        }
+        intactBackups = backups.map(\.backup)
+        if backups.isEmpty { problems.append("there is no intact backup") }
+        backups.sort { $0.slot < $1.slot }
+        let unchecked: ArchiveVerification = self
+        // A running member merges segments, so a pass that has missed one is repeated with a new listing.
+        for _ in 0..<3 {
+            self = unchecked
+            if try checkArchive(in: catalog, between: backups[...]) { break }
+        }
+    }
+
+    private static func check(_ backup: StoredBackup, in destination: any BackupDestination) throws -> Checked
+    {
+        var (stream, linkRow): (CheckpointStream, [UInt8]) = (CheckpointStream(), [])
+        let linkKey: [UInt8] = CommandLink.rowKey
+        do {
+            try destination.read(backup.name) { (bytes: [UInt8]) in
+                try bytes.withUnsafeBytes {
+                    try stream.receive($0) {
+                        (
+                            reader: inout CheckpointReader, kind: CheckpointPiece.Kind,
+                            body: UnsafeRawBufferPointer
+                        ) in
+                        try reader.take(kind, body) {
+                            (table: StoreTable, key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) in
+                            if table == .meta, key.elementsEqual(linkKey) { linkRow = Array(value) }
+                        }
+                    }
+                }
+            }
+            try stream.expectEnd()
+        } catch let error as CheckpointError { throw UnreadableFile(backup.name, damage: "it is \(error)") }
+        guard let head: CheckpointHead = stream.contents.head, head.revision == backup.revision else {
+            throw UnreadableFile(backup.name, damage: "its contents do not match its name")
+        }
+        return Checked(backup: backup, slot: head.slot, link: CommandLink(row: linkRow, at: head.slot))
+    }
+
+    /// Returns false if a segment has disappeared and left a gap.
+    private mutating func checkArchive(in catalog: BackupCatalog, between all: ArraySlice<Checked>) throws
+        -> Bool
+    {
+        let downloads = SegmentDownloads(try catalog.segments(of: timeline), from: catalog.destination)
+        var backups: ArraySlice<Checked> = all
+        var (chain, end): (ArchiveChain?, UInt64?) = (nil, nil)
+        var (hasMissedSegment, hasGap): (Bool, Bool) = (false, false)
+        while let segment: StoredSegment = downloads.next {
+            let commands: AppliedCommands
+            do { commands = try downloads.read() } catch let file as UnreadableFile {
+                if file.damage == nil { hasMissedSegment = true } else { problems.append(file.description) }
+                continue
+            }
+            intactSegments += 1
+            let first: UInt64 = segment.slots.lowerBound
+            if first > (chain?.slot ?? 0) + 1 || chain == nil {
+                // Backups from before the archive was turned on are no fault, as long as a later one begins it.
+                let skipped: Checked? = backups.prefix { $0.slot + 1 < first }.last
+                backups = backups.drop { $0.slot + 1 < first }
+                if let last: UInt64 = end ?? (backups.isEmpty ? skipped?.slot : nil), first > last + 1 {
+                    problems.append("no segment has the slots \(last + 1) to \(first - 1)")
+                    hasGap = true
+                }
+                chain = backups.popFirst().map { begin(with: $0) }
+            }
+            if chain != nil || end != nil || backups.isEmpty { end = max(end ?? 0, segment.slots.upperBound) }
+            do {
+                try chain?.add(commands, of: segment.name)
+                while let next: Checked = backups.first, let chain, next.slot <= chain.slot {
+                    backups.removeFirst()
+                    try chain.check(
+                        slot: next.slot, link: next.link, revision: next.backup.revision, of: next.backup.name
+                    )
+                }
+            } catch {
+                problems.append(error.description)
+                continue
+            }
+            guard chain != nil, let last: AppliedCommands.Item = commands.items.last,
+                let range: ClosedRange<Int64> = coverage.popLast()
+            else { continue }
+            coverage.append(range.lowerBound...max(range.upperBound, last.revision))
+            lastUnixMilliseconds = max(lastUnixMilliseconds ?? 0, last.unixMilliseconds)
+        }
+        return !(hasMissedSegment && hasGap)
+    }
+
+    private mutating func begin(with checked: Checked) -> ArchiveChain {
+        coverage.append(checked.backup.revision...checked.backup.revision)
+        return ArchiveChain(slot: checked.slot, link: checked.link, of: checked.backup.name)
+    }
+}
