@@ -40,6 +40,8 @@ function openPreview(title, makeChoice, onDone) {
   /** @type {import('../api.js').Parameters | null} what the shown preview is of */
   let previewed = null;
   let [edits, isDone] = [0, false];
+  /** @type {Promise<any> | null} a member runs only a few previews at once */
+  let running = null;
 
   /** @returns {Promise<void>} */
   async function preview() {
@@ -48,9 +50,11 @@ function openPreview(title, makeChoice, onDone) {
     fill(result, h('p', {class: 'muted'}, 'Preparing the preview…'));
     // Waits for a pause in the typing, because a preview scans the history.
     await new Promise(resolve => setTimeout(resolve, own === 1 ? 0 : 400));
+    await running;
     if (own !== edits) return;
     const parameters = choice.parameters();
-    const plan = await get('undo/preview', parameters, 300).catch(error => error);
+    running = get('undo/preview', parameters, 300).catch(error => error);
+    const plan = await running;
     if (own !== edits) return;
     if (plan instanceof Error) return fill(result, failure(plan));
     fill(result, reportView(plan.apis[0], false));

@@ -50,18 +50,17 @@ def test_a_restored_queue_goes_on_with_its_sequence():
 
 @pytest.mark.parametrize("api", APIS)
 def test_an_administrator_passes_a_prefix_quota(api):
-    with Secured(Mix()) as server:
+    root = {"consul": "", "chubby": "/ls/local/"}.get(api, "/")
+    with Secured(Mix(), flags=[f"--prefix-quota-bytes={api}:{root}team=75000"]) as server:
         member = server.members[0]
         user, values = client(api, member), {f"k{number}": "x" * 5000 for number in range(10)}
         user.create("team", values)
         before = revision_of(member)
         user.delete_tree("team")
-        member.stop()
-        server.flags = [f"--prefix-quota-bytes={api}:{user.root}team/=20000"]
-        member.start()
-        server.wait_ready()
-        client(api, member).create("other", {"key": "the Chubby master is ready"})
-        admin(member, "undo", f"--api={api}", f"--prefix={user.root}team", f"--to={before}", "--yes")
+        # etcd's history still counts the deleted values.
+        if api != "etcd":
+            user.create("team2", values)
+        admin(member, "undo", f"--api={api}", f"--prefix={root}team", f"--to={before}", "--deleted-only", "--yes")
         assert client(api, member).read("team") == values
 
 

@@ -3,6 +3,7 @@
 import shutil
 import signal
 import subprocess
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -105,13 +106,14 @@ def test_a_restarted_follower_is_witness_enough_for_a_rollback():
         assert c.gateway.range("only on a and b")["kvs"]
 
 
-@pytest.mark.parametrize("is_in_place", [False, True])
-def test_a_copied_directory_waits_for_the_member_that_knows_more(is_in_place):
-    with Cluster("synod", size=3) as cluster:
+# /dev/shm is a tmpfs, which has birth times but no inode generations.
+@pytest.mark.parametrize(("is_in_place", "parent"), [(False, None), (True, None), (False, "/dev/shm")])
+def test_a_copied_directory_waits_for_the_member_that_knows_more(is_in_place, parent):
+    with tempfile.TemporaryDirectory(dir=parent) as folder, Cluster("synod", size=3, directory=folder) as cluster:
         a, b, c = roles(cluster)
         origin = Path(b.directory, "origin")
         if origin.exists() and not origin.read_bytes():
-            pytest.skip("this file system has no inode generations")
+            pytest.skip("this file system has neither inode generations nor birth times")
         assert c.stop() == 0
         take_copy(b, as_snapshot=False)
         write_until_remembered(a, b)

@@ -135,7 +135,8 @@ def storage(flags: Flags) -> list[Limit]:
             "Wait at exit for blocked log outputs",
             duration(constant("Base/FileAccess/Output/OutputQueue+Process.swift", "exitWaitSeconds")),
         ),
-        Limit("Keys and values of one undo", size(constant(COORDINATION + "Journal/UndoPlan.swift", "maxBytes"))),
+        Limit("Undos and previews at once on one member", count(constant("Dialects/AdminAPI/History/AdminServer+Undo.swift", "maxUndos"))),
+        Limit("Keys in a `--backup-key-file`", count(constant("Base/AgeEncryption/AgeKeys.swift", "maxKeys") - 1)),
         Limit(
             "Principal that the change history records",
             size(constant(COORDINATION + "Journal/ChangeOrigin.swift", "maxPrincipalBytes")),
@@ -274,7 +275,10 @@ def consul_requests(flags: Flags) -> list[Limit]:
             "Request body that is buffered before the ACL token is checked",
             size(constant(CONSUL + "Handler/RequestBody.swift", "maxUnauthorizedBytes")),
         ),
-        Limit("Snapshot to restore, uncompressed", size(constant(CONSUL + "Wire/SnapshotArchive.swift", "mostBytes"))),
+        Limit(
+            "Snapshot to save or restore, uncompressed",
+            "1/8 of the memory, from 256 MiB to " + size(constant(CONSUL + "Wire/SnapshotArchive.swift", "largestBytes")),
+        ),
         Limit("Operations in a transaction", count(constant(CONSUL + "Session/TransactionCalls.swift", "mostOperations"))),
         Limit("Results of a transaction", transaction_results()),
         Limit(

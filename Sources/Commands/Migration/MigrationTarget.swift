@@ -63,6 +63,7 @@ final class MigrationTarget {
             (rest, last.number) = (rest.dropFirst(Self.partBytes), last.number + 1)
         }
         last.bytes = Array(rest)
+        last.carriesLaterCommands = batch.items.contains { $0.holds(SequenceCounters.self) }
         try propose(last)
         noteProgress()
     }

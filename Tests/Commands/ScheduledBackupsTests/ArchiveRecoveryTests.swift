@@ -135,6 +135,37 @@ import TextForms
         #expect(try problems(of: files).first?.contains("different histories") == true)
     }
 
+    @Test("the late times of a member that has lagged do not end a restore early")
+    func lateTimes() throws {
+        let files = try archive()
+        let late = try items().map {
+            AppliedCommands.Item(
+                slot: $0.slot, revision: $0.revision, unixMilliseconds: Int64(Self.start + 99) * 1000,
+                link: $0.link,
+                payload: $0.payload)
+        }
+        try series(files, "b").add(segment(1...16, of: late), at: Self.start + 99)
+        #expect(restore(files, to: .time(unixMilliseconds: Int64(Self.start + 18) * 1000)) == "r9 [4, 5]")
+    }
+
+    @Test(
+        "missing slots without a command are no gap, and neither is the time after a removed member's files")
+    func harmlessGaps() throws {
+        let (files, last) = (try archive(), try #require(try items().last))
+        let payload = EntryPayload.encode(KeyValueCommand.put(PutOperation(key: [13], value: [])).command)
+        func segment(at slot: UInt64, after previous: CommandLink) -> ArchiveSegment {
+            let item = AppliedCommands.Item(
+                slot: slot, revision: 17, unixMilliseconds: 0, link: CommandLink(rawValue: 5),
+                payload: payload)
+            return ArchiveSegment(AppliedCommands(slots: slot...slot, previous: previous, items: [item]))
+        }
+        try series(files).add(segment(at: 18, after: last.link), at: Self.start + 40)
+        #expect(restore(files, to: nil).hasPrefix("r17"))
+        try series(files, "new").add(segment(at: 500, after: CommandLink(rawValue: 9)), at: Self.start + 900)
+        #expect(try problems(of: files) == [])
+        #expect(restore(files, to: nil).contains("nothing for slots 19 to 499"))
+    }
+
     @Test("a request that two timelines could answer is refused")
     func timelines() throws {
         let files = try archive()

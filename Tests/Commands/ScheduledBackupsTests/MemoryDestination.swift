@@ -28,7 +28,7 @@ final class MemoryDestination: BackupDestination {
     }
 
     func read(_ name: String, into receive: ([UInt8]) throws -> Void) throws {
-        guard let bytes = stored.withLock({ $0[name] }) else { throw UnreadableFile(name, damage: nil) }
+        guard let bytes = stored.withLock({ $0[name] }) else { throw UnreadableFile(name, .missing) }
         try receive(bytes)
     }
 

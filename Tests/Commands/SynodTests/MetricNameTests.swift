@@ -55,6 +55,7 @@ import Testing
             options.advertisePeerURLs = [url]
             options.initialCluster = members.map { .init(name: $0.key, peerURLs: [$0.value]) }
             options.prefixQuotas = [PrefixQuota(of: KeyValueSpace.self, prefix: [1], bytes: 1, label: "a")]
+            options.historyRetention = ChangeJournal.Retention(milliseconds: 1000, bytes: 1000)
             options.processMetrics = {
                 BackupState().metrics + ClientTraffic().metrics
                     + ofExecutable.map { ServiceMetric(name: $0, value: .gauge(1)) }

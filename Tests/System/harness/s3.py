@@ -52,7 +52,7 @@ class Handler(BaseHTTPRequestHandler):
         key = f"AWS4{self.server.secret}".encode()
         for part in [*scope.split("/"), statement]:
             key = hmac.digest(key, part.encode(), "sha256")
-        return key.hex() == signature
+        return key.hex() == signature and ("Content-MD5" not in self.headers or names.startswith("content-md5;"))
 
     def answer(self, body: bytes) -> Answer:
         url = urlsplit(self.path)

@@ -7,6 +7,8 @@ package struct CellRestoration: Hashable, Sendable {
     /// Of the node that is changed. A node is created in whichever directory has the parent's path.
     package let instance: Int64
     package let change: NodeWrite.Change
+    /// A deletion has no condition in the log, so the master refuses it if the contents are of another generation.
+    package var contentGeneration: Int64?
     /// An administrator brings data back with it.
     package var passesPrefixQuotas: Bool = false
 
@@ -77,7 +79,9 @@ extension CellSpace: UndoableSpace {
         return .write(
             planned.map { (action: UndoPlan.Action, changes: [NodeWrite.Change]) in
                 let writes: [CellRestoration] = changes.map {
-                    CellRestoration(path: path, instance: now?.instance ?? 0, change: $0)
+                    var write = CellRestoration(path: path, instance: now?.instance ?? 0, change: $0)
+                    if case .delete = $0 { write.contentGeneration = now?.contentGeneration }
+                    return write
                 }
                 var step = UndoPlan.Step(
                     action, path.bytes, valueBytes: before?.contents.count ?? 0,
@@ -146,6 +150,10 @@ extension Tenure {
             instance = try restoration.path.parent.flatMap(reader.stat)?.instance ?? 0
         } else if try !reader.holds(of: restoration.path, limit: 1).isEmpty {
             return answer(call, .failure(CellRefusal(.conflict, "a client holds the node's lock")))
+        } else if let expected: Int64 = restoration.contentGeneration,
+            try reader.stat(of: restoration.path)?.contentGeneration != expected
+        {
+            return answer(call, .failure(CellRefusal(.conflict, "it has changed meanwhile")))
         }
         let write = NodeWrite(
             path: restoration.path, instance: instance, change: restoration.change)

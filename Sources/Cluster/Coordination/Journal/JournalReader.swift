@@ -56,7 +56,7 @@ package struct JournalReader {
                 ? share.values.floor : share.changes.floor
             return Reach(
                 space: space, changes: coverage(share.changes.floor),
-                values: space == .keyValue ? nil : coverage(values))
+                values: space == .unmarked ? nil : coverage(values))
         }
     }
 

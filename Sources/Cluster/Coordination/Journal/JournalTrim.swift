@@ -22,8 +22,11 @@ struct JournalTrim {
     }
 
     mutating func removeRows(before expiry: Int64) throws {
-        let rows: [Row] = try read(from: index.start, bytes: budget) { $0.unixMilliseconds < expiry }
-        try replace(rows, keeping: false) { _ in (dropsChange: true, dropsValue: true) }
+        var rows: [Row]
+        repeat {
+            rows = try read(from: index.start, bytes: Self.runBytes) { $0.unixMilliseconds < expiry }
+            try replace(rows, keeping: false) { _ in (dropsChange: true, dropsValue: true) }
+        } while !rows.isEmpty && budget > 0
     }
 
     /// It goes a little below the limit, so that few transactions have to trim.

@@ -27,6 +27,10 @@ package struct MigrationItem: CodedMessage {
 
     var spaceID: SpaceID { SpaceID(rawValue: UInt8(truncatingIfNeeded: space)) }
 
+    package func holds<Kind: SpaceCommand>(_ kind: Kind.Type) -> Bool {
+        spaceID == kind.space && version == kind.currentVersion
+    }
+
     /// Whether this release can apply the item. A primary may run a later one.
     package var isKnownCommand: Bool {
         version > 0 && CommandVersions().understands(version: UInt8(clamping: version), of: spaceID)
@@ -111,6 +115,8 @@ package struct MigrationCommand: CodedMessage {
     package var bytes: [UInt8] = []
     /// Follows the batch of a `finish` that may lack writes of the source.
     package var jump: RevisionJump?
+    /// Whether its batch has a command that releases before 0.5 do not understand. It is not encoded.
+    package var carriesLaterCommands: Bool = false
 
     package init() {}
 
@@ -118,7 +124,9 @@ package struct MigrationCommand: CodedMessage {
 
     package var command: Command {
         Command(
-            space: .ledger, version: jump == nil ? Self.version : Self.versions.upperBound, payload: encoded)
+            space: .ledger,
+            version: jump == nil && !carriesLaterCommands ? Self.version : Self.versions.upperBound,
+            payload: encoded)
     }
 
     init(payload: UnsafeRawBufferPointer) throws {

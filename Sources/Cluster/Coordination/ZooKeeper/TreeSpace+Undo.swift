@@ -2,6 +2,15 @@ package struct TreeUndoWrite: UndoWrite {
     package let operations: [TreeOperation]
     /// Applies after the operations.
     package let counter: SequenceCounters.Counter?
+    let path: [UInt8]
+    /// Of the znode that the plan saw, if any.
+    let createRevision: Int64?
+
+    /// The operations compare only versions, which begin again when a znode is deleted and created.
+    package func isOutdated(in view: any OrderedReader) throws -> Bool {
+        try createRevision != nil
+            && TreeReader(view).record(at: path, withData: false)?.record.createRevision != createRevision
+    }
 }
 
 package protocol TreeUndoCaller: UndoCaller {
@@ -42,7 +51,8 @@ extension TreeSpace: UndoableSpace {
             UndoPlan.Action(wasThere: before != nil, isThere: now != nil), path,
             valueBytes: operations.isEmpty ? 0 : (before?.data?.count ?? 0) + aclBytes,
             TreeUndoWrite(
-                operations: operations, counter: raisesCounter ? .init(path: path, created: created) : nil))
+                operations: operations, counter: raisesCounter ? .init(path: path, created: created) : nil,
+                path: path, createRevision: now?.createRevision))
         step.replacedBytes = operations.isEmpty ? 0 : now?.data?.count ?? 0
         // The server removes a container that has had a child and has none.
         step.isOptional =

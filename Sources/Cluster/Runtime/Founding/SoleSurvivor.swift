@@ -50,20 +50,22 @@ enum SoleSurvivor {
         let store = try recovery.store.store
         let me = recovery.member.replica.settings.process
         let added = try applyAccepted(by: recovery.member, to: store)
+        try store.synchronize()
+
+        let formation = Formation(
+            nonce: FormationStamp.newNonce(isDeliberate: true), founders: [.init(me, disk)])
+        try directory.formAnew(DataDirectory.Formation(formation))
+
+        // The former members could not follow a jump, so it comes after they have become strangers.
         let revisions: (before: Int64, after: Int64) = try store.write {
             try leaveLostHistory(by: jump, recovery.member.applier.ledger.families, in: $0)
         }
-        try store.synchronize()
         if revisions.after > revisions.before {
             report(
                 .info,
                 "raised the revision from \(revisions.before, as: "from") to \(revisions.after, as: "revision"), above any that the lost members can have issued"
             )
         }
-
-        let formation = Formation(
-            nonce: FormationStamp.newNonce(isDeliberate: true), founders: [.init(me, disk)])
-        try directory.formAnew(DataDirectory.Formation(formation))
 
         try store.write { transaction in
             let before = try ConfigurationCodec.decode(try AppliedState(from: transaction).configuration)

@@ -32,13 +32,17 @@ extension BackupSeries {
 
     /// Deletes the segments that no remaining backup of this member needs.
     package func pruneSegments() throws {
-        guard let oldest: StoredBackup = try backups(withPrefixes: ownPrefixes).first else { return }
+        let all: [StoredBackup] = try backups(withPrefixes: ownPrefixes)
+        guard let oldest: StoredBackup = all.first else { return }
         for series in ownPrefixes {
+            let isOver: Bool = series != prefix && !all.contains { $0.file.series == series }
             try destination.scan(prefix: StoredSegment.prefix + series) { (name: String) in
                 guard let segment = StoredSegment(name: name), segment.file.series == series else {
                     return true
                 }
-                guard segment.file.unixSeconds < oldest.file.unixSeconds - BackupCatalog.slackSeconds else {
+                guard
+                    isOver || segment.file.unixSeconds < oldest.file.unixSeconds - BackupCatalog.slackSeconds
+                else {
                     return false
                 }
                 try destination.remove(name)

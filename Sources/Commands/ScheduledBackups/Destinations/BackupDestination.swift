@@ -11,14 +11,28 @@ package protocol BackupDestination: Sendable, CustomStringConvertible {
 
 /// One file at a destination cannot be used, although another may serve in its place.
 package struct UnreadableFile: Error, CustomStringConvertible {
-    package let name: String
-    /// Nil if the file does not exist.
-    package let damage: String?
+    package enum Cause: Equatable, Sendable {
+        case missing
+        case damaged(String)
+        /// It holds the whole message.
+        case noKey(String)
+    }
 
-    package init(_ name: String, damage: String?) { (self.name, self.damage) = (name, damage) }
+    package let name: String
+    package let cause: Cause
+
+    package init(_ name: String, _ cause: Cause) { (self.name, self.cause) = (name, cause) }
+
+    package init(_ name: String, damage: String) { self.init(name, .damaged(damage)) }
+
+    package var isDamaged: Bool { if case .damaged = cause { true } else { false } }
 
     package var description: String {
-        damage.map { "\(name) is damaged: \($0)" } ?? "\(name) no longer exists"
+        switch cause {
+        case .missing: "\(name) no longer exists"
+        case .damaged(let reason): "\(name) is damaged: \(reason)"
+        case .noKey(let message): message
+        }
     }
 }
 

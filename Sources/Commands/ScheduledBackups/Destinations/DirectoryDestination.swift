@@ -31,7 +31,7 @@ package struct DirectoryDestination: BackupDestination {
         let source: BackupSource
         do { source = try BackupSource("\(path)/\(name)") } catch {
             throw access("\(path)/\(name)", F_OK) != 0 && errno == ENOENT
-                ? UnreadableFile(name, damage: nil) : error
+                ? UnreadableFile(name, .missing) : error
         }
         while case let chunk = try source.read(), !chunk.isEmpty { try receive(chunk) }
     }

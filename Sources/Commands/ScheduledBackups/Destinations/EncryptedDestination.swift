@@ -35,7 +35,7 @@ package struct EncryptedDestination: BackupDestination {
             try base.read(name) { try receive(try decryptor.decrypt($0)) }
             try receive(try decryptor.finish())
         } catch AgeFailure.noMatchingKey {
-            throw keys.mismatch(of: name)
+            throw UnreadableFile(name, .noKey(keys.mismatch(of: name).message))
         } catch AgeFailure.damaged {
             throw UnreadableFile(name, damage: "it is \(AgeFailure.damaged)")
         }

@@ -48,6 +48,17 @@ struct ArchiveChain {
         (self.slot, base, lastFile) = (slot, (slot, link, file), file)
     }
 
+    /// Passes over the slots before a segment if the links show that they held no command.
+    ///
+    /// A member archives the no-op of a new leader only with the next command, so a restart can lose it.
+    mutating func skipEmptySlots(before segment: AppliedCommands) -> Bool {
+        guard segment.previous != .unknown, segment.previous == commands.last?.link ?? base.link else {
+            return false
+        }
+        slot = max(slot, segment.slots.lowerBound - 1)
+        return true
+    }
+
     /// Segments must come in the order of their first slots, and none may begin after `slot + 1`.
     mutating func add(_ segment: AppliedCommands, of file: String) throws(Fork) {
         advanceBase(to: max(segment.slots.lowerBound, 1) - 1)

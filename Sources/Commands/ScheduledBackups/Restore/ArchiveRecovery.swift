@@ -51,7 +51,7 @@ package struct ArchiveRecovery {
             let stop: Stop = try follow(segments, in: &replay, checkCancellation)
             let isComplete: Bool = replay.hasReachedTarget || stop.isEndOfArchive && !target.isPoint
             if isComplete {
-                for file in stop.unreadable where file.error.damage != nil {
+                for file in stop.unreadable where file.error.isDamaged {
                     warn("the archive segment \(file.error); the restore does not need it")
                 }
                 return replay.result
@@ -80,15 +80,23 @@ package struct ArchiveRecovery {
             segments.filter { $0.slots.upperBound > replay.slot }, from: catalog.destination)
         var stop = Stop()
         // Segments that overlap the restored slots are read also when the target is reached, because they may show a fork.
-        while let segment: StoredSegment = downloads.next,
-            segment.slots.lowerBound <= replay.slot + (replay.hasReachedTarget ? 0 : 1)
-        {
+        while let segment: StoredSegment = downloads.next {
+            let isAhead: Bool = segment.slots.lowerBound > replay.slot + (replay.mayContinue ? 1 : 0)
+            if isAhead, replay.hasReachedTarget { break }
             try checkCancellation()
             do {
                 let commands: AppliedCommands = try downloads.read()
+                guard !isAhead || chain.slot == replay.slot && chain.skipEmptySlots(before: commands) else {
+                    stop.nextArchivedSlot = segment.slots.lowerBound
+                    return stop
+                }
                 try chain.add(commands, of: segment.name)
                 try replay.apply(commands, of: segment.name)
             } catch let error as UnreadableFile {
+                guard !isAhead else {
+                    stop.nextArchivedSlot = segment.slots.lowerBound
+                    return stop
+                }
                 stop.unreadable.append((segment.slots, error))
             } catch let fork as ArchiveChain.Fork {
                 // A fork beyond the target does not concern the restored state.
@@ -99,7 +107,6 @@ package struct ArchiveRecovery {
                         + "or restore a backup file instead")
             }
         }
-        stop.nextArchivedSlot = downloads.next?.slots.lowerBound
         stop.isEndOfArchive =
             downloads.next == nil && stop.unreadable.allSatisfy { $0.slots.upperBound <= replay.slot }
         return stop

@@ -37,13 +37,18 @@ struct ArchiveReplay {
             unixMilliseconds: lastChangeTime)
     }
 
-    /// The segment must not begin after `slot + 1`.
+    /// Whether a segment that begins at `slot + 1` can still matter. A member that has applied commands late has given some of
+    /// them late times, so the first segment that is past a target time does not have the last word.
+    var mayContinue: Bool { if case .point(.time) = target { true } else { !hasReachedTarget } }
+
+    /// The slots between `slot` and the segment must have held no command.
     mutating func apply(_ segment: AppliedCommands, of file: String) throws {
-        guard !hasReachedTarget, segment.slots.upperBound > slot else { return }
+        guard mayContinue, segment.slots.upperBound > slot else { return }
         var items: ArraySlice<AppliedCommands.Item> = segment.items.drop { [slot] in $0.slot <= slot }
         // A command that a member applied late can carry a later time than those that follow it.
         let end: Int = items.lastIndex(where: isWithinTarget).map { $0 + 1 } ?? items.startIndex
         isPastTarget = end < items.endIndex
+        let lastSlot: UInt64 = isPastTarget ? items[end].slot - 1 : segment.slots.upperBound
         items = items[..<end]
         while !items.isEmpty, !isAtTargetRevision {
             let group: ArraySlice<AppliedCommands.Item> = items.prefix(Self.commandsPerTransaction)
@@ -59,7 +64,7 @@ struct ArchiveReplay {
             unsyncedBytes = 0
             try store.synchronize()
         }
-        if !hasReachedTarget { slot = segment.slots.upperBound }
+        if !isAtTargetRevision { slot = lastSlot }
         if case .slot(let last) = target, slot >= last { isPastTarget = true }
     }
 

@@ -1,3 +1,4 @@
+import CommandSupport
 import Coordination
 
 /// Reads every file of one timeline, and checks that the segments connect its backups without a gap or a fork.
@@ -24,8 +25,7 @@ package struct ArchiveVerification {
             do { backups.append(try Self.check(backup, in: catalog.destination)) } catch let file
                 as UnreadableFile
             {
-                // A running member deletes old backups.
-                if file.damage != nil { problems.append(file.description) }
+                try note(file)
             }
         }
         intactBackups = backups.map(\.backup)
@@ -37,6 +37,12 @@ package struct ArchiveVerification {
             self = unchecked
             if try checkArchive(in: catalog, between: backups[...]) { break }
         }
+    }
+
+    /// A missing file is no problem by itself, because a running member deletes old ones.
+    private mutating func note(_ file: UnreadableFile) throws(UsageError) {
+        if case .noKey(let message) = file.cause { throw UsageError(message: message) }
+        if file.isDamaged { problems.append(file.description) }
     }
 
     private static func check(_ backup: StoredBackup, in destination: any BackupDestination) throws -> Checked
@@ -70,23 +76,32 @@ package struct ArchiveVerification {
     private mutating func checkArchive(in catalog: BackupCatalog, between all: ArraySlice<Checked>) throws
         -> Bool
     {
-        let downloads = SegmentDownloads(try catalog.segments(of: timeline), from: catalog.destination)
+        let segments: [StoredSegment] = try catalog.segments(of: timeline)
+        let downloads = SegmentDownloads(segments, from: catalog.destination)
+        // A removed member leaves its old files behind, far before those that the others still keep.
+        let spans: [String: ClosedRange<UInt64>] = Dictionary(
+            segments.map { ($0.file.series, $0.slots) }
+                + all.map { ($0.backup.file.series, $0.slot...$0.slot) }
+        ) { min($0.lowerBound, $1.lowerBound)...max($0.upperBound, $1.upperBound) }
         var backups: ArraySlice<Checked> = all
         var (chain, end): (ArchiveChain?, UInt64?) = (nil, nil)
         var (hasMissedSegment, hasGap): (Bool, Bool) = (false, false)
         while let segment: StoredSegment = downloads.next {
             let commands: AppliedCommands
             do { commands = try downloads.read() } catch let file as UnreadableFile {
-                if file.damage == nil { hasMissedSegment = true } else { problems.append(file.description) }
+                if file.cause == .missing { hasMissedSegment = true }
+                try note(file)
                 continue
             }
             intactSegments += 1
             let first: UInt64 = segment.slots.lowerBound
-            if first > (chain?.slot ?? 0) + 1 || chain == nil {
+            if chain.map({ first > $0.slot + 1 }) != false, chain?.skipEmptySlots(before: commands) != true {
                 // Backups from before the archive was turned on are no fault, as long as a later one begins it.
                 let skipped: Checked? = backups.prefix { $0.slot + 1 < first }.last
                 backups = backups.drop { $0.slot + 1 < first }
-                if let last: UInt64 = end ?? (backups.isEmpty ? skipped?.slot : nil), first > last + 1 {
+                if let last: UInt64 = end ?? (backups.isEmpty ? skipped?.slot : nil), first > last + 1,
+                    spans.values.contains(where: { $0.lowerBound <= last && $0.upperBound >= first })
+                {
                     problems.append("no segment has the slots \(last + 1) to \(first - 1)")
                     hasGap = true
                 }

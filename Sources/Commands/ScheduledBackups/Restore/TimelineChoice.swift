@@ -37,6 +37,11 @@ package struct TimelineChoice {
         guard !matching.isEmpty else {
             throw try refusal("has no scheduled backup of that cluster", all)
         }
+        if target == nil, wanted.isEmpty, let later: Timeline = try laterTimelineWithoutBackup(than: all) {
+            throw try refusal(
+                "has later writes on timeline \(later), which cannot be restored because it has no backup",
+                all)
+        }
         let early: [Timeline] = matching.filter { !backups(of: $0).isEmpty }
         guard early.count != 1 else { return early[0] }
         guard !early.isEmpty else {
@@ -67,6 +72,15 @@ package struct TimelineChoice {
             case .revision(let revision)?: backup.revision <= revision
             case .time(let time)?: Int64(backup.file.unixSeconds + 1) * 1000 <= time
             }
+        }
+    }
+
+    /// A new cluster archives its first writes before its first backup is complete.
+    private func laterTimelineWithoutBackup(than others: [Timeline]) throws -> Timeline? {
+        let time: Int = others.compactMap { catalog.backups(of: $0).last?.file.unixSeconds }.max() ?? 0
+        return try catalog.timelines.first {
+            try $0.nonce != nil && !others.contains($0)
+                && !catalog.segments(of: $0, since: { _ in time }).isEmpty
         }
     }
 

@@ -46,11 +46,14 @@ package struct S3Destination: BackupDestination {
             guard page.has("ListBucketResult") else {
                 throw client.failure("the response is not a bucket listing")
             }
+            let token: String = page.first("NextContinuationToken") ?? ""
+            guard page.has("/ListBucketResult"), page.first("IsTruncated") != "true" || !token.isEmpty else {
+                throw client.failure("the listing is incomplete; the server must support ListObjectsV2")
+            }
             let names: [String] = page.elements("Key").map {
                 String(decoding: $0.utf8.dropFirst(folder.utf8.count), as: UTF8.self)
             }
             .filter { $0.hasPrefix(prefix) && $0 > start }
-            let token: String = page.first("NextContinuationToken") ?? ""
             guard names.isEmpty, !token.isEmpty else { return (names, !token.isEmpty) }
             query["continuation-token"] = token
         }
@@ -127,10 +130,7 @@ package struct S3Destination: BackupDestination {
         _ method: HTTPMethod, _ name: String?, _ query: [String: String] = [:], body: [UInt8] = [],
         expecting root: String? = nil
     ) throws -> (document: XMLText, tag: String?) {
-        let checksum: String? = method == .PUT ? S3Signer.contentMD5(of: body) : nil
-        return try request(
-            method, name, query, headers: checksum.map { [("Content-MD5", $0)] } ?? [], body: body
-        ) {
+        try request(method, name, query, headers: [], body: body) {
             (head: HTTPResponseHead, connection: HTTPClientConnection) in
             let document: XMLText = try client.readDocument(from: connection)
             if let root, !document.has(root) { throw Refusal(status: 500, document: document) }
@@ -143,18 +143,20 @@ package struct S3Destination: BackupDestination {
         body: [UInt8] = [], mayRenewKeys: Bool = true,
         _ read: (HTTPResponseHead, HTTPClientConnection) throws -> Result
     ) throws -> Result {
+        let checksum: String? = method == .PUT ? S3Signer.contentMD5(of: body) : nil
         let path: String = "/\(bucket)" + (name.map { "/\(folder)\($0)" } ?? "")
         do {
             return try client.perform { (connection: HTTPClientConnection) in
                 let (target, signature): (String, [(String, String)]) = try credentials.signer().sign(
-                    method.rawValue, host: client.host, path: path, query: query, body: body, at: time(nil))
+                    method.rawValue, host: client.host, path: path, query: query, body: body,
+                    checksum: checksum, at: time(nil))
                 return try read(
                     try client.send(method, target, headers: signature + headers, body: body, on: connection),
                     connection)
             }
         } catch let refusal as Refusal {
             let code: String? = refusal.document.first("Code")
-            if let name, code == "NoSuchKey" { throw UnreadableFile(name, damage: nil) }
+            if let name, code == "NoSuchKey" { throw UnreadableFile(name, .missing) }
             guard code == "ExpiredToken", mayRenewKeys, credentials.onExpired() else {
                 throw client.failure(refusal.reason)
             }

@@ -19,7 +19,7 @@ package struct S3Signer: Sendable {
     /// Returns the request's target, and the headers to send beside `Host`.
     func sign(
         _ method: String, host: String, path: String, query: [String: String], body: [UInt8],
-        at unixSeconds: Int
+        checksum: String? = nil, at unixSeconds: Int
     ) -> (target: String, headers: [(String, String)]) {
         let time: String = UTCTime(unixSeconds: unixSeconds).compact
         let scope: [String] = [String(time.prefix(8)), region, "s3", "aws4_request"]
@@ -27,7 +27,9 @@ package struct S3Signer: Sendable {
         let headers: [(String, String)] =
             [("x-amz-content-sha256", bodyHash), ("x-amz-date", time)]
             + (sessionToken.map { [("x-amz-security-token", $0)] } ?? [])
-        let signed: [(String, String)] = [("host", host)] + headers
+        // S3 refuses a checksum that is not signed. The names must be in alphabetical order.
+        let content: [(String, String)] = checksum.map { [("content-md5", $0)] } ?? []
+        let signed: [(String, String)] = content + [("host", host)] + headers
         let names: String = signed.map(\.0).joined(separator: ";")
         let encodedPath: String = PercentEncoding.path.encode(path)
         let encodedQuery: String = query.sorted { $0.key < $1.key }.map {
@@ -48,7 +50,7 @@ package struct S3Signer: Sendable {
             + "Signature=\(Self.hexadecimal(signature))"
         return (
             encodedPath + (query.isEmpty ? "" : "?" + encodedQuery),
-            headers + [("Authorization", authorization)]
+            content + headers + [("Authorization", authorization)]
         )
     }
 

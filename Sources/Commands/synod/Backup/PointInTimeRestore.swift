@@ -67,10 +67,14 @@ enum PointInTimeRestore {
                 unreadable.append((backup, UnreadableFile(backup.name, damage: "it is \(error)")))
             } catch let error as CheckpointError {
                 throw UsageError(message: "\(backup.name) is \(error)")
+            } catch let error as UnreadableFile
+                where keys.keys == nil && !error.isDamaged && error.cause != .missing
+            {
+                throw UsageError(message: error.description)
             } catch let error as UnreadableFile { unreadable.append((backup, error)) }
             say("\(unreadable[unreadable.count - 1].error); looking for an earlier backup")
         }
-        throw UsageError(message: "no backup before that point is intact")
+        throw UsageError(message: "no backup before that point can be read")
     }
 
     /// - Parameter damaged: a later backup that cannot be read, whose revision the result must reach.

@@ -25,7 +25,7 @@ extension AdminServer {
     /// Changes nothing. An API that cannot return to the revision has an error in place of its counts.
     func previewUndo(_ call: UndoCall) async throws -> AdminJSON {
         let requests: [UndoRequest] = try await undoRequests(call)
-        return try await withUndoView { (view: UndoView) in
+        return try await withUndoView(for: call.viewer) { (view: UndoView) in
             var results: [AdminUndoPreview.API] = []
             for request in requests {
                 do {
@@ -67,6 +67,8 @@ extension AdminServer {
         _ = try call.arguments.required("api")
         let request: UndoRequest = try await undoRequests(call)[0]
         guard request.api == .chubby else { return try await undoHere(request) }
+        // Only this member knows whether its history has told the revision exactly.
+        if request.isFromTime { try await scan { _ = try request.plan(in: $0) } }
         // Only the master can invalidate the caches of Chubby's clients.
         let result: AdminJSON = try await perform(.undo(request), on: try leader())
         try await self.call(.linearizableRead)
@@ -75,7 +77,7 @@ extension AdminServer {
 
     func undoHere(_ request: UndoRequest) async throws -> AdminJSON {
         try await call(.linearizableRead)
-        return try await withUndoView { (view: UndoView) in
+        return try await withUndoView(for: request.viewer) { (view: UndoView) in
             var run = UndoRun(of: request, on: self, report: try await view.begin(request))
             do {
                 while let steps: [UndoPlan.Step] = try await view.nextSteps(reportingTo: &run.report) {
@@ -93,11 +95,14 @@ extension AdminServer {
         }
     }
 
-    private func withUndoView(_ body: (UndoView) async throws -> AdminJSON) async throws -> AdminJSON {
+    /// The last place is kept for administrators.
+    private func withUndoView(for viewer: Viewer?, _ body: (UndoView) async throws -> AdminJSON) async throws
+        -> AdminJSON
+    {
         let count: Int = runningUndos.add(1, ordering: .relaxed).newValue
         defer { runningUndos.subtract(1, ordering: .relaxed) }
-        guard count <= Self.maxUndos else {
-            throw AdminFailure(status: 429, "\(Self.maxUndos) undos or previews are in progress; try again")
+        guard count <= Self.maxUndos - (viewer == nil ? 0 : 1) else {
+            throw AdminFailure(status: 429, "too many undos or previews are in progress; try again")
         }
         let view = try UndoView(of: self)
         defer { view.close() }

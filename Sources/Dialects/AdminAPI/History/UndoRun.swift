@@ -117,6 +117,9 @@ struct UndoRun {
     }
 
     private mutating func refusal(of writes: [TreeUndoWrite]) async throws -> String? {
+        guard try !server.service.read({ view in try writes.contains { try $0.isOutdated(in: view) } }) else {
+            return Self.conflict
+        }
         var request = TreeChangeRequest(
             writes.flatMap(\.operations), by: try await liveActor(), at: ClientTraffic.unixMilliseconds)
         request.enforcesQuotas = !passesQuotas
@@ -130,8 +133,11 @@ struct UndoRun {
         switch answers.dropFirst(change.count).first {
         case .failure(.notUnderstoodByAll)?:
             report.warn(
-                "A member still runs release 0.4, so restored parents number their sequential children anew.")
+                "A member runs release 0.4 or its release is unknown, so restored parents number their sequential children anew. Run the undo again when all members run 0.5."
+            )
         case .failure(let error)?: throw error
+        case .success(.outcome(TreeOutcome.refused(.ledger(let refusal), _, _), _))?:
+            throw AdminFailure(refusal: refusal)
         case .success?, nil: break
         }
         guard !change.isEmpty,

@@ -97,7 +97,7 @@ import Testing
     func shares(restarts: Bool) throws {
         let store = try JournaledStore(bytes: 400_000)
         func put(_ key: String, bytes: Int) throws {
-            let value = [UInt8](repeating: 1, count: bytes)
+            let value = [UInt8](repeating: UInt8(store.revision % 2), count: bytes)
             try store.apply(
                 CatalogCommand.key(.put(Array(key.utf8), value: value, flags: 0, .none), fence: nil))
         }
@@ -122,11 +122,13 @@ import Testing
             store.now = Int64(time)
             try store.apply(JournaledStore.put(key))
         }
-        #expect(try store.lines().map(\.key) == ["c", "d"])
+        #expect(try store.lines().map(\.key) == ["d"])
+        #expect(try store.journal { try $0.coverage(of: [.keyValue]).after } == 4)
         let found = try [2400, 2500, 89_999, 90_000].map { time in
             try store.journal { try $0.revision(atUnixMilliseconds: time) }
         }
-        #expect(found == [nil, 4, 4, 5])
+        // The first result lies outside etcd's coverage, so it holds only for the APIs that have had no change.
+        #expect(found == [1, 4, 4, 5])
     }
 
     @Test("changes that a member has applied without recording are a gap")
