@@ -45,8 +45,10 @@ def backup(path, member, *flags):
 
 
 def restore(path, cluster, *flags):
-    """Restores to every member of a cluster that has not been started."""
+    """Restores to every member of a cluster that has not been started, with the history of the backup."""
     initial = ",".join(f"{member.name}={member.peer_url}" for member in cluster.members)
+    if not any(flag.startswith(("--bump-revision", "--mark-compacted")) for flag in flags):
+        flags = (*flags, "--keep-revisions")
     for member in cluster.members:
         done = run(
             "restore", path, f"--data-dir={member.directory}", f"--name={member.name}", f"--initial-cluster={initial}",

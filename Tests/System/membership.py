@@ -102,7 +102,8 @@ def sole_survivor():
         survivor = cluster.members[0]
         survivor.kill()
         cluster.members = [survivor]
-        survivor.flags = ["--force-new-cluster"]
+        # The puts are verified in the history.
+        survivor.flags = ["--force-new-cluster", "--keep-revisions"]
         survivor.start()
         cluster.wait_ready()
         expect(list(members(survivor)) == [survivor.name], f"{members(survivor)}")

@@ -173,8 +173,8 @@ def refusals(folder, seed):
     expect(far != whole[:-32], "there is no compaction in it")
     done = refused(far, "--skip-hash-check", "--bump-revision=1")
     expect(done.returncode == 1 and "damaged" in done.stderr, f"{done}")
-    done = refused(b"no snapshot", "--bump-revision=1")
-    expect("--bump-revision applies only to etcd snapshots" in done.stderr, f"{done}")
+    done = refused(b"no snapshot", "--skip-hash-check")
+    expect("--skip-hash-check applies only to etcd snapshots" in done.stderr, f"{done}")
 
 
 def main():

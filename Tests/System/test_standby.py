@@ -1,5 +1,6 @@
 """A Synod cluster that follows another one, with all four APIs."""
 
+import json
 import signal
 
 import pytest
@@ -85,8 +86,9 @@ def test_a_standby_is_promoted_without_its_primary_and_needs_no_password_of_it(t
             migrate(new, "verify")
             old.signal(signal.SIGSTOP)
             until(PATIENCE, lambda: metric(new, "synod_migration_lag_seconds") >= 3, "the lag does not grow")
-            assert "accepts writes after revision 2" in migrate(new, "cutover", "--yes", "--force")
-            assert standby.ask("etcd", "POST", "/v3/kv/put", {"key": "YQ=="}, primary.etcd_token)[0] == 200
+            assert "accepts writes after revision" in migrate(new, "cutover", "--yes", "--force")
+            status, body, _ = standby.ask("etcd", "POST", "/v3/kv/put", {"key": "YQ=="}, primary.etcd_token)
+            assert status == 200 and int(json.loads(body)["header"]["revision"]) > 10**12, "the revision has not jumped"
 
 
 def test_a_primary_keeps_a_bounded_backlog_and_can_detach_its_standby():
