@@ -107,7 +107,10 @@ def make(release: str, program: str) -> None:
     scratch = places.scratch("released")
     directory = os.path.join(scratch, release)
     try:
-        with Server(program, directory, release) as server:
+        # From 0.4 on, a compaction and etcd's users need an administrator as soon as Consul has ACLs.
+        server = Server(program, directory, release)
+        server.has_all_apis = False
+        with server:
             gateway = server.gateway
             # A small one, so that the directory is.
             since = fill(type("Alone", (), {"members": [server]}), large=2_000)
@@ -116,6 +119,9 @@ def make(release: str, program: str) -> None:
                 gateway.call("/v3/auth/role/add", {"name": "reader"})
                 gateway.call("/v3/auth/role/grant", {
                     "name": "reader", "perm": {"permType": "READ", "key": "YQ==", "range_end": "Yg=="}})
+        with Server(program, directory, release) as server:
+            gateway = server.gateway
+            if release != FIRST:
                 with Session(server.zookeeper) as session:
                     for path, data in NODES.items():
                         session.create(path, data)

@@ -13,6 +13,7 @@ import pytest
 from harness import s3
 from harness.admin import admin, findings
 from harness.four_apis import APIS, Writers, client
+from harness.gateway import decode
 from harness.secured import Mix, Secured
 from harness.servers import until
 from test_scheduled_backups import synod
@@ -172,6 +173,19 @@ def test_a_gap_in_the_archive_is_closed_by_a_backup_and_failures_are_reported(tm
         assert "archive" not in [check for _, check in findings(member)]
         member.kill()
         assert f"revision {revision}," in restore(server, folder, "--to=latest")
+
+
+def test_an_archive_of_release_0_4_restores(tmp_path):
+    """That release has stored a backup, and then archived ten puts of `key` with the values 0 to 9, at the revisions 2 to 11."""
+    shutil.unpack_archive(os.path.join(os.path.dirname(__file__), "released", "0.4.0-archive.tar.gz"), tmp_path)
+    assert "is intact" in synod("backup", "verify", tmp_path).stdout
+    with Secured(Mix()) as server:
+        for target, value in ("latest", b"9"), ("5", b"3"):
+            server.members[0].kill()
+            restore(server, tmp_path, f"--to={target}")
+            server.members[0].start()
+            server.wait_ready()
+            assert decode(server.members[0].gateway.range("key")["kvs"][0]["value"]) == value
 
 
 def test_an_emptied_destination_gets_a_new_backup(tmp_path):
