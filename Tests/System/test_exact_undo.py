@@ -33,6 +33,22 @@ def test_one_revision_or_one_key_is_undone_alone():
         assert etcd.read("a") == {"port": "2", "port_admin": "3", "other": "3"}
 
 
+@pytest.mark.parametrize("api", APIS)
+def test_a_period_is_undone_without_the_writes_after_it(api):
+    with Secured(Mix()) as server:
+        member = server.members[0]
+        user = client(api, member)
+        user.create("a", {"bad": "1", "mended": "1", "good": "1"})
+        start = revision_of(member)
+        for name in "bad", "mended":
+            user.put("a", name, "2")
+        end = revision_of(member)
+        for name in "mended", "good":
+            user.put("a", name, "3")
+        admin(member, "undo", f"--api={api}", f"--prefix={user.root}a/", f"--to={start}", f"--until={end}", "--yes")
+        assert user.read("a") == {"bad": "1", "mended": "3", "good": "3"}
+
+
 def test_a_restored_queue_goes_on_with_its_sequence():
     with Secured(Mix()) as server:
         member = server.members[0]

@@ -175,6 +175,26 @@ def test_a_gap_in_the_archive_is_closed_by_a_backup_and_failures_are_reported(tm
         assert f"revision {revision}," in restore(server, folder, "--to=latest")
 
 
+def test_a_revision_includes_the_commands_after_it_that_take_none(tmp_path):
+    with Secured(Mix(), flags=[f"--backup-to={tmp_path}", "--archive-interval=1s", "--backup-interval=2s"]) as server:
+        member = server.members[0]
+        for api in APIS:
+            client(api, member).create("app", {"key": "value"})
+        revision = member.gateway.put("key", "value")
+        until(30, lambda: list(tmp_path.glob(f"*-r{revision}.backup")), "there is no backup")
+        member.gateway.call("/v3/auth/user/add", {"name": "ann", "password": "pw"})
+        assert member.stop() == 0
+        server.flags, clusters = [], set()
+        for backup in sorted(tmp_path.glob("*.backup"), reverse=True):
+            for target in "latest", revision:
+                clusters.add(re.search(r"cluster ID (\w+)", restore(server, tmp_path, f"--to={target}"))[1])
+            backup.unlink()
+        assert len(clusters) == 1, "the state depends on the backup or on the form of the target"
+        member.start()
+        server.wait_ready()
+        assert member.gateway.call("/v3/auth/user/list", {})["users"] == ["ann"]
+
+
 def test_an_archive_of_release_0_4_restores(tmp_path):
     """That release has stored a backup, and then archived ten puts of `key` with the values 0 to 9, at the revisions 2 to 11."""
     shutil.unpack_archive(os.path.join(os.path.dirname(__file__), "released", "0.4.0-archive.tar.gz"), tmp_path)

@@ -74,6 +74,7 @@ def test_a_cluster_that_starts_empty_keeps_the_backups_of_its_lost_data(tmp_path
         shutil.rmtree(member.directory)
         member.start()
         until(20, lambda: "may have lost data" in Path(member.log).read_text(), "there is no warning")
+        assert ("warning", "lost-data") in findings(member)
         replaced = write_and_wait(10)
         write_and_wait(1)
         until(20, lambda: not list(tmp_path.glob(f"*-r{replaced}.backup")), "old backups are not deleted")

@@ -73,6 +73,11 @@ extension AdminInvocation {
         case .time(let time)?: parameters["time"] = "\(time)"
         case nil: break
         }
+        switch try flags["until"].map({ try PointInTime($0) }) {
+        case .revision(let revision)?: parameters["until"] = "\(revision)"
+        case .time(let time)?: parameters["until-time"] = "\(time)"
+        case nil: break
+        }
         let preview: AdminResponse<AdminUndoPreview> = try requestLong("undo/preview", parameters)
         var (pending, untouched, exitCode): ([AdminUndo], [AdminJSON], Int32) = ([], [], 0)
         for (api, json) in zip(preview.apis, preview.json["apis"].list) {
@@ -94,11 +99,13 @@ extension AdminInvocation {
             single != nil
             ? "To take this undo back, undo its revisions, which follow \(preview.previewed)."
             : "To take this undo back, run it again with --to=\(preview.previewed)"
-                + (isSet("deleted-only") ? " and without --deleted-only." : ".")
+                + ["deleted-only", "until"].filter { flags[$0] != nil }.map { " and without --\($0)" }
+                .joined() + "."
         // It comes first, because the command may be interrupted.
         if !wantsJSON { writeAll(wayBack + "\n", to: 1) }
         let revisions: [String: String?] = [
             "revision": single == nil ? "\(preview.revision)" : nil, "previewed": "\(preview.previewed)",
+            "until": preview.until.map { "\($0)" },
         ]
         let results: [AdminJSON] = try pending.map { (planned: AdminUndo) in
             progress("undoing the changes in \(planned.api)")

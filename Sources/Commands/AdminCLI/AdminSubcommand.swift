@@ -83,6 +83,8 @@ struct AdminSubcommand: Sendable {
             flags: [
                 prefix, .option("to", .text, "The state to return to: \(PointInTime.help)."),
                 .option(
+                    "until", .text, "Leave the keys alone that have changed after this revision or time."),
+                .option(
                     "revision", .unsigned,
                     "Undo only this revision, in place of --to. It skips keys that have changed again."), api,
                 .option(

@@ -13,6 +13,7 @@ package final class BackupState: Sendable {
         var lastArchiveFailure: String?
         var lastTrialSuccess: Int = 0
         var lastTrialFailure: String?
+        var backupBeforeLoss: String?
     }
 
     private let intervalSeconds: Int
@@ -45,6 +46,12 @@ package final class BackupState: Sendable {
 
     /// The archive has every command that the member applied before this time.
     package var archivedUnixSeconds: Int { outcomes.withLock { $0.lastArchiveSuccess } }
+
+    /// The name of a backup whose revision is higher than the cluster's has been since.
+    package var backupBeforeLoss: String? {
+        get { outcomes.withLock { $0.backupBeforeLoss } }
+        set { outcomes.withLock { $0.backupBeforeLoss = newValue } }
+    }
 
     package func onTrialSuccess(at unixSeconds: Int) {
         outcomes.withLock { ($0.lastTrialSuccess, $0.lastTrialFailure) = (unixSeconds, nil) }

@@ -36,6 +36,8 @@ package struct MemberConfiguration: Sendable {
     package var archiveFailure: String?
     /// Why the latest trial restore failed; nil if it succeeded.
     package var trialRestoreFailure: String?
+    /// A backup with a higher revision than a later state of this cluster.
+    package var backupBeforeLoss: String?
     /// When the member began to archive changes; 0 before that.
     package var archiveStartUnixSeconds: Int = 0
     /// Whether the scheduled backups are saved inside the data directory.

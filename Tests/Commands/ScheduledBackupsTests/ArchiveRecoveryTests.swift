@@ -131,7 +131,7 @@ import TextForms
         for target in [nil, PointInTime.revision(10)] {
             #expect(restore(files, to: target).contains("different histories"))
         }
-        #expect(restore(files, to: .revision(8)) == "r8 [4]")
+        #expect(restore(files, to: .revision(7)) == "r7 []")
         #expect(try problems(of: files).first?.contains("different histories") == true)
     }
 

@@ -97,7 +97,9 @@ import Testing
     func releasedResponses() throws {
         for (type, text) in Self.released {
             var written = try type.init(json: json(text)).json.encoded
-            for field in ["notes", "valuesNotKept"] { written.replace(#","\#(field)":null"#, with: "") }
+            for field in ["notes", "valuesNotKept", "until"] {
+                written.replace(#","\#(field)":null"#, with: "")
+            }
             #expect(written == text)
         }
     }

@@ -19,7 +19,7 @@ package struct ArchiveRecovery {
         package let slot: UInt64
         package let revision: Int64
         package let replayedCommands: Int
-        /// Of the last change that the restored state has, or else of the backup.
+        /// Of the last command that the restored state has, or else of the backup.
         package let unixMilliseconds: Int64
     }
 
@@ -49,7 +49,9 @@ package struct ArchiveRecovery {
         var slotAtLastListing: UInt64?
         while true {
             let stop: Stop = try follow(segments, in: &replay, checkCancellation)
-            let isComplete: Bool = replay.hasReachedTarget || stop.isEndOfArchive && !target.isPoint
+            let isComplete: Bool =
+                replay.hasReachedTarget || stop.isEndOfArchive && !target.isPoint
+                || replay.isAtTargetRevision && (stop.isEndOfArchive || slotAtLastListing == replay.slot)
             if isComplete {
                 for file in stop.unreadable where file.error.isDamaged {
                     warn("the archive segment \(file.error); the restore does not need it")
@@ -100,7 +102,7 @@ package struct ArchiveRecovery {
                 stop.unreadable.append((segment.slots, error))
             } catch let fork as ArchiveChain.Fork {
                 // A fork beyond the target does not concern the restored state.
-                guard !replay.hasReachedTarget || fork.slot <= replay.slot else { continue }
+                if replay.hasReachedTarget || replay.isAtTargetRevision, fork.slot > replay.slot { continue }
                 throw UsageError(
                     message:
                         "\(fork). Two clusters have archived under one name. Move the files of the unwanted one away, "

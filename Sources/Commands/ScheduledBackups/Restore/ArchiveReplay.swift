@@ -27,9 +27,10 @@ struct ArchiveReplay {
         }
     }
 
-    var hasReachedTarget: Bool { isPastTarget || isAtTargetRevision || target == .slot(slot) }
+    /// A revision stands for the last state that has it, because commands such as those on users take none.
+    var hasReachedTarget: Bool { isPastTarget || target == .slot(slot) }
 
-    private var isAtTargetRevision: Bool { target == .point(.revision(ledger.revision)) }
+    var isAtTargetRevision: Bool { target == .point(.revision(ledger.revision)) }
 
     var result: ArchiveRecovery.Result {
         ArchiveRecovery.Result(
@@ -47,10 +48,14 @@ struct ArchiveReplay {
         var items: ArraySlice<AppliedCommands.Item> = segment.items.drop { [slot] in $0.slot <= slot }
         // A command that a member applied late can carry a later time than those that follow it.
         let end: Int = items.lastIndex(where: isWithinTarget).map { $0 + 1 } ?? items.startIndex
-        isPastTarget = end < items.endIndex
-        let lastSlot: UInt64 = isPastTarget ? items[end].slot - 1 : segment.slots.upperBound
+        let beyond: AppliedCommands.Item? = items[end...].first
         items = items[..<end]
-        while !items.isEmpty, !isAtTargetRevision {
+        if case .point(.revision(let revision)) = target, let beyond,
+            items.last?.revision ?? ledger.revision < revision
+        {
+            items.append(beyond)
+        }
+        while !items.isEmpty {
             let group: ArraySlice<AppliedCommands.Item> = items.prefix(Self.commandsPerTransaction)
             items = items.dropFirst(group.count)
             let store: any OrderedStore = store
@@ -58,13 +63,14 @@ struct ArchiveReplay {
                 var turn = Turn(in: transaction)
                 turn.responseBudget = .unwanted
                 try ledger.settle(in: &turn)
-                for item in group where !isAtTargetRevision { try apply(item, of: file, in: &turn) }
+                for item in group { try apply(item, of: file, in: &turn) }
             }
             guard unsyncedBytes >= Self.bytesPerSync else { continue }
             unsyncedBytes = 0
             try store.synchronize()
         }
-        if !isAtTargetRevision { slot = lastSlot }
+        isPastTarget = beyond != nil
+        slot = max(slot, beyond.map { $0.slot - 1 } ?? segment.slots.upperBound)
         if case .slot(let last) = target, slot >= last { isPastTarget = true }
     }
 
@@ -72,7 +78,8 @@ struct ArchiveReplay {
         switch target {
         case .point(.time(let time)): item.unixMilliseconds <= time
         case .slot(let last): item.slot <= last
-        case .latest, .point(.revision): true
+        case .point(.revision(let revision)): item.revision <= revision
+        case .latest: true
         }
     }
 
@@ -108,7 +115,7 @@ struct ArchiveReplay {
         (slot, link, lastFile, replayedCommands) = (item.slot, item.link, file, replayedCommands + 1)
         // A small command still writes several rows.
         unsyncedBytes += item.payload.count + 256
-        if ledger.revision > before { lastChangeTime = item.unixMilliseconds }
+        lastChangeTime = item.unixMilliseconds
     }
 
     private static func expiredLeases(_ command: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID)

@@ -59,7 +59,9 @@ package struct TimelineChoice {
             }
         }
         guard distinct.count != 1 else { return distinct[0] }
-        if distinct.isEmpty { throw try refusal("has no timeline that reaches --to", early) }
+        if distinct.isEmpty {
+            throw try refusal("has no timeline that reaches --to; for the end of one, use --to=latest", early)
+        }
         throw try refusal(
             "has \(distinct.count) timelines\(target == nil ? "" : " that reach --to")", distinct)
     }

@@ -32,6 +32,7 @@ struct ServerAdminHost: AdminHost {
         }
         configuration.backupFailure = backups.failure
         configuration.trialRestoreFailure = backups.trialFailure
+        configuration.backupBeforeLoss = backups.backupBeforeLoss
         configuration.archiveFailure = backups.archiveFailure
         configuration.archiveStartUnixSeconds = backups.archiveStartUnixSeconds
         configuration.backsUpIntoDataDirectory =

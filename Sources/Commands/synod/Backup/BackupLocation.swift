@@ -46,6 +46,11 @@ struct BackupLocation {
     /// - Parameter attempts: for each request to S3.
     func open(keys: BackupKeys, attempts: Int) throws(UsageError) -> any BackupDestination {
         guard isBucket else { return EncryptedDestination(DirectoryDestination(location), keys: keys) }
+        guard !location.hasSuffix(".backup"), !location.hasSuffix(".archive") else {
+            throw UsageError(
+                message:
+                    "\(location) is one object. Name the prefix that --backup-to named, or download the file")
+        }
         let hasKeys: Bool = variable("AWS_ACCESS_KEY_ID") != nil && variable("AWS_SECRET_ACCESS_KEY") != nil
         guard hasKeys || variable("AWS_WEB_IDENTITY_TOKEN_FILE") != nil else {
             throw UsageError(

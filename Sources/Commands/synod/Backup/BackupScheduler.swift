@@ -138,6 +138,7 @@ final class BackupScheduler: Sendable {
     }
 
     private func warnOfLoss(after backup: StoredBackup) {
+        state.backupBeforeLoss = backup.name
         log(
             .warning,
             "the cluster's revision fell after the backup \(backup.name, as: "file"), so it may have lost data; "

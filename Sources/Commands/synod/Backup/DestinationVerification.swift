@@ -42,6 +42,9 @@ struct DestinationVerification {
                     + (ranges.isEmpty ? "" : ", for revisions " + ranges.joined(separator: " and "))
                     + (result.lastUnixMilliseconds.map { ", the latest at \(utcTime($0))" } ?? ""))
         }
+        if result.intactSegments == 0 {
+            lines.append("segments: none, so only the backups themselves can be restored")
+        }
         return lines + result.problems.map { "problem:  \($0)" }
     }
 

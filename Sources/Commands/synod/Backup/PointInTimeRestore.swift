@@ -45,6 +45,14 @@ enum PointInTimeRestore {
         say: (String) -> Void
     ) throws -> Restoration {
         let target: PointInTime? = values["to"] == "latest" ? nil : try PointInTime(values["to"])
+        if case .time(let time)? = target, options.initialCluster.count > 1,
+            try PointInTime(values["to"], now: 0) != target
+        {
+            throw UsageError(
+                message:
+                    "all members must be restored to the same point, which a duration is not. Use --to=\(utcTime(time))",
+                exitCode: 2)
+        }
         let location = BackupLocation(source, values)
         guard location.isBucket || location.isDirectory else {
             throw UsageError(
@@ -72,9 +80,11 @@ enum PointInTimeRestore {
             {
                 throw UsageError(message: error.description)
             } catch let error as UnreadableFile { unreadable.append((backup, error)) }
-            say("\(unreadable[unreadable.count - 1].error); looking for an earlier backup")
+            if unreadable.count == 1 || unreadable.last?.error.isDamaged == true {
+                say("\(unreadable[unreadable.count - 1].error); looking for an earlier backup")
+            }
         }
-        throw UsageError(message: "no backup before that point can be read")
+        throw UsageError(message: "no backup before that point can be read: \(unreadable[0].error)")
     }
 
     /// - Parameter damaged: a later backup that cannot be read, whose revision the result must reach.
@@ -82,8 +92,9 @@ enum PointInTimeRestore {
         _ recovery: ArchiveRecovery, _ options: ServerOptions, atLeast damaged: StoredBackup?,
         say: (String) -> Void
     ) throws -> Restoration {
-        try Restoration.restore(options, receiving: { try recovery.readBackup(into: $0) }) {
-            (store: any OrderedStore, backup: Restoration.Contents) in
+        try Restoration.restore(options) {
+            try recovery.readBackup(into: $0)
+        } then: { (store: any OrderedStore, backup: Restoration.Contents) in
             let result: ArchiveRecovery.Result = try recovery.replay(into: store, warn: say)
             if let damaged, result.revision < damaged.revision {
                 throw UsageError(

@@ -108,7 +108,7 @@ struct RestoreCommand {
             "restored member \"\(options.name)\" into \(options.dataDirectory): member ID "
                 + "\(String(restored.memberID, radix: 16)), cluster ID "
                 + "\(String(restored.clusterID, radix: 16)), revision \(restored.contents.revision), "
-                + "\(restored.contents.entries) entries")
+                + "\(restored.contents.entries) entries\(values.isGiven("to") ? " before the replay" : "")")
     }
 
     private func refuseSnapshotFlags() throws {

@@ -5,10 +5,22 @@ extension MemberReport {
     /// A history that its size has cut below this is of little use after a mistake.
     private static let minReachSeconds: Int = 3600
 
-    var recoveryFindings: [Finding] { trialRestores + historyReach }
+    var recoveryFindings: [Finding] { lostData + trialRestores + historyReach }
 
     /// Facts that are no problem.
     var notes: [String] { trialNote + historyNote }
+
+    private var lostData: [Finding] {
+        guard let backup: String = configuration.backupBeforeLoss else { return [] }
+        return [
+            Finding(
+                .warning, "lost-data",
+                "The revision fell after \(name) took the backup \(backup), so the cluster may have lost data.",
+                remedy:
+                    "Restore that backup's timeline if you need its data. Otherwise move its files away, and restart \(name)."
+            )
+        ]
+    }
 
     private var trialRestores: [Finding] {
         guard let reason: String = configuration.trialRestoreFailure else { return [] }

@@ -17,7 +17,8 @@ extension UndoCall {
 
 extension AdminServer {
     static let undoParameters: [String] = [
-        "api", "prefix", "key", "revision", "time", "only-revision", "deleted-only", "limit",
+        "api", "prefix", "key", "revision", "time", "only-revision", "until", "until-time", "deleted-only",
+        "limit",
     ]
     /// Each holds a view of the store and a page of keys.
     private static let maxUndos: Int = 4
@@ -35,7 +36,8 @@ extension AdminServer {
                 }
             }
             return AdminUndoPreview(
-                revision: Int(requests[0].revision), previewed: Int(try await view.revision()), apis: results
+                revision: Int(requests[0].revision), previewed: Int(try await view.revision()), apis: results,
+                until: requests[0].isBounded ? Int(requests[0].previewedRevision) : nil
             ).json
         }
     }
@@ -130,13 +132,23 @@ extension AdminServer {
         var revision = Int64(try single.map { $0 - 1 } ?? arguments.integer("revision", in: 1...Int.max) ?? 0)
         try await self.call(.linearizableRead)
         if let time { revision = try await self.revision(atUnixMilliseconds: Int64(time)) }
+        var until: Int64? = try arguments.integer("until", in: 1...Int.max).map { Int64($0) }
+        if let end: Int = try arguments.integer("until-time", in: 0...Int.max) {
+            until = min(until ?? .max, try await self.revision(atUnixMilliseconds: Int64(end)))
+        }
+        guard until ?? .max >= revision else {
+            throw AdminFailure.invalid("the end of the period is before its start")
+        }
         return apis.map { (api: DataAPI) in
             var request = UndoRequest(
                 api: api, name: name, revision: revision, limit: limit, client: arguments.client)
             (request.isExactKey, request.isSingleRevision, request.isFromTime) = (
                 call.key != nil, single != nil, time != nil
             )
-            (request.previewedRevision, request.restoresOnlyDeleted) = (Int64(previewed), restoresOnlyDeleted)
+            (request.previewedRevision, request.restoresOnlyDeleted) = (
+                min(Int64(previewed), until ?? .max), restoresOnlyDeleted
+            )
+            request.isBounded = until != nil
             request.viewer = call.viewer
             return request
         }

@@ -4,6 +4,7 @@ import Coordination
 struct UndoReport: Sendable {
     private let api: DataAPI
     private let limit: Int
+    private let isBounded: Bool
     /// What precedes the keys of the plan in their full names.
     private let root: [UInt8]
     private var warnings: [String] = []
@@ -14,7 +15,7 @@ struct UndoReport: Sendable {
     private var valuesNotKept: Int = 0
 
     init(_ request: UndoRequest, in view: any OrderedReader) throws {
-        (api, limit) = (request.api, request.limit)
+        (api, limit, isBounded) = (request.api, request.limit, request.isBounded)
         root = try api.root(in: view).dropLast()
     }
 
@@ -31,7 +32,8 @@ struct UndoReport: Sendable {
 
     mutating func skip(_ key: [UInt8], because reason: UndoPlan.SkipReason) {
         if reason == .valueNotKept { valuesNotKept += 1 }
-        skip(key, because: reason.rawValue)
+        let isLater: Bool = isBounded && reason == .changedMeanwhile
+        skip(key, because: isLater ? "it has changed after the period" : reason.rawValue)
     }
 
     mutating func skip(_ key: [UInt8], because reason: String) {

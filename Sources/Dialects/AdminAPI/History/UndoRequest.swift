@@ -16,6 +16,8 @@ struct UndoRequest: Sendable {
     /// The revision stands for a time, which only the change journal can tell.
     var isFromTime: Bool = false
     var previewedRevision: Int64 = .max
+    /// `previewedRevision` is the end of a period that the caller has chosen.
+    var isBounded: Bool = false
     var restoresOnlyDeleted: Bool = false
     /// Whose permissions apply. Nil for an administrator.
     var viewer: Viewer?

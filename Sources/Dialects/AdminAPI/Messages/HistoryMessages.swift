@@ -62,4 +62,6 @@ package struct AdminUndoPreview: AdminMessage {
 
     package let revision, previewed: Int
     package let apis: [API]
+    /// The last revision of the period, if the request has named its end.
+    package let until: Int?
 }
