@@ -57,6 +57,20 @@ import Testing
         #expect(own.verdict(on: Self.mark(run: 2, 21), starts: starts) == .votedAfterRollback)
     }
 
+    @Test(
+        "a vote after a forgotten run is a conflict, also if the witness remembers no later vote of that run")
+    func forgottenRun() {
+        let starts = [Self.mark(run: 1, 0), Self.mark(run: 3, 5)]
+        var own = OwnVotes(recovered: Self.position(5))
+        #expect(own.verdict(on: Self.mark(run: 2, 5), starts: starts) == .wentBack)
+        own.note(.promised(Ballot(round: 2, process: ProcessID(3))))
+        #expect(own.verdict(on: Self.mark(run: 2, 5), starts: starts) == .votedAfterRollback)
+        let restarted = OwnVotes(recovered: Self.position(9))
+        #expect(
+            restarted.verdict(on: Self.mark(run: 2, 6), starts: starts + [Self.mark(run: 4, 9)])
+                == .votedAfterRollback)
+    }
+
     @Test("a member whose own record is lost is not taken for one that went back")
     func lostRecord() {
         let own = OwnVotes(recovered: Self.position(20))

@@ -45,6 +45,9 @@ struct OwnVotes: Sendable {
         // A run that is not listed was either before all that are, or has been forgotten.
         guard starts[next ?? 0].position < mark.position else { return .intact }
         let resumed: VotePosition = starts[next ?? starts.count - 1].position
-        return resumed < mark.position && resumed < written ? .votedAfterRollback : .wentBack
+        // A forgotten run may have voted beyond its mark, because a witness that crashes loses the latest reports. Any vote
+        // since this start or beyond the mark is therefore on another branch.
+        let hasVoted: Bool = next == nil ? min(resumed, mark.position) < written : resumed < written
+        return hasVoted ? .votedAfterRollback : .wentBack
     }
 }
