@@ -7,6 +7,7 @@ the run fails if the restore reads one. One request in 100 fails.
 """
 
 import argparse
+import json
 import os
 import random
 import re
@@ -121,12 +122,12 @@ def restore_week(fraction: float) -> None:
 
 
 def limited_binary(folder: Path) -> str:
-    """Runs the server with a cgroup's limit in view, in a mount namespace, and enforces it on its private memory."""
+    """Runs the server with a cgroup's limit in view, in a mount namespace. The caller compares its memory with that."""
     script = folder / "limited"
     script.write_text(f"""#!/bin/sh
 exec unshare --mount sh -ec 'mount -t tmpfs none /sys/fs/cgroup; mkdir /sys/fs/cgroup/memory
     echo {MEMORY_BYTES} | tee /sys/fs/cgroup/memory.max > /sys/fs/cgroup/memory/memory.limit_in_bytes
-    exec prlimit --data={MEMORY_BYTES} "$@"' sh {places.synod()} "$@"
+    exec "$@"' sh {places.synod()} "$@"
 """)
     script.chmod(0o755)
     return str(script)
@@ -139,7 +140,7 @@ def undo_deletion(api: str, megabytes: int) -> None:
         member = server.members[0]
         member.binary = limited_binary(Path(scratch))
         with server:
-            user, value, count = client(api, member), os.urandom(50_000).hex(), megabytes * 10
+            user, value, count = client(api, member), os.urandom(125_000).hex(), megabytes * 4
             for number in range(count):
                 user.create("big", {f"k{number}": value})
             before = admin(member, "status")["revision"]
@@ -151,7 +152,7 @@ def undo_deletion(api: str, megabytes: int) -> None:
                 nonlocal peak
                 while not is_done.wait(0.02):
                     began = time.monotonic()
-                    member.gateway.put("other", "value")
+                    member.gateway.put("other", "value", timeout=30)
                     waits.append(time.monotonic() - began)
                     found = re.search(r"RssAnon:\s+(\d+)", Path(f"/proc/{member.process.pid}/status").read_text())
                     peak = max(peak, int(found[1]) >> 10 if found else 0)
@@ -159,12 +160,15 @@ def undo_deletion(api: str, megabytes: int) -> None:
             other, began = threading.Thread(target=serve_other_client), time.monotonic()
             other.start()
             try:
-                result = admin(member, "undo", f"--api={api}", f"--prefix={user.root}big", f"--to={before}", "--yes")
+                result = json.loads(subprocess.check_output(
+                    [places.synod(), "admin", "undo", f"--api={api}", f"--prefix={user.root}big", f"--to={before}", "--yes",
+                     "--json", f"--data-dir={member.directory}"]))
                 assert other.is_alive(), "the other client has got an error"
             finally:
                 is_done.set()
                 other.join()
             assert result["apis"][0]["create"] >= count and result["apis"][0]["skip"] == 0, result
+            assert peak << 20 < MEMORY_BYTES, f"the member has used {peak} MiB"
             waits.sort()
             print(f"{api}: undid the deletion of {megabytes} MB in {time.monotonic() - began:.1f} s with at most {peak} MiB of "
                   f"private memory; {len(waits)} other writes, median {waits[len(waits) // 2] * 1000:.0f} ms, "

@@ -57,7 +57,7 @@ import Testing
 
     @Test("snapshot uploads share one limit, and a closed connection returns its share")
     func snapshotUploads() throws {
-        let (world, length) = (try ConsulWorld(), "Content-Length: 200000000")
+        let (world, length) = (try ConsulWorld(), "Content-Length: \(SnapshotArchive.mostBytes / 4 * 3)")
         let first = try world.client()
         try first.channel.writeInbound(
             ByteBuffer(string: "PUT /v1/snapshot HTTP/1.1\r\nHost: x\r\n\(length)\r\n\r\n"))

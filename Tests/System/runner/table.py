@@ -241,6 +241,7 @@ LONG_RUNNING = {
     "Conformance/zookeeper_programs.py": "conformance",
     "System/agent_fleet.py": "agent-fleet",
     "System/overload.py": "overload",
+    "System/recovery_at_scale.py": "recovery",
     "System/upgrade.py": "upgrade",
 }
 

@@ -35,6 +35,9 @@ func openLMDBStore(_ path: String, _ options: ServerOptions) throws -> any Serve
     var storeOptions = LMDBStore.Options()
     storeOptions.synchronises = options.synchronises
     storeOptions.memoryBytes = options.memoryBytes
+    // Unflushed writes are also in the log in memory, and a long read keeps those that were unflushed at its start.
+    storeOptions.layers.memoryBytes = min(
+        storeOptions.layers.memoryBytes, max(32 << 20, options.memoryBytes / 8))
     // A smaller store is verified within a second or two.
     storeOptions.checksumCacheFromBytes = 1 << 30
     return try LMDBStore.open(path, options: storeOptions)
