@@ -72,7 +72,7 @@ function openPreview(title, makeChoice, onDone) {
     return false;
   }
 
-  const dialog = openDialog(title, [choice.content, result], {label: 'Undo', submit});
+  const dialog = openDialog(title, [...[choice.content].flat(2), result], {label: 'Undo', submit});
   const {confirm} = dialog;
   preview();
   return dialog;

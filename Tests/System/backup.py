@@ -309,7 +309,7 @@ def server_goes(folder, options):
             took = time.monotonic() - began
             rest, errors = process.communicate(timeout=30)
             expect(process.returncode == 1, f"exit code {process.returncode}: {errors}")
-            expect(b"truncated checkpoint that ends after" in errors or b"reset" in errors, str(errors))
+            expect(b"without a complete response" in errors or b"reset" in errors, str(errors))
             member.gateway.close()
             member.start()
             cluster.wait_ready()

@@ -105,7 +105,7 @@ def recovery(size: int, large_values: str) -> str:
         for member in members:
             expect(member.gateway.range("large/", "large0", count_only=True).get("count") == str(len(KEYS)), "keys are missing")
             expect(member.gateway.range("last")["kvs"][0]["mod_revision"] == str(revision), "the last write is missing")
-        expect(members[0].gateway.put("next", "") == revision + 1, "revisions do not continue")
+        expect(members[0].gateway.put("next", "") > revision + 1, "the revision of the lost entry is used again")
         return named.group(0)
 
 

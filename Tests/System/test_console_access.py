@@ -210,7 +210,8 @@ def test_the_acls_of_nodes_hold_while_no_api_is_secured():
         session = create_znodes(member)
         session.ask("create", "/theirs/open", b"before", acl_of("theirs"), 0)
         session.ask("setACL", "/theirs/open", ANYONE, -1)
-        assert routes.get("history", api="zookeeper", key="/theirs/open")["changes"][0]["before"] == {"state": "unavailable"}
+        [creation] = routes.get("history", api="zookeeper", key="/theirs/open")["changes"]
+        assert creation["after"] == {"state": "unavailable"}
         cell = PlainSession(f"127.0.0.1:{member.ports['chubby']}", principal="owner")
         cell.call("Open", path="/ls/local/acl/owners", rights={"read": True}, contents=b"owner", creation="IF_ABSENT")
         cell.call(
