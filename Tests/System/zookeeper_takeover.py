@@ -193,7 +193,7 @@ def restored_backup():
         member.start()
         until(30, lambda: client.client_id not in (None, session), "the client is not told that its session is over")
         expect(client.exists("/kept") and not client.exists("/later"), "the tree is not that of the backup")
-        says(member, "which is ahead of this cluster")
+        says(member, "which this cluster has lost")
 
 
 def grows(is_standalone):
