@@ -93,6 +93,7 @@ def test_chart_passes_lint_and_names_this_release(helm):
     ({"backup": {"s3": {"url": "s3://b", "endpoint": "https://s3"}}}, "needs backup.s3.secretName, or a web identity"),
     ({"backup": {"archiveInterval": "1s"}}, "need backup.claimName or"),
     ({"replicas": 1, "restoreFrom": "s3://b"}, "the settings of backup.s3"),
+    ({"enabled": False}, "has no effect without"),
     ({"restoreTo": 5}, "need restoreFrom"),
     ({"restoreFrom": "/backups/file"}, "needs replicas=1"),
 ])

@@ -1,6 +1,6 @@
 # docs/operations/kubernetes.md shows how to use these values. A key that is not listed here is an error.
 
-# For `condition: synod.enabled` in a chart that has this one as a dependency. This chart does not read it.
+# For `condition: synod.enabled` in a chart that has this one as a dependency. Without that, false is an error.
 enabled: true
 
 # The number of members. Three tolerate one failure, and five tolerate two. Change it to add or remove members.

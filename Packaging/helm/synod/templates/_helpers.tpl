@@ -41,6 +41,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 
 {{/* Refuses combinations of values that would be ignored or would break the cluster. */}}
 {{- define "synod.validate" -}}
+{{- if eq (toString .Values.enabled) "false" -}}
+{{- fail "enabled=false has no effect without `condition: synod.enabled` in a parent chart" -}}
+{{- end -}}
 {{- range $side := list "peers" "clients" -}}
 {{- $tls := get $.Values.tls $side -}}
 {{- if and $tls.enabled (not $tls.secretName) (not $.Values.tls.certManager.issuerRef.name) -}}

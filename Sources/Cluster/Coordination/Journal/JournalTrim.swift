@@ -77,7 +77,7 @@ struct JournalTrim {
     /// Replaces consecutive rows with one that holds what remains of them.
     ///
     /// - Parameters:
-    ///   - keeping: false if the rows have expired, and true if they must make room.
+    ///   - keeping: false if the rows have expired, and true if the size limit trims them.
     ///   - decide: what goes of the share with that number.
     private mutating func replace(
         _ rows: [Row], keeping: Bool, _ decide: (Int) -> (dropsChange: Bool, dropsValue: Bool)

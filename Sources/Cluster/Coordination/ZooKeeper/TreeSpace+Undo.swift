@@ -82,7 +82,7 @@ extension TreeSpace: UndoableSpace {
             func may(_ permission: Permissions, _ node: NodeRecord?) -> Bool {
                 node.map { caller.may(permission, by: $0.access) } ?? true
             }
-            // Whoever may create children can raise the counter anyway.
+            // A caller that may create children can raise the counter anyway.
             guard !operations.isEmpty else { return may(.create, now) }
             return operations.allSatisfy {
                 switch $0 {

@@ -18,7 +18,7 @@ extension NodeBrowser {
         try mayRead(TreePath.parent(of: key)) == true || mayRead(key) == true
     }
 
-    /// Whoever may list a node learns when its children come and go. Only a node's readers learn of its writes.
+    /// A viewer that may list a node sees its children's creation and deletion. Only a node's readers see its writes.
     func mayKnow(of change: JournalEntry) throws -> Bool {
         guard !viewer.isAdministrator else { return true }
         let path = [UInt8](change.key)
