@@ -1,5 +1,6 @@
-# `make help` lists the targets. There are two build profiles:
+# `make help` lists the targets. There are three build profiles:
 #   quick    .build/debug: not optimized, fast to compile, and with all runtime checks on
+#   checked  .build-test/release: optimized, with all runtime checks on; `make test` runs everything in it
 #   release  .build/release: optimized; the only one that benchmarks and packages accept
 
 .DEFAULT_GOAL := run
@@ -22,13 +23,19 @@ WHOLE_MODULE = -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 1 -Xswiftc -disable-
 # Neither profile has debug information; a backtrace has function names without it. For a debugger, use `swift build`.
 QUICK = -debug-info-format none $(NO_VERIFIERS) $(if $(INCREMENTAL),,$(WHOLE_MODULE))
 
-# The release contains Swift's runtime and exports no symbols, whose table would take 2 MB of memory. Exclusivity checks
-# would cost 5% of its CPU time. The linker needs a section for each function to order them.
-RELEASE = -c release --static-swift-stdlib -Xswiftc -gnone -Xswiftc -enforce-exclusivity=unchecked $(NO_VERIFIERS) \
+# The binary contains Swift's runtime and exports no symbols, whose table would take 2 MB of memory. The linker needs a section
+# for each function to order them.
+OPTIMIZED = -c release --static-swift-stdlib -Xswiftc -gnone $(NO_VERIFIERS) \
 	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xlinker --no-export-dynamic
+# Exclusivity checks would cost 5% of the release's CPU time.
+RELEASE = $(OPTIMIZED) -Xswiftc -enforce-exclusivity=unchecked
 
 # With only one job for each core, the last large modules would be compiled one after the other.
-RELEASE_BUILD = SYNOD_TESTABLE_RELEASE=1 $(SWIFT_BUILD) $(RELEASE) --jobs $$(($$(nproc) + 1))
+JOBS = --jobs $$(($$(nproc) + 1))
+RELEASE_BUILD = SYNOD_PROFILE=release $(SWIFT_BUILD) $(RELEASE) $(JOBS)
+# Assertions include the bounds checks of unsafe buffers.
+CHECKED_BUILD = SYNOD_PROFILE=checked $(SWIFT_BUILD) --scratch-path .build-test $(OPTIMIZED) $(JOBS) \
+	-Xswiftc -assert-config -Xswiftc Debug
 
 # Runs a system test or a benchmark with the release, even if the quick build is newer.
 WITH_RELEASE = SYNOD_BINARY="$${SYNOD_BINARY:-$(CURDIR)/.build/release/synod}"
@@ -156,12 +163,11 @@ group-faults: release ## Partition groups for GROUP_SECONDS=60 each; needs root
 
 CLIENT_SEEDS ?= 1000
 CLIENT_SECONDS ?= 600
-client-tests: release release-tests bootstrap-test ## Test the Swift client's package, CLIENT_SEEDS=1000 and CLIENT_SECONDS=600
+client-tests: release checked bootstrap-test ## Test the Swift client's package, CLIENT_SEEDS=1000 and CLIENT_SECONDS=600
 	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest -s Tests/System/test_client_package.py
-	SYNOD_CLIENT_SEEDS=$(CLIENT_SEEDS) .build/release/synodPackageTests.xctest --testing-library swift-testing --filter RecipeFaultTests
+	SYNOD_CLIENT_SEEDS=$(CLIENT_SEEDS) .build-test/release/synodPackageTests.xctest --testing-library swift-testing --filter RecipeFaultTests
 	$(WITH_RELEASE) python3 -u Tests/System/swift_client.py --seconds $(CLIENT_SECONDS)
 
-# Only a debug build checks the bounds of unsafe buffers.
 fuzz: bootstrap ## Fuzz each parser for FUZZ_SECONDS=600; FUZZ_TARGETS="json hcl"
 	SYNOD_FUZZ_RUNTIME="$$(clang -print-file-name=libclang_rt.fuzzer_no_main-$$(uname -m).a)" \
 		$(SWIFT_BUILD) --scratch-path .build-fuzz --product synod-fuzz
@@ -216,11 +222,11 @@ bootstrap-test:
 build-tests: bootstrap
 	$(SWIFT_BUILD) $(QUICK) --product synodPackageTests
 
-# `make test` links the Swift tests with the release's object files. A second build and unoptimized simulations would add
-# about 20 minutes on two cores.
-release-tests: bootstrap
-	@scripts/link-test-modules "$$(swift build -c release --show-bin-path)"
-	$(RELEASE_BUILD) --product synodPackageTests
+# The Swift tests and the server share their object files. Unoptimized simulations would take 30 minutes of CPU time.
+checked: bootstrap
+	@scripts/link-test-modules "$$(swift build -c release --scratch-path .build-test --show-bin-path)"
+	$(CHECKED_BUILD) --product synodPackageTests
+	$(CHECKED_BUILD) --product synod
 
 # Optimizing across modules halves the time of a simulation.
 sweeper:

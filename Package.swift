@@ -415,9 +415,9 @@ let part: Part = isStudyOnly ? .lab : isSet("SYNOD_CORE") ? .core : isSet("SYNOD
 /// the executable `synod-fuzz`.
 let fuzzRuntime: String? = part == .server ? Context.environment["SYNOD_FUZZ_RUNTIME"] : nil
 
-/// The Makefile sets this, so that the release and the Swift tests of `make test` share one build. Other builds get none of
-/// its flags, which would keep a package from depending on a tag of this one.
-let isReleaseTestable: Bool = isSet("SYNOD_TESTABLE_RELEASE")
+/// The Makefile sets this to `release`, or to `checked` for `make test`. Other builds get none of the flags of these profiles,
+/// which would keep a package from depending on a tag of this one.
+let profile: String? = Context.environment["SYNOD_PROFILE"]
 
 /// `make docs` adds the plugin that writes the pages of the libraries.
 let plugins: [Package.Dependency] =
@@ -495,11 +495,12 @@ func swiftSettings(of module: Module) -> [SwiftSetting] {
     let unoptimized: [String] = ["-Onone", "-no-emit-module-separately-wmo"]
     var flags: [String] = []
     // Optimizing the tests would take longer than running them.
-    if isReleaseTestable { flags += module.folder == nil ? unoptimized : ["-enable-testing"] }
+    if profile == "checked" { flags += module.folder == nil ? unoptimized : ["-enable-testing"] }
     // These modules read flags, connect the others and print. The release build ends with them, and optimizing them
     // would keep one core busy for a minute while the others wait. Loops over data belong in lower layers.
     if part == .server, ["synod", "StudyCommands", "Lab"].contains(module.name) {
-        flags += unoptimized + ["-assert-config", "Release"]
+        // SwiftNIO's assertions must be on in all modules or in none.
+        flags += unoptimized + ["-assert-config", profile == "checked" ? "Debug" : "Release"]
     }
     return flags.isEmpty ? [] : [.unsafeFlags(flags, .when(configuration: .release))]
 }

@@ -34,7 +34,7 @@ class Build:
     def __init__(self, folder):
         path = places.newest_built("description.json", folder)
         if not path:
-            raise SystemExit(f"{folder} has no build: run make release-tests")
+            raise SystemExit(f"{folder} has no build: run make checked")
         self.products = os.path.dirname(path)
         with open(path) as description:
             commands = json.load(description)["swiftCommands"].values()

@@ -12,7 +12,7 @@ VENV = os.path.join(ROOT, ".build-python", "venv")
 
 
 def synod():
-    """The built command: SYNOD_BINARY, or the newest of the release and debug builds."""
+    """The built command: SYNOD_BINARY, or the newest build."""
     named = os.environ.get("SYNOD_BINARY")
     if named:
         return named
@@ -26,12 +26,9 @@ def require_optimized(binary: str | os.PathLike[str] | None) -> None:
 
 
 def newest_built(name: str, scratch: str = ".build") -> str | None:
-    """The file of the release build or of the debug build, whichever is newer."""
-    built = [
-        path
-        for path in (os.path.join(ROOT, scratch, kind, name) for kind in ("release", "debug"))
-        if os.path.exists(path)
-    ]
+    """The file of the release, checked or quick build, whichever is newest."""
+    folders = [f"{scratch}/release", f"{scratch}/debug", f"{scratch}-test/release"]
+    built = [path for folder in folders if os.path.exists(path := os.path.join(ROOT, folder, name))]
     return max(built, key=os.path.getmtime) if built else None
 
 
