@@ -96,7 +96,7 @@ let modules: [Module] = [
     Module(
         "ConsulDialect", in: .dialects, layer: 6,
         uses: """
-            Automata Coordination Endpoints Listening HTTP GRPC TLS DNS TextForms CCrypto CLinux CRE2
+            Automata Coordination Endpoints Listening HTTP GRPC TLS DNS TextForms CCrypto CLinux CRE2 CZlib
             FileAccess NIOCore NIOPosix NIOHTTP1 NIOTLS
             """),
     Module(
@@ -215,6 +215,7 @@ let modules: [Module] = [
         uses: """
             AdminAPI AdminCLI Automata CommandSupport ConsulCLI ConsulDialect Coordination EtcdDialect Runtime
             SynodClient TLS TextForms ZooKeeperDialect EtcdProtobuf SwiftProtobuf NIOCore NIOPosix NIOHTTP1
+            CLinux FileAccess Listening
             """),
     Module(
         "ChubbyProxy", in: .commands, layer: 9,

@@ -90,6 +90,8 @@ enum MetaKey: UInt8 {
     case journalIndex = 13
     /// See `CommandLink`.
     case commandLink = 14
+    /// See `LeaseHold`.
+    case leaseHold = 15
 
     var bytes: [UInt8] { [rawValue] }
 

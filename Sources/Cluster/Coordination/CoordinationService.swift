@@ -253,10 +253,15 @@ public struct ServiceStatus: Sendable {
     public var alarms: [Alarm] = []
     /// The cluster follows another one, or has handed over to its standby.
     public var isReadOnly: Bool = false
+    /// The one state machine that follows a migration's source while the others serve their clients.
+    package var importedSpace: SpaceID?
+    package var needsMigrationFollower: Bool = false
     /// The ID of the cluster that this one follows or has replaced; 0 if there is none.
     public var sourceClusterID: UInt64 = 0
 
     public init() {}
+
+    package func isReadOnly(_ space: SpaceID) -> Bool { isReadOnly || space == importedSpace }
 
     /// What clients see as the Raft term.
     public var term: UInt64 { termBase &+ ballotRound }

@@ -439,6 +439,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
         }
         status.alarms = state.member.alarms
         (status.isReadOnly, status.sourceClusterID) = (state.member.isReadOnly, state.member.sourceClusterID)
+        status.importedSpace = state.member.importedSpace
+        status.needsMigrationFollower = state.member.needsMigrationFollower
         return status
     }
 

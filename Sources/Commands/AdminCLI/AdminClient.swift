@@ -37,7 +37,7 @@ package struct AdminClient {
         (target, headers) = (.network(url, encryption), authorization.map { [("Authorization", $0)] } ?? [])
     }
 
-    init(_ flags: [String: String]) throws {
+    package init(_ flags: [String: String]) throws {
         guard let endpoint: String = flags["endpoint"] else {
             if let flag: String = ["user", "password-file", "cacert", "cert", "key"].first(where: {
                 flags[$0] != nil
@@ -129,8 +129,13 @@ package struct AdminClient {
         return response
     }
 
+    package func upload(_ route: String, _ body: [UInt8], patienceSeconds: Int64) throws {
+        try stream(.POST, route, body: body, patienceSeconds: patienceSeconds) { _ in }
+    }
+
     package func stream(
-        _ method: HTTPMethod, _ route: String, _ parameters: [String: String?] = [:], patienceSeconds: Int64,
+        _ method: HTTPMethod, _ route: String, _ parameters: [String: String?] = [:], body: [UInt8] = [],
+        patienceSeconds: Int64,
         into write: @escaping ([UInt8]) throws -> Void
     ) throws {
         var call: MemberCall = try makeCall()
@@ -140,7 +145,7 @@ package struct AdminClient {
         }
         let path: String = "/admin/v1/" + route + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
         do {
-            try call.send(method, path, headers: headers, into: write)
+            try call.send(method, path, headers: headers, body: body, into: write)
         } catch let failure as MemberCall.Failure {
             if let reported: AdminFailure = AdminJSON(decoding: Array(failure.reason.utf8)).flatMap(
                 AdminFailure.init(response:))

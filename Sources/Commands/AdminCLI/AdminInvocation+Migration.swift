@@ -13,7 +13,58 @@ extension AdminInvocation {
     /// How long `start` and `abort` wait to hear from the source.
     private static let contactSeconds: Int = 10
 
+    private static let checks: [String] = [
+        "source", "ports", "authentication", "client-addresses", "size", "quota", "disk", "memory", "fence",
+    ]
+
+    private func check() throws -> AdminResponse<AdminFindings> {
+        try requestLong(
+            "migration/check", flags.filter { (MigrationSource.parameters + ["dead"]).contains($0.key) })
+    }
+
+    private static func lines(of findings: [Finding]) -> [String] {
+        findings.flatMap { ["\($0.severity.rawValue) (\($0.check)): \($0.problem)", "  " + $0.remedy] }
+    }
+
+    func checkMigration() throws -> Int32 {
+        let result: AdminResponse<AdminFindings> = try check()
+        show(result.json) {
+            let verdict: [String] = result.findings.isEmpty ? ["no problems found"] : []
+            for line in (result.notes ?? []) + Self.lines(of: result.findings) + verdict {
+                print(printable(line))
+            }
+        }
+        return result.findings.contains { $0.severity == .error } ? 1 : 0
+    }
+
+    /// Prints the findings, and throws for an error that the operator has not accepted.
+    private func requireCheck() throws {
+        let accepted: [String] = (flags["accept"] ?? "").split(separator: ",").map(trimmed)
+        if let name: String = accepted.first(where: { !Self.checks.contains($0) }) {
+            throw UsageError(
+                message: "--accept: \(name) is not a check; expected \(Self.checks.joined(separator: ", "))",
+                exitCode: 2)
+        }
+        let findings: [Finding]
+        do { findings = try check().findings } catch let failure as AdminFailure where failure.status == 404 {
+            return progress("The member runs release 0.4, which cannot check the source.")
+        }
+        Self.lines(of: findings).forEach(progress)
+        guard findings.contains(where: { $0.severity == .error && !accepted.contains($0.check) }) else {
+            return
+        }
+        throw UsageError(
+            message: "nothing was changed. Correct the errors, or name those that do not apply in --accept")
+    }
+
+    func retireSource() throws -> Int32 {
+        try confirm("If the old etcd still runs, a lock can now get a second holder. Is it stopped for good?")
+        showMigration(try client.request(.POST, "migration/retire"))
+        return 0
+    }
+
     func startMigration() throws -> Int32 {
+        try requireCheck()
         _ = try client.send(
             .POST, "migration/start", flags.filter { MigrationSource.parameters.contains($0.key) })
         let status: Status = try poll(seconds: Self.contactSeconds) {
@@ -33,13 +84,17 @@ extension AdminInvocation {
 
     func requestOfMigration(isCutover: Bool) throws -> Int32 {
         if isCutover {
+            guard !isSet("force") || flags["accept"] ?? flags["dead"] == nil else {
+                throw UsageError(message: "--accept and --dead have no effect with --force", exitCode: 2)
+            }
+            if !isSet("force") { try requireCheck() }
             try confirm(
                 isSet("force")
                     ? "This cluster will accept writes even if the source has later ones or still runs. Continue?"
                     : "The source will stop accepting writes, and this cluster will take over. Continue?")
         }
         let parameters: [String: String?] = [
-            "timeout": flags["timeout"], "force": isSet("force") ? "true" : nil,
+            "timeout": flags["timeout"], "dead": flags["dead"], "force": isSet("force") ? "true" : nil,
             "keep-revisions": isSet("keep-revisions") ? "true" : nil,
         ]
         let accepted: AdminResponse<AcceptedMigrationRequest> = try client.request(
@@ -56,13 +111,20 @@ extension AdminInvocation {
         let isFinished: Bool = status.migration?.phase == "finished"
         show(status.json) {
             for line in [(result?.summary).cell] + (result?.details ?? []) { print(printable(line)) }
-            if let result, !result.success, !result.details.isEmpty {
-                print("If the differences persist, start again with a new, empty target.")
+            if let result, !result.success, result.summary?.contains("difference") == true {
+                print(
+                    "If the differences persist, abort and start again; after etcd, with a new, empty target."
+                )
             }
             guard isCutover else { return }
             let place: String =
                 status.migration?.from == "zookeeper"
                 ? "zxid 0x\(String(status.revision, radix: 16))" : "revision \(status.revision)"
+            if isFinished, status.migration?.heldLeases ?? 0 > 0 {
+                print(
+                    "Imported leases do not expire while etcd can renew them. Stop etcd, and then run synod migrate retire."
+                )
+            }
             print(
                 isFinished
                     ? "this cluster accepts writes after \(place)"
@@ -124,7 +186,7 @@ extension AdminInvocation {
             lines.append("fenced: the standby is taking over or has done so. If it has, stop this cluster")
         case "lost":
             lines.append(
-                "standby lost: it fell more than \(byteSize(standby.limitBytes)) behind, or this cluster was forced. "
+                "standby lost: it fell more than \(byteSize(standby.limitBytes)) behind, or this cluster needed the space or was forced. "
                     + "Run synod migrate abort, and create the standby again")
         default:
             lines.append(
@@ -149,6 +211,15 @@ extension AdminInvocation {
         ]
         if migration.phase == "aborted", !migration.sourceReleased {
             lines.append("the source has not confirmed that it is unfenced; the cluster keeps trying")
+        }
+        for server in migration.servers ?? [] where server.fence != "none" {
+            let advice: String =
+                server.fence == "fenced" && !["fencing", "finished"].contains(migration.phase)
+                ? "; run synod migrate fence there to lift that, and start the server" : ""
+            lines.append("  \(server.name) at \(server.address): \(server.problem ?? server.fence)\(advice)")
+        }
+        if let count: Int = migration.heldLeases, count > 0 {
+            lines.append("held leases: \(count), until etcd has expired them or you run synod migrate retire")
         }
         if let problem: String = migration.problem { lines.append("problem: " + problem) }
         if let summary: String = migration.result?.summary {

@@ -1,7 +1,7 @@
 import TextForms
 
 /// Replaces control characters, so that a key cannot forge a row or drive the terminal.
-func printable(_ text: String) -> String {
+package func printable(_ text: String) -> String {
     text.unicodeScalars.map { (scalar: Unicode.Scalar) -> String in
         switch scalar.properties.generalCategory {
         case .control, .format, .lineSeparator, .paragraphSeparator: scalar.escaped(asASCII: true)

@@ -27,15 +27,10 @@ package final class MigrationFollower: Sendable {
         Task {
             while server.withLock({ $0 != nil }) {
                 if (try? work(of: started)) != nil {
-                    // A thread of its own, because a stalled source must not hold up large reads.
-                    let thread = NIOThreadPool(numberOfThreads: 1)
-                    thread.start()
-                    try? await thread.runIfActive { [self] in
-                        let run = FollowerRun(
-                            started, consul: consul, log: log)
+                    try? await onOwnThread { [self] in
+                        let run = FollowerRun(started, consul: consul, log: log)
                         while let record: MigrationRecord = try work(of: started) { run.step(record) }
                     }
-                    try? await thread.shutdownGracefully()
                 }
                 try await Task.sleep(for: Self.idleInterval)
             }
@@ -49,10 +44,10 @@ package final class MigrationFollower: Sendable {
     private func work(of started: Server) throws -> MigrationRecord? {
         guard server.withLock({ $0 != nil }) else { return nil }
         let status: ServiceStatus = started.status
-        guard status.isReadOnly, status.leaderID == status.memberID,
+        guard status.needsMigrationFollower, status.leaderID == status.memberID,
             let record: MigrationRecord = try started.read({ try MigrationRecord.read(from: $0) })
         else { return nil }
-        return record.phase == .finished || record.isReleased ? nil : record
+        return record.needsFollower ? record : nil
     }
 }
 
@@ -68,6 +63,7 @@ private final class FollowerRun {
     private var planner = MigrationPlanner()
     private var target: MigrationTarget?
     private var source: (any SourceConnection)?
+    private var fencedEtcd: FencedEtcd?
     private var closing: (attempt: UInt64, changes: ClosingChanges)?
     private var failures: Int = 0
     private var warnings = Interval(.seconds(30))
@@ -83,12 +79,13 @@ private final class FollowerRun {
         if target?.isSuperseded(by: record) == true {
             (planner, target, source) = (MigrationPlanner(), nil, nil)
         }
+        target?.record = record
         let action: MigrationPlanner.Action = planner.next(record, at: now)
         do {
             planner.onOutcome(try perform(action, record), of: action, at: now)
         } catch {
             let cause = String(MigrationFailure(error).description.prefix(Self.maxProblemCharacters))
-            let reason: String = cause + remedy(for: cause, record)
+            let reason: String = cause + (record.source.credentialsRemedy(for: cause).map { ". " + $0 } ?? "")
             (target, source, failures) = (nil, nil, failures + 1)
             planner.onOutcome(.failed(reason), of: action, at: now)
             if exchange(&lastWarning, with: reason) != reason && record.phase == .fencing || warnings.isDue()
@@ -99,24 +96,12 @@ private final class FollowerRun {
         }
     }
 
-    private func remedy(for cause: String, _ record: MigrationRecord) -> String {
-        let isDenied: Bool = ["user name is empty", "ermission denied", "ACL not found"].contains {
-            cause.contains($0)
-        }
-        return switch kind(of: record) {
-        case .etcd? where isDenied: "; give root's credentials with --source-user and --source-password-file"
-        case .consul? where isDenied: "; give a management token with --source-token-file"
-        case .consul? where record.phase == .fencing, .zookeeper? where record.phase == .fencing:
-            "; if you have stopped servers, start them again, and stop them when the cutover asks"
-        default: ""
-        }
-    }
-
     private func perform(_ action: MigrationPlanner.Action, _ record: MigrationRecord) throws
         -> MigrationPlanner.Outcome
     {
         if case .claim(let problem) = action {
             target = try MigrationTarget(server, record, problem: problem)
+            fencedEtcd = nil
             return .done
         }
         guard let target else { throw MigrationFailure("the follower has no claim") }
@@ -124,16 +109,25 @@ private final class FollowerRun {
         case .wait, .claim: break
         case .follow:
             try connection(to: target).follow()
-            try report("", to: target)
+            // What a cutover waits for stays visible between its tries.
+            try report(record.phase == .verifying ? target.problem : "", to: target)
             return target.takeCaughtUp() ? .done : .pending("the target does not catch up with the source")
         case .verify:
             let result: MigrationResult = try connection(to: target).verify()
             _ = target.takeCaughtUp()
             return .compared(result)
+        case .prepare:
+            let outcome: MigrationPlanner.Outcome = try connection(to: target).prepare()
+            guard target.record.hasLaterVersion else {
+                return .refused(
+                    "a member of this cluster is down or runs an earlier release; start or upgrade it first")
+            }
+            return try reporting(outcome, to: target)
         case .fence(let attempt):
-            guard let obstacle: String = try connection(to: target).fence(attempt: attempt) else { break }
-            try report(obstacle, to: target)
-            return .pending(obstacle)
+            return try reporting(try connection(to: target).fence(attempt: attempt), to: target)
+        case .watchSource:
+            if fencedEtcd == nil { fencedEtcd = FencedEtcd(target) }
+            try fencedEtcd?.watch()
         case .drain: closing = (record.attempt, try connection(to: target).drain())
         case .release(let attempt, let isLast):
             let hasFence: Bool = kind(of: record) == .synod || kind(of: record) == .etcd && attempt > 0
@@ -141,6 +135,15 @@ private final class FollowerRun {
         case .propose(let kind, let result): try propose(kind, result, record, to: target)
         }
         return .done
+    }
+
+    private func reporting(_ outcome: MigrationPlanner.Outcome, to target: MigrationTarget) throws
+        -> MigrationPlanner.Outcome
+    {
+        if case .pending(let obstacle) = outcome {
+            try report(String(obstacle.prefix(Self.maxProblemCharacters)), to: target)
+        }
+        return outcome
     }
 
     private func report(_ problem: String, to target: MigrationTarget) throws {
@@ -152,19 +155,32 @@ private final class FollowerRun {
         _ action: MigrationCommand.Action, _ result: MigrationResult, _ record: MigrationRecord,
         to target: MigrationTarget
     ) throws {
-        var command = MigrationCommand(action)
-        command.record.result = result
-        guard action == .finish else { return try target.propose(command) }
-        let changes: ClosingChanges =
+        var result: MigrationResult = result
+        guard action == .finish else {
+            let stopped: [SourceServer] = record.ensemble.servers.filter {
+                $0.agent.fencedAttempt == record.attempt
+            }
+            if action == .conclude, record.phase == .fencing, !stopped.isEmpty {
+                result.text +=
+                    "\nsynod migrate fence now lifts its fences; then start \(stopped.map(\.label).joined(separator: ", "))"
+            }
+            var command = MigrationCommand(action)
+            command.record.result = result
+            return try target.propose(command)
+        }
+        var changes: ClosingChanges =
             try closing.flatMap { $0.attempt == record.attempt ? $0.changes : nil }
             ?? closingWithoutSource(record)
-        command.record.result.text = ([result.text] + changes.notices).joined(separator: "\n")
-        let batch = MigrationBatch(changes.items, position: changes.position)
-        if planner.hasAllWrites || record.request.keepsRevisions {
-            try target.apply(batch, by: command)
-        } else {
-            try target.applyAndJump(batch, by: command)
+        if kind(of: record) == .synod {
+            let members: [ServiceMember] = server.status.members
+            changes.items += try target.scan {
+                try MemberNodes.keepingNodes(ofOthersThan: members, in: CatalogReader($0))
+            }
+            .map { MigrationItem($0.command) }
         }
+        result.text = ([result.text] + changes.notices).joined(separator: "\n")
+        try target.finish(
+            with: changes, result, jumps: !planner.hasAllWrites && !record.request.keepsRevisions)
         source = nil
         log(.info, "the migration has finished, and the cluster accepts writes: \(result.text, as: "result")")
     }
@@ -174,7 +190,7 @@ private final class FollowerRun {
     private func closingWithoutSource(_ record: MigrationRecord) throws -> ClosingChanges {
         switch kind(of: record) {
         case .etcd?: EtcdSource.closing(leases: nil)
-        case .zookeeper?: try ZooKeeperSource.closing(at: record.position, isComplete: false)
+        case .zookeeper?: try ZooKeeperSource.closingWithoutLogs(at: record.position)
         case .consul?: try ConsulSource.closingWithoutSnapshot(at: record.position)
         case .synod?, nil: ClosingChanges()
         }
@@ -185,7 +201,7 @@ private final class FollowerRun {
         let opened: any SourceConnection =
             switch kind(of: target.record) {
             case .etcd?: try EtcdSource(target, offset: failures)
-            case .zookeeper?: try ZooKeeperSource(target)
+            case .zookeeper?: ZooKeeperSource(target)
             case .consul?: try ConsulSource(target, offset: failures, own: consul)
             case .synod?: try PrimarySource(target, offset: failures)
             case nil: throw MigrationFailure("this release cannot follow \(target.record.source.kind)")

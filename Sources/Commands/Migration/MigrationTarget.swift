@@ -7,12 +7,17 @@ import Runtime
 
 /// This cluster, as its follower sees it under one claim.
 final class MigrationTarget {
+    /// The ledger has refused a command.
+    struct Refusal: Error, CustomStringConvertible { let description: String }
+
     /// A source collects about this much for one batch, so that most batches are a single command.
     static let batchBytes: Int = 768 << 10
     private static let partBytes: Int = 1 << 20
+    /// A fenced source still holds elections, and clients see their terms.
+    private static let termMargin: UInt64 = 1 << 16
 
     let server: Server
-    private(set) var record: MigrationRecord
+    var record: MigrationRecord
     /// What the follower waits for.
     var problem: String = ""
     private let claim: UInt64 = .random(in: 1 ... .max)
@@ -43,13 +48,15 @@ final class MigrationTarget {
         do {
             answer = try server.call(
                 .command(command.command), on: MultiThreadedEventLoopGroup.singleton.any())
-        } catch ServiceError.notUnderstoodByAll where command.jump != nil {
+        } catch ServiceError.notUnderstoodByAll where [.finish, .describe].contains(command.action) {
             throw ServiceError.notUnderstoodByAll
         } catch {
             throw MigrationFailure(
                 "this cluster has not accepted a change of the source: \(AdminFailure(error).message)")
         }
-        if case .outcome(MigrationOutcome.refused(let reason), _) = answer { throw MigrationFailure(reason) }
+        if case .outcome(MigrationOutcome.refused(let reason), _) = answer {
+            throw Refusal(description: reason)
+        }
         record = try server.read { try MigrationRecord.read(from: $0) } ?? record
     }
 
@@ -68,23 +75,51 @@ final class MigrationTarget {
         noteProgress()
     }
 
-    /// Finishes, and raises the revision above any that the source can have issued after its last change that has arrived.
-    func applyAndJump(_ batch: MigrationBatch, by finish: MigrationCommand) throws {
-        let jump = RevisionJump(toClockAt: Self.unixMilliseconds)
-        var command: MigrationCommand = finish
-        command.jump = jump
-        do { try apply(batch, by: command) } catch ServiceError.notUnderstoodByAll {
+    /// Records the source's servers. That waits until every member runs this release.
+    func describe(_ ensemble: SourceEnsemble) throws {
+        guard !record.hasLaterVersion || ensemble.withReports(of: record.ensemble) != record.ensemble else {
+            return
+        }
+        var command = MigrationCommand(.describe)
+        command.record.ensemble = ensemble
+        do { try propose(command) } catch ServiceError.notUnderstoodByAll {}
+    }
+
+    /// Applies the changes and makes the cluster writable.
+    ///
+    /// - Parameter jumps: raises the revision above any that the source can have issued after its last change that has arrived.
+    func finish(with changes: ClosingChanges, _ result: MigrationResult, jumps: Bool) throws {
+        var clock = RevisionJump(toClockAt: Self.unixMilliseconds)
+        // The history of the APIs that were serving is whole.
+        clock.marksCompacted = record.importedSpace == nil
+        var plain = MigrationCommand(.finish)
+        plain.record.result = result
+        var (batch, command): (MigrationBatch, MigrationCommand) = (
+            MigrationBatch(changes.items, position: changes.position), plain
+        )
+        if jumps { command.jump = clock }
+        if record.importedSpace == nil {
+            command.sourceTerm =
+                changes.term.map { $0 + Self.termMargin } ?? clock.counter(after: server.status.term)
+        }
+        (batch.hold, command.record.awaitsSourceEnd) = (
+            changes.heldLeases.map(LeaseHold.init), changes.heldLeases != nil
+        )
+        do { try apply(batch, by: command) } catch ServiceError.notUnderstoodByAll
+            where record.request.isForced
+        {
             // A cutover that is forced must not wait for a member that is down or older.
-            let revision: Int64 = jump.revision(after: max(server.status.revision, batch.position))
-            var plain: MigrationBatch = batch
-            plain.items += [
-                try MigrationItem(advancingTo: revision),
-                MigrationItem(KeyValueCommand.compact(revision: revision).command),
-            ]
-            command.jump = nil
-            command.record.result.text +=
-                "\na member is down or runs an earlier release, so only the revision was raised; restart all ZooKeeper and Consul clients"
-            try apply(plain, by: command)
+            batch.hold = nil
+            if jumps {
+                let revision: Int64 = clock.revision(after: max(server.status.revision, batch.position))
+                batch.items += [
+                    try MigrationItem(advancingTo: revision),
+                    MigrationItem(KeyValueCommand.compact(revision: revision).command),
+                ]
+            }
+            plain.record.result.text +=
+                "\na member is down or runs an earlier release, so the term and the counters were not raised; restart all clients"
+            try apply(batch, by: plain)
         }
     }
 

@@ -8,6 +8,8 @@ import TextForms
 final class PrimarySource: SourceConnection {
     private let target: MigrationTarget
     private let client: AdminClient
+    /// Nil if the primary runs release 0.4.
+    private var term: UInt64?
     private var acknowledged: Int64 = 0
     private var acknowledgments = Interval(.seconds(1))
 
@@ -31,6 +33,7 @@ final class PrimarySource: SourceConnection {
         let response: AdminResponse<StandbyLog> = try client.request(
             .GET, "standby/log", ["after": "\(target.position)", "wait": "\(waits)"], patienceSeconds: 5)
         let last = Int64(response.last)
+        term = response.term.map { UInt64(clamping: $0) }
         let items: [MigrationItem] = Array(
             try MigrationBatch(decoding: Base64.decode(response.entries)[...]).items
                 .prefix(Int(end - target.position)))
@@ -51,6 +54,7 @@ final class PrimarySource: SourceConnection {
 
     func follow() throws {
         try copy(waits: target.record.report.behind == 0)
+        try target.describe(SourceEnsemble())
         guard target.position > acknowledged, acknowledgments.isDue() else { return }
         try send("acknowledge", target.position)
         acknowledged = target.position
@@ -74,16 +78,18 @@ final class PrimarySource: SourceConnection {
         }
     }
 
+    func prepare() throws -> MigrationPlanner.Outcome { .done }
+
     /// The member that has applied the fence also serves the rest of the log, so its last entry is final.
-    func fence(attempt: UInt64) throws -> String? {
+    func fence(attempt: UInt64) throws -> MigrationPlanner.Outcome {
         try send("fence", Int64(attempt))
-        return nil
+        return .done
     }
 
     func drain() throws -> ClosingChanges {
         let last: Int64 = try copy(waits: false)
         while target.position < last { try copy(waits: false) }
-        return ClosingChanges()
+        return ClosingChanges(term: term)
     }
 
     func release(attempt: UInt64, isLast: Bool) throws {

@@ -9,11 +9,18 @@ protocol SourceConnection: AnyObject {
     /// Copies for a short while, or for as long as the first copy takes.
     func follow() throws
     func verify() throws -> MigrationResult
-    /// Returns nil once the source takes no more writes, and otherwise what has to happen first.
-    func fence(attempt: UInt64) throws -> String?
+    /// It is `done` if a fence can succeed.
+    func prepare() throws -> MigrationPlanner.Outcome
+    /// It is `done` once the source takes no more writes.
+    func fence(attempt: UInt64) throws -> MigrationPlanner.Outcome
     /// Copies the rest, and returns what must take effect together with the end of the migration.
     func drain() throws -> ClosingChanges
     func release(attempt: UInt64, isLast: Bool) throws
+}
+
+extension SourceConnection {
+    /// Fence agents lift their fences by themselves.
+    func release(attempt: UInt64, isLast: Bool) throws {}
 }
 
 struct ClosingChanges {
@@ -22,6 +29,10 @@ struct ClosingChanges {
     var position: Int64 = 0
     /// For the operator.
     var notices: [String] = []
+    /// The source's term; nil if it is unknown, or if clients do not see one.
+    var term: UInt64?
+    /// Nil unless the fenced source can still renew leases.
+    var heldLeases: Set<LeaseID>?
 }
 
 struct MigrationFailure: Error, CustomStringConvertible {
@@ -31,7 +42,8 @@ struct MigrationFailure: Error, CustomStringConvertible {
 
     init(diverged reason: String) {
         description =
-            reason + "; it is another cluster, or has lost data. To follow it, start with a new, empty target"
+            reason
+            + "; it is another cluster, or has lost data. To follow it, abort and start again; after etcd, with a new, empty target"
     }
 
     init(_ error: any Error) {
@@ -101,6 +113,19 @@ extension MigrationSource {
     /// The password or token; empty if there is none.
     func password() throws -> String {
         passwordFile.isEmpty ? "" : String(try ProcessInput.contents(passwordFile).prefix { !$0.isNewline })
+    }
+
+    /// Nil unless the source has refused the credentials.
+    func credentialsRemedy(for cause: String) -> String? {
+        guard
+            ["user name is empty", "ermission denied", "ACL not found"].contains(where: { cause.contains($0) }
+            )
+        else { return nil }
+        return switch SourceKind(rawValue: kind) {
+        case .etcd?: "Give root's credentials with --source-user and --source-password-file."
+        case .consul?: "Give a management token with --source-token-file."
+        default: nil
+        }
     }
 
     /// Throws for an address or file that can never work.

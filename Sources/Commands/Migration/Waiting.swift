@@ -49,3 +49,13 @@ struct Interval {
         return true
     }
 }
+
+/// A source that has stalled must not hold up the threads that serve large reads.
+package func onOwnThread<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws
+    -> Value
+{
+    let thread = NIOThreadPool(numberOfThreads: 1)
+    thread.start()
+    defer { thread.shutdownGracefully { _ in } }
+    return try await thread.runIfActive(body)
+}

@@ -14,6 +14,8 @@ package protocol AdminHost: Sendable {
     func cellWaits() async -> CellWaits
     /// Has the Chubby master make the writes. It returns nil for each one that has succeeded.
     func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?]
+    /// Asks the source of a migration, which may take as long as reading all of its data.
+    func check(_ request: MigrationCheckRequest) async throws -> (findings: [Finding], notes: [String])
     /// Removes this member from the cluster and makes it exit.
     func leave() async throws
     /// Returns false for an unknown level.

@@ -71,6 +71,12 @@ static inline uint64_t linux_birth_nanoseconds(int descriptor) {
     return status.stx_mask & STATX_BTIME ? (uint64_t)status.stx_btime.tv_sec * 1000000000 + status.stx_btime.tv_nsec : 0;
 }
 
+/// Swaps two names in a directory atomically (renameat2(2), RENAME_EXCHANGE).
+static inline int linux_exchange(int directory, const char *first, const char *second) {
+    const unsigned exchange = 2;
+    return (int)syscall(SYS_renameat2, directory, first, directory, second, exchange);
+}
+
 /// Takes the pages of a file that are on the disk out of the system's cache.
 static inline void linux_forget_pages(int descriptor) { posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED); }
 

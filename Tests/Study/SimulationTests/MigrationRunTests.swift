@@ -12,4 +12,17 @@ import Testing
         }
         #expect(fences > 200)
     }
+
+    @Test(
+        "a fenced majority never loses an acknowledged write",
+        arguments: [FenceRun.Product.zookeeper, .consul])
+    func agents(product: FenceRun.Product) throws {
+        var fences: UInt64 = 0
+        for seed: UInt64 in 1...300 {
+            var run = try FenceRun(seed: seed, product: product)
+            #expect(throws: Never.self, "seed \(seed)") { try run.run() }
+            fences += run.fences
+        }
+        #expect(fences > 400)
+    }
 }

@@ -12,6 +12,9 @@ public struct MemberNodes {
     /// Of Consul, whose behaviour is offered.
     public static let version = "1.10.11"
 
+    /// An imported node turns critical after this time, unless an agent sends heartbeats for it by then.
+    package static let agentGraceMilliseconds: UInt64 = 600_000
+
     /// How long a member may be out of reach before it counts as gone.
     private static let patience = TimeSpan.seconds(10)
 
@@ -56,6 +59,27 @@ public struct MemberNodes {
             commands.append(.deregister(node: node.name, service: nil, check: nil))
         }
         return commands
+    }
+
+    /// The commands that make ordinary nodes of another cluster's members, which `onLook` would remove with their services
+    /// and sessions. As after an import, such a node turns critical unless an agent sends heartbeats for it in time.
+    package static func keepingNodes(ofOthersThan members: [ServiceMember], in catalog: CatalogReader) throws
+        -> [CatalogCommand]
+    {
+        let withSessions: [String] = try catalog.sessions().map(\.session.node)
+        return try catalog.nodes().filter { (node: CatalogNode) in
+            try isMember(node) && !members.contains { CatalogNames.areSame($0.name, node.name) }
+                && (withSessions.contains { CatalogNames.areSame($0, node.name) }
+                    || catalog.services(of: node.name).contains { $0.id != service })
+        }.flatMap { (node: CatalogNode) -> [CatalogCommand] in
+            var registration = CatalogRegistration(node)
+            registration.node.id = ""
+            registration.checks = try catalog.checks(of: node.name).filter { $0.id == check }
+            for index in registration.checks.indices {
+                registration.checks[index].span = agentGraceMilliseconds
+            }
+            return [.register(registration), .deregister(node: node.name, service: service, check: nil)]
+        }
     }
 
     public static func registration(of member: ServiceMember, isThere: Bool) -> CatalogRegistration {

@@ -88,6 +88,19 @@ public struct LeaseClock: Sendable {
         return expired
     }
 
+    package mutating func postponeExpiry(at now: Instant, by span: TimeSpan, of isHeld: (LeaseID) -> Bool) {
+        var others: [Due] = []
+        while let (first, _) = due.first, first.at <= now {
+            if isHeld(first.lease), !isEnding(first.lease) {
+                setDeadline(of: first.lease, to: now + span)
+            } else {
+                due.remove(first)
+                others.append(first)
+            }
+        }
+        for other in others { due[other] = true }
+    }
+
     /// When `expired` has something to say next; nil while not leading or when there is no lease.
     public var nextDeadline: Instant? { due.first?.key.at }
 

@@ -71,6 +71,14 @@ public struct Ledger: Sendable {
         (revision, state, termBase) = (turn.revision, turn.state, record.termBase)
     }
 
+    /// Clients such as Patroni reject a response whose term is lower than one that they have seen from this cluster ID.
+    mutating func raiseTerm(above term: UInt64, in turn: Turn) throws {
+        guard term > termBase else { return }
+        var record = try JumpRecord(from: turn.transaction)
+        (record.termBase, termBase) = (term, term)
+        try record.write(to: turn.transaction)
+    }
+
     /// Executes one command. Deterministic: the same commands in the same order give every member the same store,
     /// outcome and consequences. Throws what the store throws, `UnknownCommand`, `CommandDecodingError` and
     /// `WorkAllowance.Spent`; the transaction is then to be rolled back and this value must be the copy from before.
@@ -87,7 +95,9 @@ public struct Ledger: Sendable {
             return try apply(try MigrationCommand(payload: payload), in: &turn)
         }
         if migration.affectsCommands, try concernsData(payload, version: version, of: space) {
-            if migration.isReadOnly { return refuse(payload, version: version, of: space, .readOnly) }
+            if try migration.isReadOnly(stateMachine(of: payload, version: version, of: space)) {
+                return refuse(payload, version: version, of: space, .readOnly)
+            }
             // The standby has no alarms of ours, so it must not get what they refuse.
             let isRefused: Bool = alarms.contains {
                 $0.kind == .corrupt || $0.kind == .noSpace && takesRoom(payload, version: version, of: space)
@@ -109,6 +119,16 @@ public struct Ledger: Sendable {
                 return space != .ledger || version != ComparisonCommand.currentVersion
             }
             return try !LedgerCommand(decoding: payload, version: version).isExempt
+        }
+    }
+
+    /// The one that executes the command, inside any envelope.
+    private func stateMachine(of payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID) throws
+        -> SpaceID
+    {
+        try ActingCommand.open(payload, version: version, of: space) { payload, version, space, _ in
+            guard space == .ledger, version == QuotaExemptCommand.currentVersion else { return space }
+            return try QuotaExemptCommand(decoding: payload, version: version).inner.space
         }
     }
 
@@ -183,7 +203,7 @@ public struct Ledger: Sendable {
 
     /// Whether such a command has been applied: then every member understands it, as it would have stopped there.
     public func hasApplied(version: UInt8, of space: SpaceID) -> Bool {
-        if space == .ledger { return migration.isInUse && version <= MigrationCommand.version }
+        if space == .ledger { return version <= migration.appliedVersion }
         return ids.firstIndex(of: space).map { version <= applied[$0] } ?? false
     }
 

@@ -14,6 +14,9 @@ extension Ledger {
             switch command.action {
             case .attach, .acknowledge, .fence, .release, .detach:
                 outcome = try applyToSlot(command, in: turn)
+            case .dropBacklog:
+                try StandbySlot.invalidate(in: turn)
+                outcome = .done(0)
             case .start: outcome = try start(command, in: turn.transaction)
             default: outcome = try applyToRecord(command, in: &turn)
             }
@@ -29,28 +32,73 @@ extension Ledger {
     private func start(_ command: MigrationCommand, in store: any OrderedTransaction) throws
         -> MigrationOutcome
     {
-        guard var record: MigrationRecord = try MigrationRecord.read(from: store) else {
+        let known: MigrationRecord? = try MigrationRecord.read(from: store)
+        if let space: SpaceID = command.record.importedSpace, known == nil || known?.phase == .finished {
+            return try start(command.record, into: space, after: known, in: store)
+        }
+        guard var record: MigrationRecord = known else {
             try require(migration.standby == nil, "this cluster has a standby")
             try require(
                 try isEmpty(except: UInt8(clamping: command.number), in: store),
-                "this cluster already holds data; migrate into a new, empty cluster")
+                "this cluster already holds data, and etcd's revisions can move only into a new, empty cluster"
+            )
             try command.record.write(to: store)
             return .done(0)
         }
-        try require(record.phase != .finished, "this cluster has already finished a migration")
+        try require(
+            record.phase != .finished,
+            "this cluster has already finished a migration, and etcd's revisions can move only into a new, empty cluster"
+        )
         try require(
             record.source.kind == command.record.source.kind,
-            "this cluster holds data from \(record.source.kind); migrate into a new, empty cluster")
+            "the migration from \(record.source.kind) has not finished; cut over first")
         try require(![.verifying, .fencing].contains(record.phase), "a verification or cutover is under way")
         if record.phase == .aborted {
             try require(record.source.secret.isEmpty, "an aborted standby cannot resume; create it again")
             (record.phase, record.isReleased) = (.loading, false)
+            // The copy is replaced as a whole, so the source may be another one.
+            if record.importedSpace != nil { record.position = -1 }
         }
         let secret: String = record.source.secret
         record.source = command.record.source
         (record.source.secret, record.follower, record.report) = (secret, 0, MigrationReport())
         try record.write(to: store)
         return .done(0)
+    }
+
+    /// The other state machines keep serving their clients.
+    private func start(
+        _ wanted: MigrationRecord, into space: SpaceID, after finished: MigrationRecord?,
+        in store: any OrderedTransaction
+    ) throws -> MigrationOutcome {
+        try require(
+            migration.standby == nil, "this cluster has a standby; detach it with synod migrate abort")
+        try require(
+            migration.heldLeases.isEmpty,
+            "the etcd of the last migration may still renew leases; stop it, and run synod migrate retire")
+        try require(
+            try Self.isUnused(space, in: store),
+            "this cluster already holds data of that API, which the migration would replace")
+        var record: MigrationRecord = wanted
+        record.hasLaterVersion = true
+        if var finished {
+            (finished.predecessor, finished.awaitsSourceEnd) = ([], false)
+            (record.predecessor, record.sourceClusterID) = (finished.encoded, finished.sourceClusterID)
+        }
+        try record.write(to: store)
+        return .done(0)
+    }
+
+    /// A server that starts from ZooKeeper's or Consul's configuration describes itself in that API's data.
+    private static func isUnused(_ space: SpaceID, in reader: any OrderedReader) throws -> Bool {
+        guard space == .catalog else { return try TreeReader(reader).descendantCount(of: TreePath.root) <= 3 }
+        let catalog = CatalogReader(reader)
+        var hasKey: Bool = false
+        try catalog.visitKeys(atOrAfter: []) { _ in
+            hasKey = true
+            return false
+        }
+        return try !hasKey && catalog.nodes().allSatisfy(MemberNodes.isMember) && catalog.sessions().isEmpty
     }
 
     private func isEmpty(except space: UInt8, in reader: any OrderedReader) throws -> Bool {
@@ -70,14 +118,27 @@ extension Ledger {
                 migration.standby == nil, "this cluster is the primary; run the command on its standby")
             throw Refusal(reason: "no migration has been started; run synod migrate start")
         }
+        let outlastsCutover: Bool =
+            [.noteServer, .retire].contains(command.action)
+            || record.awaitsSourceEnd && [.claim, .report, .stage, .apply].contains(command.action)
         try require(
-            record.phase != .finished, "the migration has finished, and this cluster accepts writes")
+            record.phase != .finished || outlastsCutover,
+            "the migration has finished, and this cluster accepts writes")
         switch command.action {
         case .request: try request(command.record.request, in: &record)
+        case .noteServer: try note(command.record, in: &record)
+        case .retire:
+            try require(record.phase == .finished, "the migration has not finished")
+            (record.awaitsSourceEnd, record.report) = (false, MigrationReport())
+            try LeaseHold().write(to: turn.transaction)
         case .abort where record.position == 0 && record.source.secret.isEmpty:
             // Nothing was copied, so the cluster can be used again.
             for key: MetaKey in [.migration, .stagedPart] {
                 try MigrationState.removeRows(of: key, in: turn.transaction)
+            }
+            if !record.predecessor.isEmpty {
+                try record.predecessor.withUnsafeBytes { try MigrationRecord(stored: $0) }.write(
+                    to: turn.transaction)
             }
             return .done(0)
         case .abort:
@@ -92,8 +153,16 @@ extension Ledger {
             try require(command.record.follower == record.follower, "another follower has taken over")
             try follow(command, &record, in: &turn)
         }
+        if record.phase != .fencing { record.ensemble.removeTails() }
         try record.write(to: turn.transaction)
         return .done(record.request.number)
+    }
+
+    private func note(_ sent: MigrationRecord, in record: inout MigrationRecord) throws {
+        guard sent.id == record.id, let server: SourceServer = sent.ensemble.servers.first,
+            let index: Int = record.ensemble.servers.firstIndex(where: { $0.name == server.name })
+        else { throw Refusal(reason: "the server is not part of this migration's source") }
+        record.ensemble.servers[index].agent = server.agent
     }
 
     private func request(_ wanted: MigrationRequest, in record: inout MigrationRecord) throws {
@@ -116,6 +185,12 @@ extension Ledger {
             (record.phase == .aborted) == (command.action == .noteReleased), "the migration was aborted")
         switch command.action {
         case .report: record.report = command.record.report
+        case .describe where record.phase == .fencing:
+            // The proof of the fence relies on the servers as they were when it began.
+            if command.record.ensemble.spared.isEmpty { record.ensemble.spared = "" }
+        case .describe:
+            record.ensemble = command.record.ensemble.withReports(of: record.ensemble)
+            record.hasLaterVersion = true
         case .stage:
             if command.number == 0 { try MigrationState.removeRows(of: .stagedPart, in: turn.transaction) }
             try turn.transaction.put(
@@ -132,6 +207,11 @@ extension Ledger {
             try require(isOfRequest && record.phase == .fencing, "the request has ended")
             try applyBatch(of: command, &record, in: &turn)
             if let wanted: RevisionJump = command.jump { try jump(wanted, in: &turn) }
+            try raiseTerm(above: command.sourceTerm, in: turn)
+            record.awaitsSourceEnd = command.record.awaitsSourceEnd
+            if record.awaitsSourceEnd {
+                record.usersRevision = try UserReader(turn.transaction).rules().revision
+            }
             (record.phase, record.result, record.report) = (
                 .finished, command.record.result, MigrationReport()
             )
@@ -156,6 +236,13 @@ extension Ledger {
         guard let batch: MigrationBatch = try? MigrationBatch(decoding: (bytes + command.bytes)[...]) else {
             throw Refusal(reason: "the batch cannot be decoded")
         }
+        let carriesLateUsers: Bool = record.phase == .finished && !batch.accessVersion.isEmpty
+        if carriesLateUsers {
+            try require(
+                try migration.standby == nil
+                    && UserReader(turn.transaction).rules().revision == record.usersRevision,
+                "this cluster has changed its users or attached a standby since the cutover")
+        }
         if command.number > 0 { try MigrationState.removeRows(of: .stagedPart, in: turn.transaction) }
         let budget: ResponseBudget = exchange(&turn.responseBudget, with: .unwanted)
         defer { turn.responseBudget = budget }
@@ -163,6 +250,8 @@ extension Ledger {
             try turn.allowance?.spend(5 + item.payload.count >> 10)
             try apply(item, in: &turn)
         }
+        try batch.hold?.write(to: turn.transaction)
+        if carriesLateUsers { record.usersRevision = try UserReader(turn.transaction).rules().revision }
         if batch.position != 0 { record.position = batch.position }
         if batch.sourceClusterID != 0 { record.sourceClusterID = batch.sourceClusterID }
         if !batch.accessVersion.isEmpty { record.accessVersion = batch.accessVersion }
@@ -175,7 +264,9 @@ extension Ledger {
             try require(
                 migration.standby == nil,
                 "the source already has a standby; to detach it, run synod migrate abort on the source")
-            try require(!migration.isReadOnly, "the source is itself following another cluster")
+            try require(
+                !migration.isReadOnly && migration.importedSpace == nil,
+                "the source is itself following another cluster")
             try command.slot.write(to: turn.transaction)
             return .done(0)
         }

@@ -51,6 +51,8 @@ package struct MigrationBatch: CodedMessage {
     package var accessVersion: String = ""
     /// The first copy is complete.
     package var endsLoading: Bool = false
+    /// Replaces the held leases.
+    package var hold: LeaseHold?
 
     package init() {}
 
@@ -64,13 +66,14 @@ package struct MigrationBatch: CodedMessage {
         coder.code(3, "sourceClusterID", &sourceClusterID)
         coder.code(4, "accessVersion", &accessVersion)
         coder.code(5, "endsLoading", &endsLoading)
+        coder.code(6, "hold", &hold)
     }
 }
 
 /// A command of the ledger's own that changes the `MigrationRecord` or the `StandbySlot`.
 package struct MigrationCommand: CodedMessage {
     static let version: UInt8 = 4
-    /// The later version has a `jump`, and releases before 0.5 do not understand it.
+    /// Releases before 0.5 do not understand the later version; see `needsLaterVersion`.
     static let versions: ClosedRange<UInt8> = version...5
 
     package enum Action: UInt64, CodedEnumeration {
@@ -105,6 +108,16 @@ package struct MigrationCommand: CodedMessage {
         /// Lifts the fences up to the attempt `number`.
         case release
         case detach
+
+        // These need the later version.
+        /// From the follower: sets `record.ensemble`.
+        case describe
+        /// From a fence agent: the report of the one server in `record.ensemble`, for the migration `record.id`.
+        case noteServer
+        /// From the operator or the follower: the source of a finished migration is gone.
+        case retire
+        /// On a primary that is short of space: gives up the standby's entries.
+        case dropBacklog
     }
 
     package var action: Action = .start
@@ -115,6 +128,8 @@ package struct MigrationCommand: CodedMessage {
     package var bytes: [UInt8] = []
     /// Follows the batch of a `finish` that may lack writes of the source.
     package var jump: RevisionJump?
+    /// After a `finish`, clients see a higher term than this.
+    package var sourceTerm: UInt64 = 0
     /// Whether its batch has a command that releases before 0.5 do not understand. It is not encoded.
     package var carriesLaterCommands: Bool = false
 
@@ -122,10 +137,14 @@ package struct MigrationCommand: CodedMessage {
 
     package init(_ action: Action, number: UInt64 = 0) { (self.action, self.number) = (action, number) }
 
+    private var needsLaterVersion: Bool {
+        action.rawValue >= Action.describe.rawValue || jump != nil || sourceTerm != 0 || carriesLaterCommands
+            || record.importedSpace != nil || record.awaitsSourceEnd || !record.request.dead.isEmpty
+    }
+
     package var command: Command {
         Command(
-            space: .ledger,
-            version: jump == nil && !carriesLaterCommands ? Self.version : Self.versions.upperBound,
+            space: .ledger, version: needsLaterVersion ? Self.versions.upperBound : Self.version,
             payload: encoded)
     }
 
@@ -142,6 +161,7 @@ package struct MigrationCommand: CodedMessage {
         coder.code(4, "number", &number)
         coder.code(5, "bytes", &bytes)
         coder.code(6, "jump", &jump)
+        coder.code(7, "sourceTerm", &sourceTerm)
     }
 }
 

@@ -16,12 +16,16 @@ package struct MigrationPlanner: Sendable {
         /// Copies what has arrived. It is `done` if the target has just been up to date.
         case follow
         case verify
+        /// It is `done` if the source can be fenced. It changes nothing there.
+        case prepare
         /// It is `done` once the source provably takes no more writes.
         case fence(attempt: UInt64)
         /// Copies everything that is left.
         case drain
         /// Lifts the fences up to this attempt. The last release also ends whatever else the source keeps for the target.
         case release(attempt: UInt64, isLast: Bool)
+        /// Keeps up with what a fenced source can still change after the cutover.
+        case watchSource
         case propose(MigrationCommand.Action, MigrationResult)
     }
 
@@ -30,6 +34,8 @@ package struct MigrationPlanner: Sendable {
         /// With what the follower waits for.
         case pending(String)
         case compared(MigrationResult)
+        /// The request cannot succeed.
+        case refused(String)
         case failed(String)
     }
 
@@ -39,6 +45,8 @@ package struct MigrationPlanner: Sendable {
         var phase: MigrationRecord.Phase = .loading
         var comparison: MigrationResult?
         var isCaughtUp: Bool = false
+        var isPrepared: Bool = false
+        var refusal: String?
         var isStopped: Bool = false
         var isDrained: Bool = false
         var isReleased: Bool = false
@@ -62,10 +70,13 @@ package struct MigrationPlanner: Sendable {
     package var hasAllWrites: Bool { progress.isStopped && progress.isDrained }
 
     package mutating func next(_ record: MigrationRecord, at now: Instant) -> Action {
-        if record.phase == .finished || record.isReleased { return .wait }
+        guard record.needsFollower else { return .wait }
         if let problem { return .claim(problem: problem) }
         if progress.request != record.request.number || progress.phase != record.phase {
             progress = Progress(request: record.request.number, phase: record.phase)
+        }
+        if let reason: String = progress.refusal, !record.request.isForced {
+            return propose(.conclude, MigrationResult(isSuccess: false, reason))
         }
         switch record.phase {
         case .loading, .following:
@@ -76,16 +87,17 @@ package struct MigrationPlanner: Sendable {
         case .aborted:
             return progress.isReleased
                 ? .propose(.noteReleased, MigrationResult()) : .release(attempt: record.attempt, isLast: true)
-        case .finished: return .wait
+        case .finished: return .watchSource
         }
     }
 
     private func nextWhileVerifying(_ request: MigrationRequest, at now: Instant) -> Action {
         if let comparison: MigrationResult = progress.comparison {
             guard comparison.isSuccess, request.isCutover else { return propose(.conclude, comparison) }
-            if progress.isCaughtUp { return propose(.beginFence, comparison) }
+            if progress.isPrepared { return propose(.beginFence, comparison) }
         }
-        return timeout(of: request, at: now) ?? (progress.comparison == nil ? .verify : .follow)
+        return timeout(of: request, at: now)
+            ?? (progress.comparison == nil ? .verify : progress.isCaughtUp ? .prepare : .follow)
     }
 
     private mutating func nextWhileFencing(_ record: MigrationRecord, at now: Instant) -> Action {
@@ -129,12 +141,17 @@ package struct MigrationPlanner: Sendable {
         switch (outcome, action) {
         case (.failed(let reason), _):
             (problem, progress.isStopped, progress.isDrained) = (reason, false, false)
+            (progress.isCaughtUp, progress.isPrepared) = (false, false)
             if case .release = action { progress.nextRelease = now + .seconds(1) }
             note(obstacle: reason, at: now)
-        case (.pending(let reason), _): note(obstacle: reason, at: now)
+        case (.pending(let reason), _):
+            progress.isCaughtUp = false
+            note(obstacle: reason, at: now)
+        case (.refused(let reason), _): (progress.refusal, progress.obstacle) = (reason, reason)
         case (.compared(let result), _): (progress.comparison, progress.waitingSince) = (result, nil)
         case (.done, .claim): problem = nil
         case (.done, .follow): progress.isCaughtUp = true
+        case (.done, .prepare): progress.isPrepared = true
         case (.done, .fence): progress.isStopped = true
         case (.done, .drain): progress.isDrained = true
         case (.done, .release):

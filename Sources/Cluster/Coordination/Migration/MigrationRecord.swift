@@ -56,8 +56,12 @@ package struct MigrationRequest: CodedMessage {
     package var timeoutSeconds: UInt64 = 0
     /// A forced cutover makes no `RevisionJump`.
     package var keepsRevisions: Bool = false
+    /// The names of the servers that the operator declares gone for good, separated by commas.
+    package var dead: String = ""
 
     package init() {}
+
+    package var deadNames: [String] { dead.split(separator: ",").map(String.init) }
 
     package mutating func fields(_ coder: inout some FieldCoder) {
         coder.code(1, "number", &number)
@@ -65,6 +69,7 @@ package struct MigrationRequest: CodedMessage {
         coder.code(3, "isForced", &isForced)
         coder.code(4, "timeoutSeconds", &timeoutSeconds)
         coder.code(5, "keepsRevisions", &keepsRevisions)
+        coder.code(6, "dead", &dead)
     }
 }
 
@@ -86,7 +91,8 @@ package struct MigrationResult: CodedMessage {
     }
 }
 
-/// The replicated state of a migration into this cluster. The cluster is read-only in every phase but `finished`.
+/// The replicated state of a migration into this cluster. In every phase but `finished`, the cluster is read-only, or
+/// its `importedSpace` is.
 ///
 ///     loading ─► following ─► verifying ─► fencing ─► finished
 ///                    ▲────────────┴───────────┘        every earlier phase ─► aborted
@@ -117,7 +123,28 @@ package struct MigrationRecord: CodedMessage {
     package var request = MigrationRequest()
     package var result = MigrationResult()
 
+    // Only a command of the later version sets the following fields.
+
+    /// Whether such a command has been applied.
+    package internal(set) var hasLaterVersion: Bool = false
+    private var space: UInt64 = 0
+    package var ensemble = SourceEnsemble()
+    /// The migration has finished, but the source may still renew leases and change users.
+    package var awaitsSourceEnd: Bool = false
+    /// The auth revision after the last copy of the source's users.
+    var usersRevision: Int64 = 0
+    /// The encoded record of the migration before this one, for an abort that has copied nothing.
+    var predecessor: [UInt8] = []
+
     package init() {}
+
+    /// The one state machine that the source replaces; nil if it determines the revisions of all.
+    package var importedSpace: SpaceID? {
+        get { space == 0 ? nil : SpaceID(rawValue: UInt8(truncatingIfNeeded: space)) }
+        set { space = UInt64(newValue?.rawValue ?? 0) }
+    }
+
+    package var needsFollower: Bool { phase == .finished ? awaitsSourceEnd : !isReleased }
 
     /// Nil if the cluster has never been the target of a migration.
     package static func read(from reader: any OrderedReader) throws -> MigrationRecord? {
@@ -143,5 +170,11 @@ package struct MigrationRecord: CodedMessage {
         coder.code(11, "report", &report)
         coder.code(12, "request", &request)
         coder.code(13, "result", &result)
+        coder.code(14, "hasLaterVersion", &hasLaterVersion)
+        coder.code(15, "space", &space)
+        coder.code(16, "ensemble", &ensemble)
+        coder.code(17, "awaitsSourceEnd", &awaitsSourceEnd)
+        coder.code(18, "usersRevision", &usersRevision)
+        coder.code(19, "predecessor", &predecessor)
     }
 }

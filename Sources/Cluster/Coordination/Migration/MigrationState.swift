@@ -3,24 +3,53 @@ package struct MigrationState: Sendable {
     package let sourceClusterID: UInt64
     /// The cluster has handed over to its standby, or is doing so.
     package let isFenced: Bool
+    /// Whether all state machines are read-only.
     package let isReadOnly: Bool
+    /// The one state machine that follows a source while the others serve their clients.
+    package let importedSpace: SpaceID?
+    /// Whether the leader has to run the follower.
+    package let needsFollower: Bool
     /// Whether a command may be refused, or must be kept for a standby.
     let affectsCommands: Bool
-    /// Whether every member has applied a `MigrationCommand`, or will.
-    let isInUse: Bool
-    var standby: StandbySlot?
+    /// The latest version of `MigrationCommand` that every member has applied, or will; 0 for none.
+    let appliedVersion: UInt8
+    package internal(set) var standby: StandbySlot?
+    /// See `LeaseHold`.
+    package let heldLeases: Set<LeaseID>
 
     package init(from reader: any OrderedReader) throws {
         let record: MigrationRecord? = try MigrationRecord.read(from: reader)
         standby = try StandbySlot.read(from: reader)
         (sourceClusterID, isFenced) = (record?.sourceClusterID ?? 0, standby?.isFenced == true)
-        isReadOnly = isFenced || record != nil && record?.phase != .finished
-        (affectsCommands, isInUse) = (isReadOnly || standby != nil, record != nil || standby != nil)
+        let isFollowing: Bool = record != nil && record?.phase != .finished
+        importedSpace = isFollowing ? record?.importedSpace : nil
+        isReadOnly = isFenced || isFollowing && importedSpace == nil
+        needsFollower = record?.needsFollower == true
+        affectsCommands = isFollowing || standby != nil
+        appliedVersion =
+            record?.hasLaterVersion == true
+            ? MigrationCommand.versions.upperBound
+            : record != nil || standby != nil ? MigrationCommand.version : 0
+        heldLeases = record?.awaitsSourceEnd == true ? try LeaseHold.read(from: reader).leases : []
+    }
+
+    package func isReadOnly(_ space: SpaceID) -> Bool { isReadOnly || space == importedSpace }
+
+    /// The same without loading the held leases.
+    package static func isReadOnly(_ space: SpaceID, in reader: any OrderedReader) throws -> Bool {
+        if try StandbySlot.read(from: reader)?.isFenced == true { return true }
+        guard let record: MigrationRecord = try MigrationRecord.read(from: reader) else { return false }
+        return record.phase != .finished && record.importedSpace ?? space == space
+    }
+
+    /// Whether another cluster may still renew the lease, so that it must not expire here.
+    package func holds(_ lease: LeaseID) -> Bool {
+        lease.space == importedSpace || heldLeases.contains(lease)
     }
 
     /// A restored cluster is independent: it follows no source and has no standby.
     static func forget(in transaction: any OrderedTransaction) throws {
-        for key: MetaKey in [.stagedPart, .standby, .standbyEntry] {
+        for key: MetaKey in [.stagedPart, .standby, .standbyEntry, .leaseHold] {
             try removeRows(of: key, in: transaction)
         }
         guard var record: MigrationRecord = try MigrationRecord.read(from: transaction), record.isSeed else {

@@ -12,7 +12,7 @@ package struct StandbySlot: CodedMessage {
     package internal(set) var last: UInt64 = 0
     package internal(set) var acknowledged: UInt64 = 0
     package internal(set) var bytes: Int64 = 0
-    /// The entries exceeded `limitBytes` and were dropped, so the standby cannot catch up.
+    /// The entries were dropped, so the standby cannot catch up.
     package internal(set) var isLost: Bool = false
     var fencedAttempt: UInt64 = 0
     var releasedAttempt: UInt64 = 0
@@ -31,7 +31,7 @@ package struct StandbySlot: CodedMessage {
         try transaction.put(encoded, for: MetaKey.standby.bytes, in: .meta)
     }
 
-    /// The primary has lost a part of its log, which the standby may have applied.
+    /// Gives up the standby, because the primary needs the space or has lost a part of its log.
     package static func invalidate(in turn: Turn) throws {
         guard var slot: StandbySlot = try read(from: turn.transaction) else { return }
         try slot.acknowledge(slot.last, in: turn)

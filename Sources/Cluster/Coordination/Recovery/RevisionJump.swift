@@ -38,7 +38,7 @@ package struct RevisionJump: CodedMessage {
     }
 
     /// For a counter that advances less than once per millisecond, such as a term.
-    func counter(after current: UInt64) -> UInt64 {
+    package func counter(after current: UInt64) -> UInt64 {
         let clock = UInt64(max(0, clockMilliseconds))
         return clock > current ? clock : current.saturatingAdding(UInt64(distance))
     }

@@ -19,6 +19,8 @@ public struct MemberGlance: Sendable {
     /// Raised, by member.
     public fileprivate(set) var alarms: [Alarm] = []
     public fileprivate(set) var isReadOnly: Bool = false
+    package fileprivate(set) var importedSpace: SpaceID?
+    package fileprivate(set) var needsMigrationFollower: Bool = false
     public fileprivate(set) var sourceClusterID: UInt64 = 0
     public fileprivate(set) var pendingProposals = 0
     public fileprivate(set) var leases = 0
@@ -42,6 +44,8 @@ extension MemberCore {
         glance.compactRevision = applier.ledger.compactRevision
         if glance.alarms != alarms { glance.alarms = alarms }
         glance.isReadOnly = applier.ledger.migration.isReadOnly
+        glance.importedSpace = applier.ledger.migration.importedSpace
+        glance.needsMigrationFollower = applier.ledger.migration.needsFollower
         glance.sourceClusterID = applier.ledger.migration.sourceClusterID
         glance.pendingProposals = proposals.count
         glance.leases = leases.count

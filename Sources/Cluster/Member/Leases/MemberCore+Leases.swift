@@ -64,6 +64,10 @@ extension MemberCore {
 
     mutating func expireLeases(_ outputs: inout [MemberOutput]) {
         guard !room.isLogFull, !applier.ledger.migration.isReadOnly else { return }
+        if applier.ledger.migration.importedSpace != nil || !applier.ledger.migration.heldLeases.isEmpty {
+            let migration: MigrationState = applier.ledger.migration
+            leases.postponeExpiry(at: now, of: migration.holds)
+        }
         // A member without the lease's state machine would exit, or would keep the data that ends with the
         // lease. The lease stays due, and expires once that member is upgraded or removed.
         let expired = leases.takeExpired(leaseLeader, now: now).filter {

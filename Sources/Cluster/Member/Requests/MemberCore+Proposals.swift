@@ -17,8 +17,10 @@ extension MemberCore {
         switch request {
         case .command(let payload), .restoringCommand(let payload): onCommand(payload, client, &outputs)
         // Another cluster accepts writes and counts the time of leases.
-        case .linearizableRead where applier.ledger.migration.isFenced,
-            .renewLease where applier.ledger.migration.isReadOnly:
+        case .linearizableRead where applier.ledger.migration.isFenced:
+            outputs.append(.answer(client, .failure(.readOnly)))
+        case .renewLease(let lease) where applier.ledger.migration.isReadOnly(lease.space),
+            .leaseTimeToLive(let lease) where applier.ledger.migration.isReadOnly(lease.space):
             outputs.append(.answer(client, .failure(.readOnly)))
         case .linearizableRead: newReaders.append(.client(client))
         case .read(let revision):
@@ -75,7 +77,7 @@ extension MemberCore {
         unlistedBytes = 0
     }
 
-    private func isUnderstoodByAll(_ payload: Payload) -> Bool {
+    func isUnderstoodByAll(_ payload: Payload) -> Bool {
         (try? EntryPayload.withCommand(in: payload) { _, version, space in
             // Nearly all are.
             if CommandVersions.base.understands(version: version, of: space) { return true }

@@ -18,11 +18,15 @@ extension MemberCore {
     mutating func onApplied(_ batch: AppliedBatch, _ outputs: inout [MemberOutput]) {
         isBatchAway = false
         let wasReadOnly: Bool = applier.ledger.migration.isReadOnly
+        let wasImporting: Bool = applier.ledger.migration.importedSpace != nil
         applier.adopt(batch)
         onStoreHasRoom(&outputs)
         for change in batch.consequences.leases { leases.follow(change, now: now) }
         // No lease could be renewed here until now, so each gets its full time, as after an election.
-        if wasReadOnly, !applier.ledger.migration.isReadOnly, isLeading { leases.promote(now: now) }
+        let hasBecomeWritable: Bool =
+            wasReadOnly && !applier.ledger.migration.isReadOnly
+            || wasImporting && applier.ledger.migration.importedSpace == nil
+        if hasBecomeWritable, isLeading { leases.promote(now: now) }
         if batch.consequences.hasCompacted { compaction.hasWork = true }
         for result in batch.results { settle(result, &outputs) }
         for change in batch.changes { settle(change, &outputs) }
@@ -121,7 +125,9 @@ extension MemberCore {
     /// Looks at the quota, and whether what is applied is to be made durable.
     mutating func measure(_ store: StoreReading, _ outputs: inout [MemberOutput]) {
         let quota = settings.limits.quotaBytes
-        let countedBytes = store.bytesInUse - store.exemptBytes
+        let backlogBytes = Int(applier.ledger.migration.standby?.bytes ?? 0)
+        let countedBytes = store.bytesInUse - store.exemptBytes - backlogBytes
+        dropBacklogIfShort(backlogBytes, beside: countedBytes, store)
         room.isOverQuota = quota > 0 && countedBytes > quota
         room.isStoreSpaceLow = store.isSpaceLow
         room.countedBytes = countedBytes
@@ -139,6 +145,21 @@ extension MemberCore {
             durablePoint.begin(at: now)
             outputs.append(.makeDurable(upTo: applier.applied))
         }
+    }
+
+    /// A standby that is down must not stop its primary. Its backlog goes shortly before the quota is reached or when the
+    /// disk is low, unless it is too small to help.
+    private mutating func dropBacklogIfShort(
+        _ backlogBytes: Int, beside countedBytes: Int, _ store: StoreReading
+    ) {
+        let quota: Int = settings.limits.quotaBytes
+        let isNearQuota: Bool = quota > 0 && countedBytes + backlogBytes > quota / 10 * 9
+        guard isNearQuota && backlogBytes > quota / 32 || store.isSpaceLow && backlogBytes > 1 << 20,
+            leader != nil, !isStopping, room.alarmIsDue(at: now)
+        else { return }
+        let command: Command = MigrationCommand(.dropBacklog).command
+        guard isUnderstoodByAll(EntryPayload.encode(command)) else { return }
+        propose(command, .raiseAlarm)
     }
 
     mutating func raiseNoSpaceAlarm(_ outputs: inout [MemberOutput]) { setNoSpace(true, &outputs) }

@@ -4,30 +4,20 @@ import FoundationEssentials
 import SwiftProtobuf
 
 extension EtcdSource {
-    private static let pageBytes: Int = 8 << 20
     private static let leasesPerRound: Int = 100
 
     /// Compares both sides page by page at the target's revision, and keeps following meanwhile.
     func verify() throws -> MigrationResult {
         try catchUp()
-        if try accessVersion().text != target.record.accessVersion { try loadSnapshot() }
+        if try connection.accessVersion().text != target.record.accessVersion { try loadSnapshot() }
         let revision: Int64 = target.position
         var (differences, count): (Differences, Int) = (Differences(), 0)
-        var (start, limit): ([UInt8]?, Int) = ([0], 32)
-        while let key: [UInt8] = start {
-            let request = EtcdRangeRequest.with {
-                ($0.key, $0.rangeEnd, $0.limit, $0.revision) = (Data(key), Data([0]), Int64(limit), revision)
-            }
-            let page: EtcdRangeResponse = try connection.call("KV/Range", request, seconds: 30)
-            let theirs: [KeyValue] = page.kvs.map(\.keyValue)
-            start = page.more ? theirs.last.map { $0.key + [0] } : nil
-            var query = RangeQuery(range: KeyRange(key: key, end: start ?? []))
+        try connection.visitPages(at: revision) { (theirs: [KeyValue], range: KeyRange) in
+            var query = RangeQuery(range: range)
             query.revision = revision
             let ours: [KeyValue] = try target.scan { try KeyValueReader($0).range(query).keyValues }
             Self.compare(theirs, ours, into: &differences)
             count += theirs.count
-            let bytes: Int = theirs.reduce(1) { $0 + $1.key.count + $1.value.count }
-            limit = max(1, min(limit * 4, 20_000, limit * Self.pageBytes / bytes))
             try receive(within: .milliseconds(1))
             _ = try Self.header(from: connection, target)
         }
@@ -60,7 +50,13 @@ extension EtcdSource {
         let _: EtcdAlarmResponse = try connection.call("Maintenance/Alarm", request)
     }
 
-    func fence(attempt: UInt64) throws -> String? {
+    func prepare() throws -> MigrationPlanner.Outcome {
+        try checkNoOtherAlarm()
+        try target.describe(try connection.ensemble())
+        return .done
+    }
+
+    func fence(attempt: UInt64) throws -> MigrationPlanner.Outcome {
         try checkNoOtherAlarm()
         try setAlarm(of: alarmMember(attempt), isRaised: true)
         try checkNoOtherAlarm()
@@ -68,45 +64,52 @@ extension EtcdSource {
             // The range is empty, so the request changes nothing if it is accepted.
             let request = EtcdDeleteRangeRequest.with { ($0.key, $0.rangeEnd) = (Data([1]), Data([1])) }
             let _: EtcdDeleteRangeResponse = try connection.call("KV/DeleteRange", request)
-        } catch let failure as EtcdConnection.Failure where failure.code == .dataLoss { return nil }
+        } catch let failure as EtcdConnection.Failure where failure.code == .dataLoss { return .done }
         throw MigrationFailure("the source still accepts writes although its CORRUPT alarm is raised")
     }
 
-    private func alarmedMembers() throws -> [UInt64] {
-        let response: EtcdAlarmResponse = try connection.call("Maintenance/Alarm", EtcdAlarmRequest())
-        return response.alarms.filter { $0.alarm == .corrupt }.map(\.memberID)
-    }
-
     private func checkNoOtherAlarm() throws {
-        guard try alarmedMembers().allSatisfy({ $0 & ~0xFFFF == alarmMember(0) }) else {
+        guard try connection.corruptMembers().allSatisfy({ $0 & ~0xFFFF == alarmMember(0) }) else {
             throw MigrationFailure(
                 "the source has a CORRUPT alarm of its own, or another cluster has taken over from it")
         }
     }
 
     func release(attempt: UInt64, isLast: Bool) throws {
-        for member in try alarmedMembers() where (alarmMember(0)...alarmMember(attempt)).contains(member) {
+        for member in try connection.corruptMembers()
+        where (alarmMember(0)...alarmMember(attempt)).contains(member) {
             try setAlarm(of: member, isRaised: false)
         }
     }
 
     func drain() throws -> ClosingChanges {
         try catchUp()
-        let access: (text: String, isExact: Bool) = try accessVersion()
+        let access: (text: String, isExact: Bool) = try connection.accessVersion()
         if !access.isExact || access.text != target.record.accessVersion { try loadSnapshot() }
+        let leases: [Lease] = try leases()
+        var changes: ClosingChanges = Self.closing(leases: leases.map { ($0.id, $0.seconds) })
+        changes.heldLeases = Set(leases.map(\.id))
+        changes.term = try connection.header(isNotOf: target.server).raftTerm
+        return changes
+    }
+
+    /// A lease that is not live has run out, and etcd no longer renews it.
+    typealias Lease = (id: LeaseID, seconds: Int64, isLive: Bool)
+
+    func leases() throws -> [Lease] {
         let listed: EtcdLeaseLeasesResponse = try connection.call(
             "Lease/LeaseLeases", EtcdLeaseLeasesRequest(), seconds: 10)
         let requests: [EtcdLeaseTimeToLiveRequest] = listed.leases.map { lease in .with { $0.id = lease.id } }
-        var leases: [(id: LeaseID, seconds: Int64)] = []
+        var leases: [Lease] = []
         for first in stride(from: 0, to: requests.count, by: Self.leasesPerRound) {
             let responses: [EtcdLeaseTimeToLiveResponse] = try connection.call(
                 "Lease/LeaseTimeToLive", all: Array(requests[first...].prefix(Self.leasesPerRound)),
                 seconds: 10)
             for lease in responses where lease.grantedTtl > 0 {
-                leases.append((LeaseID(lease.id), lease.grantedTtl))
+                leases.append((LeaseID(lease.id), lease.grantedTtl, lease.ttl >= 0))
             }
         }
-        return Self.closing(leases: leases)
+        return leases
     }
 
     /// - Parameter leases: nil if the source cannot be asked.

@@ -2,7 +2,6 @@ import Coordination
 import EtcdDialect
 import EtcdProtobuf
 import FoundationEssentials
-import Glibc
 import NIOCore
 import SwiftProtobuf
 
@@ -12,12 +11,12 @@ extension EtcdSource {
         watch = nil
         let clusterID: UInt64 = try Self.header(from: connection, target).clusterID
         // Asked first, so that a change during the download is noticed later.
-        let access: String = try accessVersion().text
+        let access: String = try connection.accessVersion().text
         let snapshot: EtcdSnapshot = try download()
 
         // The users come first, so that no key is ever readable without them.
         var first = MigrationBatch(
-            [try snapshot.users().item(tokenKey: (0..<32).map { _ in .random(in: 0 ... .max) })],
+            [try Self.users(of: snapshot)],
             position: max(1, target.position))
         first.sourceClusterID = clusterID
         try target.apply(first)
@@ -49,6 +48,10 @@ extension EtcdSource {
         try target.apply(last)
     }
 
+    static func users(of snapshot: EtcdSnapshot) throws -> MigrationItem {
+        try snapshot.users().item(tokenKey: (0..<32).map { _ in .random(in: 0 ... .max) })
+    }
+
     /// The target's keys whose deletion the source has compacted away.
     private func keysMissing(from snapshot: EtcdSnapshot, at compacted: Int64) throws -> [[UInt8]] {
         var keys: Set<[UInt8]> = try target.scan { (reader: any OrderedReader) in
@@ -63,15 +66,9 @@ extension EtcdSource {
         return keys.sorted { $0.lexicographicallyPrecedes($1) }
     }
 
-    /// The file has no name while it is used, so a crash leaves nothing behind.
-    private func download() throws -> EtcdSnapshot {
-        let path: String = target.server.options.dataDirectory + "/migration.snapshot"
-        func failure() -> MigrationFailure {
-            MigrationFailure("cannot write \(path): \(String(cString: strerror(errno)))")
-        }
-        guard let file: UnsafeMutablePointer<FILE> = fopen(path, "w+e") else { throw failure() }
-        defer { fclose(file) }
-        unlink(path)
+    func download() throws -> EtcdSnapshot {
+        let file = try SpoolFile(in: target.server.options.dataDirectory)
+        defer { withExtendedLifetime(file) {} }
         let stream: TimedReader<[[UInt8]]> = try connection.stream(
             "Maintenance/Snapshot", EtcdSnapshotRequest(), hasOneRequest: true)
         do {
@@ -80,19 +77,12 @@ extension EtcdSource {
                     throw MigrationFailure("the source has stopped sending its snapshot")
                 }
                 for message in messages {
-                    let blob: Data = try EtcdSnapshotResponse(serializedBytes: message).blob
-                    guard
-                        blob.isEmpty
-                            || blob.withUnsafeBytes({ fwrite($0.baseAddress, $0.count, 1, file) }) == 1
-                    else {
-                        throw failure()
-                    }
+                    try file.append(Array(try EtcdSnapshotResponse(serializedBytes: message).blob))
                 }
             }
         } catch let end as EtcdConnection.Failure where end.code == nil || end.code == .ok {
             // The checksum tells whether the stream has ended because the snapshot is complete.
-            guard fflush(file) == 0 else { throw failure() }
-            do { return try EtcdSnapshot("/proc/self/fd/\(fileno(file))") } catch {
+            do { return try EtcdSnapshot(file.path) } catch {
                 throw MigrationFailure(
                     "the download of the source's snapshot is incomplete (\(end)): it is \(error)")
             }

@@ -34,15 +34,9 @@ final class EtcdSource: SourceConnection {
         clusterID: UInt64, revision: Int64
     ) {
         let position: Int64 = target.position
-        let response: EtcdRangeResponse = try connection.call(
-            "KV/Range", EtcdRangeRequest.with { $0.key = Data([0]) })
-        let (clusterID, revision): (UInt64, Int64) = (response.header.clusterID, response.header.revision)
+        let header: EtcdResponseHeader = try connection.header(isNotOf: target.server)
+        let (clusterID, revision): (UInt64, Int64) = (header.clusterID, header.revision)
         let known: UInt64 = target.record.sourceClusterID
-        // The target reports the source's cluster ID, so only the member ID tells them apart.
-        guard !target.server.status.members.contains(where: { $0.id == response.header.memberID })
-        else {
-            throw MigrationFailure("this address belongs to this cluster itself")
-        }
         guard known == 0 || clusterID == known else {
             throw MigrationFailure(
                 "the source has the cluster ID \(String(clusterID, radix: 16)), but the migration began with "
@@ -65,7 +59,8 @@ final class EtcdSource: SourceConnection {
     func follow() throws {
         if target.record.phase == .loading { try loadSnapshot() }
         if slowPolls.isDue() {
-            if try accessVersion().text != target.record.accessVersion { try loadSnapshot() }
+            if try connection.accessVersion().text != target.record.accessVersion { try loadSnapshot() }
+            try target.describe(try connection.ensemble())
             try followCompaction()
         }
         if revisionPolls.isDue() { _ = try pollRevision() }
@@ -165,22 +160,6 @@ final class EtcdSource: SourceConnection {
         var copy = KeyValueCopy()
         copy.compact(at: readable)
         try target.apply(MigrationBatch([copy.item]))
-    }
-
-    /// etcd 3.4 has no auth revision to ask for. The names of its users and roles do not show every change.
-    func accessVersion() throws -> (text: String, isExact: Bool) {
-        do {
-            let status: EtcdAuthStatusResponse = try connection.call(
-                "Auth/AuthStatus", EtcdAuthStatusRequest())
-            return ("\(status.enabled ? 1 : 0) \(status.authRevision)", true)
-        } catch let failure as EtcdConnection.Failure where failure.code == .unimplemented {
-            let users: EtcdAuthUserListResponse = try connection.call(
-                "Auth/UserList", EtcdAuthUserListRequest())
-            let roles: EtcdAuthRoleListResponse = try connection.call(
-                "Auth/RoleList", EtcdAuthRoleListRequest())
-            let counts: [Int] = [users.users.count, roles.roles.count]
-            return ("\(counts)", counts == [0, 0])
-        }
     }
 }
 

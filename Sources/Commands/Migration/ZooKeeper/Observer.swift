@@ -32,11 +32,10 @@ final class Observer {
 
     let url: ServerURL
     /// Above every real server ID.
-    let id: Int64 = .random(in: 1 << 40..<1 << 41)
+    private let id: Int64 = .random(in: 1 << 40..<1 << 41)
     var mirror: ApacheMirror
     /// The leader's last proposal, from its latest ping.
     var proposed: Int64?
-    private(set) var unansweredRoundTrips: Int = 0
     private let socket: PeerSocket
     private var lastPacket: NIODeadline = .now()
 
@@ -93,21 +92,12 @@ final class Observer {
         return 20 + packet.data.readableBytes
     }
 
-    /// The leader's answer follows every transaction that it had committed when it got the question.
-    func beginRoundTrip() {
-        var session = ByteBuffer()
-        session.writeMultipleIntegers(Int64(0), Int32(0))
-        socket.send(Self.packet(.revalidate, zxid: -1, data: session))
-        unansweredRoundTrips += 1
-    }
-
     private func handle(_ packet: Packet) throws {
         switch packet.type {
         // An observer gets only those proposals that are committed already.
         case .proposal?, .inform?: try mirror.apply(transaction: Array(buffer: packet.data)[...])
         case .informAndActivate?: try mirror.apply(transaction: Array(buffer: packet.data).dropFirst(8))
         case .ping?: proposed = packet.zxid
-        case .revalidate?: unansweredRoundTrips -= 1
         default: break
         }
     }

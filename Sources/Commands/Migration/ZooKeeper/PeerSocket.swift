@@ -4,7 +4,7 @@ import NIOPosix
 import Runtime
 import TLS
 
-/// A TCP connection to a quorum or election port, with blocking reads.
+/// A TCP connection to a quorum or client port, with blocking reads.
 final class PeerSocket {
     struct Closed: Error, CustomStringConvertible {
         var description: String { "the server has closed the connection" }
@@ -59,8 +59,6 @@ final class PeerSocket {
         }
     }
 
-    var isOpen: Bool { channel.isActive }
-
     func send(_ bytes: ByteBuffer) { channel.writeAndFlush(bytes, promise: nil) }
 
     /// Sends the bytes at this interval while the connection is open, however busy the follower's thread is.
@@ -71,8 +69,13 @@ final class PeerSocket {
         }
     }
 
-    /// For a connection that is only watched for its end.
-    func readInBackground() { _ = channel.setOption(.autoRead, value: true) }
+    /// Nil if the server stops sending before it closes the connection, or sends more.
+    func readToEnd(maxBytes: Int) throws -> ByteBuffer? {
+        do { while buffer.readableBytes <= maxBytes, try fill(within: .seconds(2)) {} } catch is Closed {
+            return buffer
+        }
+        return nil
+    }
 
     func hasBytes(within limit: TimeAmount) throws -> Bool {
         try buffer.readableBytes > 0 || fill(within: limit)

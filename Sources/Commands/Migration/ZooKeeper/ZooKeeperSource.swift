@@ -3,40 +3,50 @@ import NIOCore
 import ZooKeeperDialect
 
 /// Follows an Apache ZooKeeper ensemble through an `Observer`.
-///
-/// ZooKeeper has no fence, so the operator stops the followers. Once too few servers are left for a quorum, a round trip
-/// to the leader shows that every committed transaction has arrived. The leader then steps down by itself.
 final class ZooKeeperSource: SourceConnection {
-    private let target: MigrationTarget
-    private let observer: Observer
-    /// Open connections to election ports, which end when their servers do.
-    private var electionPorts: [String: PeerSocket] = [:]
-    private var hasEverything: Bool = false
-    private var hasLeaderGone: Bool = false
+    let target: MigrationTarget
+    /// Its mirror matches the store. A cutover goes on without it.
+    var observer: Observer?
+    var reconnections = Interval(.seconds(2))
+    private var descriptions = Interval(.seconds(1))
+    /// What the last successful fence has found.
+    var closing: ClosingChanges?
 
-    init(_ target: MigrationTarget) throws {
-        self.target = target
-        observer = try Self.connect(to: target.record.source)
-        guard observer.mirror.zxid >= target.position else {
+    init(_ target: MigrationTarget) { self.target = target }
+
+    func connected() throws -> Observer { try observer ?? adopt(Self.connect(to: target.record.source)) }
+
+    /// Makes the store match a new observer.
+    @discardableResult
+    func adopt(_ opened: Observer) throws -> Observer {
+        guard opened.mirror.zxid >= target.position else {
             throw MigrationFailure(
-                diverged: "the source is at zxid \(Self.text(observer.mirror.zxid)), behind the target at "
+                diverged: "the source is at zxid \(Self.text(opened.mirror.zxid)), behind the target at "
                     + Self.text(target.position))
         }
-        _ = observer.mirror.takeTouched()
-        try copy(try target.scan(observer.mirror.differences), isAtomic: target.record.phase != .loading)
-        target.observe(sourcePosition: observer.mirror.zxid)
+        _ = opened.mirror.takeTouched()
+        try copy(
+            try target.scan(opened.mirror.differences), from: opened,
+            isAtomic: target.record.phase != .loading)
+        target.observe(sourcePosition: opened.mirror.zxid)
+        observer = opened
+        return opened
     }
 
     /// Only the leader listens on its quorum port.
-    private static func connect(to source: MigrationSource) throws -> Observer {
+    static func connect(to source: MigrationSource) throws -> Observer {
         do { return try source.firstAvailable { try Observer($0, of: source) } } catch {
-            throw MigrationFailure("found no leader of ZooKeeper (\(error))")
+            throw MigrationFailure(
+                "found no leader of ZooKeeper (\(error)). A standalone server has no quorum port, and cannot be followed"
+            )
         }
     }
 
     private static func text(_ zxid: Int64) -> String { "0x" + String(zxid, radix: 16) }
 
-    private func copy(_ changed: (paths: [[UInt8]], sessions: [SessionID]), isAtomic: Bool) throws {
+    private func copy(
+        _ changed: (paths: [[UInt8]], sessions: [SessionID]), from observer: Observer, isAtomic: Bool
+    ) throws {
         var copy = TreeCopy()
         for session in changed.sessions { observer.mirror.write(session, to: &copy) }
         for path in changed.paths {
@@ -49,12 +59,20 @@ final class ZooKeeperSource: SourceConnection {
         try target.apply(batch)
     }
 
-    private func flush() throws {
-        if observer.mirror.zxid != target.position { try copy(observer.mirror.takeTouched(), isAtomic: true) }
+    private func flush(_ observer: Observer) throws {
+        guard observer.mirror.zxid != target.position else { return }
+        let changed: (paths: [[UInt8]], sessions: [SessionID]) = observer.mirror.takeTouched()
+        // It stays in the tail, where it ends the attempt.
+        guard target.record.phase != .fencing || !changed.paths.contains(ApacheMirror.configurationPath)
+        else {
+            throw MigrationFailure("ZooKeeper's configuration has changed during the cutover")
+        }
+        try copy(changed, from: observer, isAtomic: true)
     }
 
     /// Applies what arrives within the limit, and what follows it without a pause.
-    private func receive(within limit: TimeAmount) throws {
+    func receive(within limit: TimeAmount) throws {
+        let observer: Observer = try connected()
         var (bytes, wait): (Int, TimeAmount) = (0, limit)
         let end: NIODeadline = .now() + limit + .milliseconds(20)
         while bytes < MigrationTarget.batchBytes, NIODeadline.now() < end,
@@ -62,23 +80,24 @@ final class ZooKeeperSource: SourceConnection {
         {
             (bytes, wait) = (bytes + size, .milliseconds(1))
         }
-        try flush()
+        try flush(observer)
         if let zxid: Int64 = observer.proposed.take() { target.observe(sourcePosition: zxid) }
     }
 
     func follow() throws {
-        (electionPorts, hasEverything) = ([:], false)
         try receive(within: .milliseconds(100))
+        if descriptions.isDue() { try target.describe(try connected().ensemble) }
     }
 
     /// Compares the store with a new snapshot. Both observers get the same transactions, so they can meet at one zxid.
     func verify() throws -> MigrationResult {
+        let observer: Observer = try connected()
         let second: Observer = try Self.connect(to: target.record.source)
         while observer.mirror.zxid != second.mirror.zxid {
             try (observer.mirror.zxid < second.mirror.zxid ? observer : second).receive(
                 within: .milliseconds(100))
         }
-        try flush()
+        try flush(observer)
         _ = second.mirror.takeTouched()
         var differences = Differences()
         try target.scan { (reader: any OrderedReader) in
@@ -95,68 +114,4 @@ final class ZooKeeperSource: SourceConnection {
             "\(second.mirror.nodeCount) znodes and \(counted(second.mirror.sessionCount, "session")) at zxid \(Self.text(target.position))"
         )
     }
-
-    // MARK: The cutover
-
-    func fence(attempt: UInt64) throws -> String? {
-        let voters: Int = observer.mirror.voters.count
-        guard voters > 1 else {
-            throw MigrationFailure(
-                "the ensemble's configuration names fewer than two voters; stop its clients and use --force")
-        }
-        let needed: Int = voters - voters / 2
-        do {
-            guard try stoppedVoters() >= needed else {
-                hasEverything = false
-                try receive(within: .milliseconds(2))
-                return "stop \(needed) of ZooKeeper's \(voters) voting servers, but not the leader at "
-                    + "\(observer.url.host):\(observer.url.port)"
-            }
-            observer.beginRoundTrip()
-            while observer.unansweredRoundTrips > 0 { try observer.receive(within: .milliseconds(100)) }
-            hasEverything = true
-            try receive(within: .milliseconds(20))
-            return "waiting for ZooKeeper's leader to step down"
-        } catch is PeerSocket.Closed {
-            guard hasEverything, try stoppedVoters() >= needed else {
-                throw MigrationFailure("ZooKeeper's leader has gone before it confirmed its last transaction")
-            }
-            hasLeaderGone = true
-            return nil
-        }
-    }
-
-    /// Counts the servers whose machines refuse a connection. One that does not respond may still be voting.
-    private func stoppedVoters() throws -> Int {
-        var count: Int = 0
-        for (host, port) in observer.mirror.voters where electionPorts["\(host):\(port)"]?.isOpen != true {
-            // Only the leader's own entry can have a wildcard address.
-            guard !["0.0.0.0", "::", "0:0:0:0:0:0:0:0"].contains(host) else { continue }
-            do {
-                let socket = try PeerSocket(
-                    host: host, port: port, encryption: try target.record.source.encryption(for: observer.url)
-                )
-                // A server keeps the connection of a higher ID than its own.
-                socket.send(ByteBuffer(integer: observer.id))
-                socket.readInBackground()
-                electionPorts["\(host):\(port)"] = socket
-            } catch is PeerSocket.Refused { count += 1 } catch is MigrationFailure {}
-        }
-        return count
-    }
-
-    func drain() throws -> ClosingChanges {
-        try flush()
-        return try Self.closing(at: target.position, isComplete: hasLeaderGone)
-    }
-
-    /// Clients may have seen transactions that never arrived, and a server refuses those that are ahead of it. So an
-    /// incomplete copy goes on in a later epoch.
-    static func closing(at zxid: Int64, isComplete: Bool) throws -> ClosingChanges {
-        var copy = TreeCopy()
-        try copy.finish(zxid: isComplete ? zxid : (zxid >> 32 + 1) << 32)
-        return ClosingChanges(items: [copy.item])
-    }
-
-    func release(attempt: UInt64, isLast: Bool) throws {}
 }

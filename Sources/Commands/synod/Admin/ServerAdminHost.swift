@@ -1,11 +1,14 @@
 import AdminAPI
 import Automata
 import ChubbyProtocol
+import ConsulDialect
 import Coordination
 import Glibc
+import Migration
 import NIOPosix
 import Runtime
 import ScheduledBackups
+import ZooKeeperDialect
 
 /// Gives the admin API what it needs from this process.
 struct ServerAdminHost: AdminHost {
@@ -13,6 +16,8 @@ struct ServerAdminHost: AdminHost {
     let doors: FrontDoors
     let backups: BackupState
     let backupDirectory: String?
+    let consul: ConsulSettings
+    let zookeeper: ZooKeeperSettings
     /// All listeners of the process, as its startup log lists them.
     let listeners: @Sendable () -> [ListenerSummary]
 
@@ -61,6 +66,12 @@ struct ServerAdminHost: AdminHost {
 
     func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?] {
         await doors.restore(writes, for: client)
+    }
+
+    func check(_ request: MigrationCheckRequest) async throws -> (findings: [Finding], notes: [String]) {
+        try await onOwnThread {
+            MigrationCheck(request, on: server, consul: consul, zookeeper: zookeeper).run()
+        }
     }
 
     func leave() async throws { try await NIOThreadPool.singleton.runIfActive { try server.leave() } }

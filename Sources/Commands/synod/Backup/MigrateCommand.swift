@@ -6,20 +6,31 @@ import Migration
 import Runtime
 import WriteAheadLog
 
-/// `synod migrate`. All of it talks to a running member, except for the creation of a standby.
+/// `synod migrate`. This adds what needs more than the admin API: a new standby, and the fence of a local server.
 enum MigrateCommand {
     private static let fileFlags: [String] = [
         "source-cacert", "source-cert", "source-key", "source-password-file", "source-token-file",
     ]
 
     static func run(_ arguments: [String]) -> Int32 {
-        AdminCommand.migrate.run(arguments) { (name: String, flags: inout [String: String]) in
-            guard name == "start" else { return nil }
+        var fence: CutoverFence?
+        defer { fence?.end() }
+        return AdminCommand.migrate.run(arguments) { (name: String, flags: inout [String: String]) in
+            if name == "fence" { return try FenceCommand(flags).run() }
+            if name == "cutover", flags["endpoint"] == nil, flags["force"].flatMap(GoSyntax.bool) != true {
+                fence = CutoverFence(try AdminClient(flags))
+            }
+            guard
+                name == "start"
+                    || name == "check" && MigrationSource.parameters.contains(where: { flags[$0] != nil })
+            else {
+                return nil
+            }
             // The members read these files, from their own working directories.
             for flag in fileFlags { flags[flag] = flags[flag].map(absolute) }
             let source: MigrationSource = try MigrationSource { [flags] in flags[$0] }
             try source.check()
-            if source.kind == "synod", let directory: String = flags["data-dir"],
+            if name == "start", source.kind == "synod", let directory: String = flags["data-dir"],
                 !DataDirectory.isClaimed(directory)
             {
                 return try createStandby(of: source, flags)

@@ -157,7 +157,10 @@ struct ServerProcess: Sendable {
                 + console.summaries(isSecured: authorizer.isAnyAPISecured(server))
         }
         let host: ServerAdminHost = ServerAdminHost(
-            server: server, doors: doors, backups: backups, backupDirectory: settings.backups?.directory
+            server: server, doors: doors, backups: backups, backupDirectory: settings.backups?.directory,
+            consul: settings.frontends.lazy.compactMap { ($0 as? ConsulFrontend)?.server }.first ?? .init(),
+            zookeeper: settings.frontends.lazy.compactMap { ($0 as? ZooKeeperFrontend)?.server }.first
+                ?? .init()
         ) {
             listeners() + peerListeners
         }
@@ -178,9 +181,7 @@ struct ServerProcess: Sendable {
             return true
         }
         guard open(waitingForCluster: false) else { return 1 }
-        let consul: ConsulSettings? = settings.frontends.lazy.compactMap { ($0 as? ConsulFrontend)?.server }
-            .first
-        follower.start(on: server, consul: consul ?? ConsulSettings(), log: log)
+        follower.start(on: server, consul: host.consul, log: log)
         var signal = waitUntilPublished(server, signals, for: Self.doorPatience)
         if signal == nil {
             guard open(waitingForCluster: true) else { return 1 }

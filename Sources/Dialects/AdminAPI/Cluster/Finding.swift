@@ -1,4 +1,4 @@
-/// One thing that `synod admin doctor` reports.
+/// One thing that `synod admin doctor` or `synod migrate check` reports.
 package struct Finding: Equatable, AdminMessage {
     package enum Severity: String, Decodable, Sendable, AdminJSONConvertible {
         /// Requests fail now, or will soon.
@@ -12,7 +12,7 @@ package struct Finding: Equatable, AdminMessage {
     package let problem: String
     package let remedy: String
 
-    init(_ severity: Severity, _ check: String, _ problem: String, remedy: String) {
+    package init(_ severity: Severity, _ check: String, _ problem: String, remedy: String) {
         (self.severity, self.check, self.problem, self.remedy) = (severity, check, problem, remedy)
     }
 }

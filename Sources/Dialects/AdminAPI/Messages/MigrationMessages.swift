@@ -17,6 +17,17 @@ package struct AdminMigration: AdminMessage {
         package let problem: String?
         package let sourceReleased: Bool
         package let result: Outcome?
+        package var servers: [Server]?
+        /// Nil unless the source of a finished migration may still run.
+        package var heldLeases: Int?
+    }
+
+    /// A server of the source.
+    package struct Server: AdminMessage {
+        package let name, address: String
+        /// `none` without an agent, `ready` or `fenced`.
+        package let fence: String
+        package let problem: String?
     }
 
     package struct Standby: AdminMessage {
@@ -45,4 +56,11 @@ package struct StandbyLog: AdminMessage {
     package let last: Int
     /// A `MigrationBatch` in base64.
     package let entries: String
+    package var term: Int?
+}
+
+/// The response to `migration/record`.
+package struct EncodedMigration: AdminMessage {
+    /// A `MigrationRecord` in base64.
+    package let record: String
 }

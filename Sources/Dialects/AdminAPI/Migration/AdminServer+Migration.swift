@@ -1,4 +1,5 @@
 import Coordination
+import Endpoints
 
 // The operator's side of a migration. The follower on the leader finds each request in the replicated record.
 extension AdminServer {
@@ -21,55 +22,62 @@ extension AdminServer {
         do { try await call(.linearizableRead) } catch ServiceError.readOnly {}
     }
 
-    func startMigration(_ arguments: AdminArguments) async throws -> AdminJSON {
-        // The request makes the server read files and send them to an address of the caller's choice.
+    /// The source that the caller names. Using it makes the server read files and send them to an address of the caller's choice.
+    func namedSource(_ arguments: AdminArguments) throws -> MigrationSource {
         guard arguments.isFromLocalSocket else {
-            throw AdminFailure(
-                status: 403, "run synod migrate start on a member's machine, without --endpoint")
+            throw AdminFailure(status: 403, "give --source on a member's machine, without --endpoint")
         }
+        return try MigrationSource { arguments[$0] }
+    }
+
+    func startMigration(_ arguments: AdminArguments) async throws -> AdminJSON {
         var command = MigrationCommand(.start)
         command.record.id = .random(in: 1 << 16 ... .max)
-        command.record.source = try MigrationSource { arguments[$0] }
+        command.record.source = try namedSource(arguments)
         try await catchUp()
-        let kind: SourceKind? = SourceKind(rawValue: command.record.source.kind)
-        let mayHoldData: SpaceID? = try service.read { (reader: any OrderedReader) in
-            try MigrationRecord.read(from: reader) == nil ? Self.checkUnused(reader, for: kind) : nil
+        let isNew: Bool = try service.read { try MigrationRecord.read(from: $0) == nil }
+        switch SourceKind(rawValue: command.record.source.kind) {
+        case .zookeeper?: command.record.importedSpace = .tree
+        case .consul?: command.record.importedSpace = .catalog
+        case .etcd? where isNew:
+            guard try service.read({ try UserReader($0).userNames().isEmpty }) else {
+                throw AdminFailure.conflict(
+                    "this cluster already holds data; migrate into a new, empty cluster")
+            }
+        case .synod? where isNew:
+            throw AdminFailure.invalid("a standby begins with a new data directory; name it with --data-dir")
+        default: break
         }
-        command.number = UInt64(mayHoldData?.rawValue ?? 0)
         try await propose(command)
         return try migrationStatus().message.json
     }
 
-    /// A server that starts from ZooKeeper's or Consul's configuration describes itself in that API's data.
-    private static func checkUnused(_ reader: any OrderedReader, for kind: SourceKind?) throws -> SpaceID? {
-        var isUsed: Bool = false
-        var space: SpaceID?
-        switch kind {
-        case .etcd?: isUsed = try !UserReader(reader).userNames().isEmpty
-        case .zookeeper?:
-            isUsed = try TreeReader(reader).descendantCount(of: TreePath.root) > 3
-            space = .tree
-        case .consul?:
-            try CatalogReader(reader).visitKeys(atOrAfter: []) { _ in
-                isUsed = true
-                return false
-            }
-            space = .catalog
-        case .synod?, nil:
-            throw AdminFailure.invalid("a standby begins with a new data directory; name it with --data-dir")
+    /// The names in `--dead`, which must be servers of a source that an operator fences.
+    func deadServers(_ arguments: AdminArguments, of record: MigrationRecord?) throws -> [String] {
+        let names: [String] = (arguments["dead"] ?? "").split { $0 == "," || $0.isWhitespace }.map(
+            String.init)
+        guard
+            names.isEmpty
+                || [.zookeeper, .consul].contains(record.flatMap { SourceKind(rawValue: $0.source.kind) })
+        else {
+            throw AdminFailure.invalid("--dead applies only to a running migration from ZooKeeper or Consul")
         }
-        guard !isUsed else {
-            throw AdminFailure.conflict("this cluster already holds data; migrate into a new, empty cluster")
+        let known: [String] = record?.ensemble.servers.map(\.name) ?? []
+        if let name: String = names.first(where: { !known.contains($0) }) {
+            throw AdminFailure.invalid(
+                "--dead: the source has no server \(AuditEvent.quoted(name)); its servers are \(known.joined(separator: ", "))"
+            )
         }
-        return space
+        return Set(names).sorted()
     }
 
     func requestOfMigration(_ arguments: AdminArguments, isCutover: Bool) async throws -> AdminJSON {
         var command = MigrationCommand(.request)
-        let kind: SourceKind? = try service.read { try MigrationRecord.read(from: $0) }
-            .flatMap { SourceKind(rawValue: $0.source.kind) }
-        // An operator has to stop the servers of these two.
+        let record: MigrationRecord? = try service.read { try MigrationRecord.read(from: $0) }
+        let kind: SourceKind? = record.flatMap { SourceKind(rawValue: $0.source.kind) }
+        // An operator may have to stop the servers of these two.
         let seconds: Int = isCutover && (kind == .zookeeper || kind == .consul) ? 300 : 30
+        command.record.request.dead = try deadServers(arguments, of: record).joined(separator: ",")
         command.record.request.timeoutSeconds = UInt64(
             try arguments.integer("timeout", in: 1...86_400) ?? seconds)
         command.record.request.isCutover = isCutover
@@ -79,6 +87,11 @@ extension AdminServer {
             throw AdminFailure.invalid("--keep-revisions has no effect without --force")
         }
         return AcceptedMigrationRequest(request: Int(try await propose(command))).json
+    }
+
+    func retireSource() async throws -> AdminJSON {
+        try await propose(MigrationCommand(.retire))
+        return try migrationStatus().message.json
     }
 
     /// On a primary, it detaches the standby.

@@ -68,7 +68,8 @@ extension AdminServer {
             let batch = MigrationBatch(
                 try slot.entries(after: after, byteLimit: Self.logResponseBytes, in: reader))
             return StandbyLog(
-                last: Int(slot.last), entries: String(decoding: Base64.encode(batch.encoded), as: UTF8.self)
+                last: Int(slot.last), entries: String(decoding: Base64.encode(batch.encoded), as: UTF8.self),
+                term: Int(clamping: service.status.term)
             ).json
         }
     }

@@ -12,11 +12,13 @@ package struct MigrationStatus: Sendable {
 
     private let record: MigrationRecord?
     private let slot: StandbySlot?
+    private let heldLeases: Int?
     private let revision: Int64
     private let unixSeconds: Int
 
     package init(_ reader: any OrderedReader, unixSeconds: Int) throws {
         (record, slot) = (try MigrationRecord.read(from: reader), try StandbySlot.read(from: reader))
+        heldLeases = record?.awaitsSourceEnd == true ? try LeaseHold.read(from: reader).leases.count : nil
         (revision, self.unixSeconds) = (try LedgerReader(reader).revision(), unixSeconds)
     }
 
@@ -35,6 +37,8 @@ package struct MigrationStatus: Sendable {
         return [
             ServiceMetric(name: "read_only", value: .gauge(isReadOnly ? 1 : 0)),
             ServiceMetric(name: "migration_lag_seconds", value: .gauge(Double(lagSeconds ?? 0))),
+            ServiceMetric(name: "migration_held_leases", value: .gauge(Double(heldLeases ?? 0))),
+            ServiceMetric(name: "standby_lost", value: .gauge(slot?.isLost == true ? 1 : 0)),
             ServiceMetric(name: "standby_backlog_bytes", value: .gauge(Double(slot?.bytes ?? 0))),
         ]
     }
@@ -57,7 +61,14 @@ package struct MigrationStatus: Sendable {
             from: record.source.kind, source: record.source.endpoints, phase: "\(record.phase)",
             position: Int(max(0, record.position)), behind: Int(record.report.behind), lagSeconds: lagSeconds,
             problem: record.report.problem.isEmpty ? nil : record.report.problem,
-            sourceReleased: record.isReleased, result: record.result.request == 0 ? nil : result)
+            sourceReleased: record.isReleased, result: record.result.request == 0 ? nil : result,
+            servers: record.ensemble.servers.map { (server: SourceServer) in
+                AdminMigration.Server(
+                    name: server.name, address: server.address,
+                    fence: server.agent.fencedAttempt > 0
+                        ? "fenced" : server.agent.isPresent ? "ready" : "none",
+                    problem: server.agent.problem.isEmpty ? nil : server.agent.problem)
+            }, heldLeases: heldLeases)
     }
 
     var findings: [Finding] {
@@ -65,8 +76,14 @@ package struct MigrationStatus: Sendable {
         if let record, record.phase == .aborted {
             findings.append(
                 Finding(
-                    .warning, "migration", "The migration was aborted, so this cluster stays read-only.",
+                    .warning, "migration",
+                    "The migration was aborted, so \(record.importedSpace == nil ? "this cluster" : "its API") stays read-only.",
                     remedy: "Resume it with synod migrate start, or delete the members' data directories."))
+        } else if let record, record.phase == .finished, !record.report.problem.isEmpty {
+            findings.append(
+                Finding(
+                    .error, "migration", "After the cutover: \(record.report.problem).",
+                    remedy: "See docs/migrating/etcd.md."))
         } else if let record,
             !record.report.problem.isEmpty && record.phase != .fencing || lagSeconds ?? 0 > Self.maxLagSeconds
         {
@@ -82,7 +99,7 @@ package struct MigrationStatus: Sendable {
                 Finding(
                     .error, "standby",
                     slot.isLost
-                        ? "The standby has fallen more than \(byteSize(Int(slot.limitBytes))) behind, and cannot catch up."
+                        ? "The standby cannot catch up, because its backlog was dropped at \(byteSize(Int(slot.limitBytes))) or to save space."
                         : "This cluster has handed over to its standby, and refuses requests.",
                     remedy: "See docs/operations/standby.md."))
         }

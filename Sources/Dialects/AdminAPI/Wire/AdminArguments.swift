@@ -8,6 +8,7 @@ struct AdminArguments: Sendable {
     /// Who makes the request, for the change history.
     var client: ClientLabel = ClientOrigin.unknown.label
     var isFromLocalSocket: Bool = false
+    var body: [UInt8] = []
     /// What a standby cluster has presented.
     var standbySecret: String = ""
 

@@ -9,6 +9,7 @@ final class AdminConnection: HTTPRequests {
     private let connection: HTTPConnection
     private let client: AdminClient
     private let eventLoop: any EventLoop
+    private var body: [UInt8] = []
     private var download: BackupDownload?
     /// Unlike other operations, it stops when its client has gone.
     private var undo: Task<AdminJSON?, any Error>?
@@ -21,17 +22,24 @@ final class AdminConnection: HTTPRequests {
     }
 
     func onHead(_ head: HTTPRequestHead) {
+        let limit: Int = (try? AdminRoute.find(head))?.maxBodyBytes ?? 0
         // A parameter in a body would be ignored, and the request would do something else than intended.
         guard
             head.headers.contains(name: "transfer-encoding")
-                || head.headers["content-length"].contains(where: { $0 != "0" })
+                || head.headers["content-length"].contains(where: { Int($0) ?? .max > limit })
         else { return }
-        connection.refuse(.badRequest, "the admin API takes its parameters in the query, not in a body")
+        connection.refuse(
+            .badRequest,
+            limit == 0
+                ? "the admin API takes its parameters in the query, not in a body"
+                : "the body needs a length of at most \(limit) bytes")
     }
 
+    func onBody(_ bytes: ByteBuffer) { body += bytes.readableBytesView }
+
     func onEnd(of head: HTTPRequestHead) {
-        let work: Task<AdminJSON?, any Error> = Task { [server, client] in
-            try await server.serve(head, from: client)
+        let work: Task<AdminJSON?, any Error> = Task { [server, client, body] in
+            try await server.serve(head, body: body, from: client)
         }
         if (try? AdminRoute.find(head))?.operation == .undo { undo = work }
         eventLoop.makeFutureWithTask { try await work.value }

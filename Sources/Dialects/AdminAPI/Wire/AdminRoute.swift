@@ -23,10 +23,14 @@ struct AdminRoute: Sendable {
         (self.parameters, self.handler) = (parameters, handler)
     }
 
-    /// Reports are not audited, and neither are the requests that a standby repeats as long as it follows.
+    /// Reports are not audited, and neither are the requests that a standby or a fence agent repeats all the time.
     var isAudited: Bool {
-        operation != .inspection && !["standby/log", "standby/acknowledge", "standby/release"].contains(path)
+        operation != .inspection
+            && !["standby/log", "standby/acknowledge", "standby/release", "migration/record"].contains(path)
     }
+
+    /// All other routes take their parameters in the query.
+    var maxBodyBytes: Int { path == "migration/report" ? FenceReport.maxTailBytes + 1 << 16 : 0 }
 
     static let all: [AdminRoute] = [
         AdminRoute(.GET, "status", .inspection) { server, _ in await server.survey().json },
@@ -76,10 +80,16 @@ struct AdminRoute: Sendable {
         AdminRoute(.POST, "migration/verify", .migration, ["timeout"]) {
             try await $0.requestOfMigration($1, isCutover: false)
         },
-        AdminRoute(.POST, "migration/cutover", .migration, ["timeout", "force", "keep-revisions"]) {
+        AdminRoute(.POST, "migration/cutover", .migration, ["timeout", "force", "keep-revisions", "dead"]) {
             try await $0.requestOfMigration($1, isCutover: true)
         },
         AdminRoute(.POST, "migration/abort", .migration) { server, _ in try await server.abortMigration() },
+        AdminRoute(.GET, "migration/check", .migration, MigrationSource.parameters + ["dead"]) {
+            try await $0.checkMigration($1)
+        },
+        AdminRoute(.POST, "migration/retire", .migration) { server, _ in try await server.retireSource() },
+        AdminRoute(.GET, "migration/record", .migration) { server, _ in try server.recordForAgents() },
+        AdminRoute(.POST, "migration/report", .migration) { try await $0.noteFenceReport($1) },
         AdminRoute(.POST, "standby/attach", .migration, ["limit-bytes"]) { try await $0.attachStandby($1) },
         AdminRoute(.GET, "standby/log", .replication, ["after", "wait"]) { try await $0.standbyLog($1) },
         AdminRoute(.GET, "standby/digests", .replication) { server, _ in try await server.standbyDigests() },

@@ -150,6 +150,8 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     /// Called several times within the shortest delay that is kept.
     func tellTime() {
         let status = service.status
+        server.mayBeMigrating.store(
+            status.isReadOnly(.catalog) || status.appliedSlot == 0, ordering: .relaxed)
         var look: CatalogClock.Look?
         if status.leaderID != 0, status.leaderID == status.memberID {
             look = try? service.read { try CatalogReader($0).clock() }

@@ -66,6 +66,11 @@ public final class ConsulServer: Sendable {
     let sharedAnswers: SharedAnswers = SharedAnswers()
     /// The bytes that all snapshot uploads in progress have reserved.
     let snapshotUploadBytes: Mutex<Int> = Mutex(0)
+    /// Saves a look at the status for each request. The timer sets it again.
+    let mayBeMigrating: Atomic<Bool> = Atomic(true)
+
+    /// Whether the catalog follows another cluster, or has been handed over to a standby.
+    var isMigrating: Bool { mayBeMigrating.load(ordering: .relaxed) && service.status.isReadOnly(.catalog) }
     private static var concurrentReads: Int { 4 }
     /// By which registrations of this process itself are known.
     let ownMark = String(UInt64.random(in: 0 ... .max), radix: 36)

@@ -32,8 +32,6 @@ struct ConsulStateImport {
     }
 
     private static let maxRecords: Int = 4_000_000
-    /// A node that ran an agent turns critical after this time, unless an agent sends heartbeats for it by then.
-    private static let agentGraceMinutes: UInt64 = 10
 
     var rows: [SnapshotRow] = []
     private(set) var sessions = ImportedSessions()
@@ -42,7 +40,12 @@ struct ConsulStateImport {
     var hasTokens: Bool = false
 
     init(_ state: [UInt8]) throws(ConsulFault) {
-        var reader = MessagePackReader(state)
+        try self.init(MessagePackReader(state)) { _ in }
+    }
+
+    /// - Parameter consume: may take the rows so far, after each record.
+    init(_ reader: MessagePackReader, consume: (inout [SnapshotRow]) -> Void) throws(ConsulFault) {
+        var reader: MessagePackReader = reader
         guard (try? reader.nextValue())?["LastIndex"] != nil else {
             throw ConsulFault("the snapshot was written by neither Consul nor Synod")
         }
@@ -55,6 +58,7 @@ struct ConsulStateImport {
             do { try add(type, reader.nextValue()) } catch {
                 throw ConsulFault("cannot restore record \(number) of the snapshot: \(error.text)")
             }
+            consume(&rows)
         }
         // Otherwise anyone could bootstrap the ACL system again.
         if hasTokens { rows.append(SnapshotRow(CatalogDocument(.setting, AccessDesk.beginning, text: ""))) }
@@ -120,7 +124,7 @@ struct ConsulStateImport {
         guard !node.name.isEmpty else { throw ConsulFault("the node has no name") }
         if let record: JSONValue = fields.all("Check").first {
             var check: CatalogCheck = try RequestFields(Self.inAPIForm("Definition", of: record)).check()
-            if check.id == MemberNodes.check { check.span = Self.agentGraceMinutes * 60_000 }
+            if check.id == MemberNodes.check { check.span = MemberNodes.agentGraceMilliseconds }
             rows.append(SnapshotRow(check, on: node.name))
         } else if let record: JSONValue = fields.all("Service").first {
             let service: CatalogService = try RequestFields(Self.inAPIForm("Proxy", of: record)).service()

@@ -9,10 +9,23 @@ struct MessagePackReader {
     private var rest: ArraySlice<UInt8>
     private var elements: Int = 0
 
+    private var more: () -> [UInt8] = { [] }
+
     init(_ bytes: [UInt8]) { rest = bytes[...] }
 
+    /// - Parameter more: returns the next bytes of the input, and none at its end.
+    init(reading more: @escaping () -> [UInt8]) { (rest, self.more) = ([], more) }
+
+    private mutating func has(_ count: Int) -> Bool {
+        guard rest.count < count else { return true }
+        var bytes: [UInt8] = Array(rest)
+        while bytes.count < count, case let next = more(), !next.isEmpty { bytes += next }
+        rest = bytes[...]
+        return rest.count >= count
+    }
+
     /// The next byte as it is, or nil at the end.
-    mutating func nextByte() -> UInt8? { rest.popFirst() }
+    mutating func nextByte() -> UInt8? { has(1) ? rest.popFirst() : nil }
 
     mutating func nextValue() throws(ConsulFault) -> JSONValue {
         elements = 0
@@ -52,7 +65,7 @@ struct MessagePackReader {
     }
 
     private mutating func take(_ count: Int) throws(ConsulFault) -> ArraySlice<UInt8> {
-        guard count <= rest.count else { throw ConsulFault("it is truncated") }
+        guard has(count) else { throw ConsulFault("it is truncated") }
         defer { rest = rest.dropFirst(count) }
         return rest.prefix(count)
     }

@@ -155,6 +155,10 @@ final class ConsulCall: ServiceCaller, TurnReader {
     func begin(_ route: ConsulRoute) {
         // Clients use this route to find out that there is no leader, so it must not wait for the first writes.
         if case .leader = route, endpoint.service.status.leaderID == 0 { return begin(route, after: []) }
+        // A missing session or key would be an answer here, although the migration's source has it.
+        if endpoint.server.isMigrating {
+            return route.servesCatalog ? fail(ConsulFault(ServiceError.readOnly)) : begin(route, after: [])
+        }
         begin(route, after: endpoint.beginnings()[...])
     }
 

@@ -38,6 +38,14 @@ extension ConsulCall {
 }
 
 extension ConsulRoute {
+    /// False for the routes that describe the servers themselves.
+    var servesCatalog: Bool {
+        switch self {
+        case .leader, .peers, .datacenters, .operators, .agent: false
+        default: true
+        }
+    }
+
     /// Whether the handler uses the connection or the event loop directly, and so cannot run on the
     /// `RequestPool`. Such a handler must do little work itself. The reads that it passes to `find` still
     /// move to the pool.

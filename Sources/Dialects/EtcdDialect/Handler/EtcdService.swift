@@ -1,3 +1,4 @@
+import Coordination
 import Endpoints
 import GRPC
 
@@ -50,6 +51,10 @@ extension EtcdEndpoint {
         let requiresLeader = metadata["hasleader"] == "true"
         if requiresLeader, refreshStatus().leaderID == 0 {
             call.fail(.noLeader)
+            return nil
+        }
+        if method == .observe, refreshStatus().isReadOnly {
+            call.fail(EtcdFault(ServiceError.readOnly))
             return nil
         }
         // An observer takes silence to mean that the election's leader is still the same.

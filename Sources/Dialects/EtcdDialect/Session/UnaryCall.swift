@@ -113,7 +113,15 @@ final class UnaryCall: EtcdCall, TurnReader {
             case .failure(let error): throw EtcdFault(error)
             }
         // The most frequent of all, without a copy of what is to be read.
-        if case .ready = answer, case .read = stage { return endpoint.addRead(self) }
+        if case .ready = answer, case .read = stage {
+            // The cluster that this one follows may have later data.
+            if endpoint.status.isReadOnly,
+                [.range, .rangeStream, .txn, .leaseLeases, .electionLeader].contains(method)
+            {
+                throw EtcdFault(ServiceError.readOnly)
+            }
+            return endpoint.addRead(self)
+        }
         switch (stage, answer) {
         case (.outcome, .outcome(let outcome as KeyValueOutcome, _)):
             if outcome.isLarge { return respondInBackground(outcome) }

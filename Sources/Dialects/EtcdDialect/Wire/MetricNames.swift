@@ -160,6 +160,12 @@ enum MetricNames {
             "synod_migration_lag_seconds",
             "Time since a following cluster last had all changes of its source. 0 if it follows none or is still loading."
         ),
+        "migration_held_leases": .init(
+            "synod_migration_held_leases",
+            "Imported leases that do not expire, because the old etcd may still renew them."),
+        "standby_lost": .init(
+            "synod_standby_lost",
+            "1 if the standby's backlog was dropped, so that it cannot catch up, otherwise 0."),
         "standby_backlog_bytes": .init(
             "synod_standby_backlog_bytes",
             "Size of the changes that the standby cluster has not acknowledged."),

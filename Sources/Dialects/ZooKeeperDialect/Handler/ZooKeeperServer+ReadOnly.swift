@@ -12,7 +12,7 @@ extension ZooKeeperServer {
             eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [self] _ in
                 for endpoint in allEndpoints { endpoint.eventLoop.execute { endpoint.checkQuorum() } }
                 if settings.servesReadsAlone { lookAtQuorum(at: TrafficRecord.clock) }
-                guard service.status.isReadOnly, isMigrating else { return }
+                guard service.status.isReadOnly(.tree), isMigrating else { return }
                 for endpoint in allEndpoints {
                     endpoint.eventLoop.execute {
                         if self.isMigrating { endpoint.endConnections(readOnly: false) }
@@ -22,7 +22,7 @@ extension ZooKeeperServer {
     }
 
     /// Another cluster keeps the sessions. Clients are disconnected, as during an election, so that they try the next server.
-    var isMigrating: Bool { (try? service.read { try MigrationState(from: $0).isReadOnly }) ?? false }
+    var isMigrating: Bool { (try? service.read { try MigrationState.isReadOnly(.tree, in: $0) }) ?? false }
 
     /// `now`: milliseconds, on the clock of `TrafficRecord`.
     func lookAtQuorum(at now: Int64) {

@@ -105,7 +105,7 @@ public struct ApacheData {
 
     /// A record is a checksum, counted bytes and the letter B; zeros fill the file. Nil at the end, also where a crash has torn
     /// the last record.
-    private static func nextRecord(_ reader: inout JuteReader) throws -> [UInt8]? {
+    static func nextRecord(_ reader: inout JuteReader) throws -> [UInt8]? {
         guard reader.remaining >= 12 else { return nil }
         let checksum = try reader.long()
         let record = try reader.buffer() ?? []

@@ -17,6 +17,19 @@ package struct ApacheMirror {
                 try tree.readContents(&reader)
             }
         }
+        beginTracking()
+    }
+
+    /// Recreates the copy from a store that matches ZooKeeper at `zxid`.
+    package init(_ reader: any OrderedReader, zxid: Int64) throws {
+        self.zxid = zxid
+        tree = try ApacheSnapshot(TreeReader(reader), limitBytes: .max).bytes.withUnsafeBytes {
+            try ApacheTree(snapshot: $0)
+        }
+        beginTracking()
+    }
+
+    private mutating func beginTracking() {
         for path in tree.nodes.keys where path != TreePath.root {
             childCounts[TreePath.parent(of: path), default: 0] += 1
         }
@@ -32,13 +45,48 @@ package struct ApacheMirror {
     package var nodeCount: Int { tree.nodes.count }
     package var sessionCount: Int { tree.sessions.count }
 
-    /// The election addresses of the voting servers.
-    package var voters: [(host: String, port: Int)] {
-        let text = String(
-            decoding: tree.nodes[Array("/zookeeper/config".utf8)]?.data ?? [], as: UTF8.self)
-        return text.split(separator: "\n").filter { $0.hasPrefix("server.") }
-            .compactMap { try? EnsembleServer(line: $0) }.filter { !$0.isObserver }
-            .compactMap(\.addresses.first).map { ($0.host.filter { !"[]".contains($0) }, $0.electionPort) }
+    package static let configurationPath: [UInt8] = Array("/zookeeper/config".utf8)
+
+    private var configurationLines: [Substring] {
+        String(decoding: tree.nodes[Self.configurationPath]?.data ?? [], as: UTF8.self).split(separator: "\n")
+    }
+
+    private var servers: [EnsembleServer] {
+        configurationLines.filter { $0.hasPrefix("server.") }.compactMap { try? EnsembleServer(line: $0) }
+    }
+
+    package func serverNames(quorumPort: Int) -> [String] {
+        servers.filter { $0.addresses.contains { $0.port == quorumPort } }.map { "server.\($0.number)" }
+    }
+
+    /// The servers, by their election addresses.
+    package var ensemble: SourceEnsemble {
+        var ensemble = SourceEnsemble()
+        ensemble.needsAllVoters = configurationLines.contains { $0.hasPrefix("group.") }
+        for listed in servers {
+            guard let address: EnsembleServer.Address = listed.addresses.first else { continue }
+            var server = SourceServer()
+            (server.name, server.id) = ("server.\(listed.number)", "\(listed.number)")
+            (server.address, server.isVoter) = ("\(address.host):\(address.electionPort)", !listed.isObserver)
+            server.clientAddress = listed.clientAddress ?? ""
+            ensemble.servers.append(server)
+        }
+        ensemble.servers.sort { $0.name < $1.name }
+        return ensemble
+    }
+
+    package func visitNodes(_ body: (_ path: [UInt8], TreeImport.Node) -> Void) {
+        for (path, node) in tree.nodes { body(path, node) }
+    }
+
+    /// Applies `ApacheLogTail.transactions`.
+    package mutating func apply(tail: [UInt8]) throws {
+        var rest: ArraySlice<UInt8> = tail[...]
+        while !rest.isEmpty {
+            let count: Int = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
+            try apply(transaction: rest.dropFirst(4).prefix(count))
+            rest = rest.dropFirst(4 + count)
+        }
     }
 
     package mutating func apply(transaction: ArraySlice<UInt8>) throws {

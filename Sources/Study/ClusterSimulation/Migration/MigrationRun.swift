@@ -8,7 +8,7 @@ import Simulation
 /// and lost, and take effect after their timeouts. The source fails and returns, and an operator asks for verifications,
 /// cutovers and aborts. The run checks that both sides never accept writes at once, that no acknowledged write is lost, and
 /// that one side accepts writes when the faults are over.
-package struct MigrationRun {
+package struct MigrationRun: CutoverRun {
     package struct Violation: Error, CustomStringConvertible {
         package let description: String
     }
@@ -164,7 +164,8 @@ package struct MigrationRun {
         let action: MigrationPlanner.Action = followers[index].planner.next(seen, at: now)
         followers[index].action = action
         switch action {
-        case .wait: followers[index].action = nil
+        case .wait, .watchSource: followers[index].action = nil
+        case .prepare: finish(index, .done)
         case .claim:
             followers[index].claim = random.next()
             propose(MigrationCommand(.claim), by: index)

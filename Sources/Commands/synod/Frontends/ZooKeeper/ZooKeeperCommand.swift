@@ -38,7 +38,16 @@ enum ZooKeeperCommand {
                 text: text, path: path, flags: JVMFlags.properties(in: ProcessInput.environment), .system)
             let inheritance = try file.inheritance()
             let flags = Array(arguments.dropFirst())
-            try serve.start(flags, beneath: file.flags) { settings in
+            var fromFile: [String: String] = file.flags
+            // The cluster admits this server, so the file's servers are not its initial members.
+            if flags.contains(where: { ["--join", "-join"].contains($0.prefix { $0 != "=" }) }) {
+                (fromFile["initial-cluster"], fromFile["initial-cluster-learners"]) = (nil, nil)
+                guard !file.isObserver else {
+                    throw UsageError(
+                        message: "--join adds a voter, but \(path) makes this server an observer")
+                }
+            }
+            try serve.start(flags, beneath: fromFile) { settings in
                 settings.notices = file.notices + settings.notices
                 // Nothing in the file tells a server that joins from one that begins.
                 settings.joinsWhatRuns = true

@@ -22,7 +22,7 @@ struct ServerReport: Sendable {
     var now = TrafficRecord.clock
 
     /// Without a leader nobody is served, or only who reads.
-    var isServing: Bool { (status.leaderID != 0 || isReadOnly) && !status.isReadOnly }
+    var isServing: Bool { (status.leaderID != 0 || isReadOnly) && !status.isReadOnly(.tree) }
 
     /// Under the NOSPACE alarm, clients can only read and delete.
     var refusesWrites: Bool { isReadOnly || status.alarms.contains { $0.kind == .noSpace } }

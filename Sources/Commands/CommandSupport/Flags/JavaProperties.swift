@@ -1,14 +1,12 @@
-import CommandSupport
-
 /// Names and values as Java's `Properties.load` reads them: a line each, a name and its value parted by `=`, `:` or a
 /// blank, comments behind `#` or `!`, and a backslash that escapes a character or joins the next line.
-struct JavaProperties {
+package struct JavaProperties {
     /// In the order in which each name first stands; the last value of a name counts. Without blanks at their ends.
-    private(set) var entries: [(name: String, value: String)] = []
+    package private(set) var entries: [(name: String, value: String)] = []
     /// The names that have several lines with different values.
-    private(set) var overridden: Set<String> = []
+    package private(set) var overridden: Set<String> = []
 
-    init(_ text: String) {
+    package init(_ text: String) {
         for line in Self.logicalLines(text) {
             let characters = Array(line)
             var index = 0
@@ -27,11 +25,11 @@ struct JavaProperties {
     }
 
     /// Takes what is not there yet; of several with one name the last.
-    mutating func supply(_ others: [(name: String, value: String)]) {
+    package mutating func supply(_ others: [(name: String, value: String)]) {
         for other in others.reversed() where self[other.name] == nil { entries.append(other) }
     }
 
-    subscript(name: String) -> String? { entries.first { $0.name == name }?.value }
+    package subscript(name: String) -> String? { entries.first { $0.name == name }?.value }
 
     private static func isBlank(_ character: Character) -> Bool {
         character == " " || character == "\t" || character == "\u{c}"

@@ -1,0 +1,63 @@
+import AdminAPI
+import CommandSupport
+import ConsulCLI
+import ConsulDialect
+import Coordination
+
+extension MigrationCheck {
+    mutating func checkConsul() throws {
+        let source: MigrationSource = source
+        let (connection, description): (ConsulConnection, JSONValue) = try reach { (url: ServerURL) in
+            let connection = try ConsulConnection(url, of: source)
+            return (connection, try connection.describe())
+        }
+        if let datacenter: String = description["Config"]?.string("Datacenter"),
+            datacenter != consul.datacenter
+        {
+            add(
+                .error, "source",
+                "The source is the datacenter \(datacenter), but this server is in \(consul.datacenter).",
+                remedy: "Restart the members with the source's datacenter.")
+        }
+        if case let hasACLs = try connection.accessVersion() != nil, hasACLs != consul.access.isOn {
+            add(
+                .error, "authentication",
+                "ACLs are \(hasACLs ? "enabled" : "disabled") on the source, but not on this server.",
+                remedy: "Restart the members with the source's acl settings.")
+        }
+        var sizes = Sizes(limit: consul.maxBodyBytes)
+        _ = try connection.visitKeys {
+            sizes.add($0.name, valueBytes: $0.value.count, requestBytes: $0.value.count)
+        }
+        // A snapshot is staged beside the data.
+        check(sizes, limitFlag: "--consul-max-body-bytes", stored: 2, inMemory: 0)
+
+        let ensemble: SourceEnsemble = try connection.ensemble()
+        let leader: String = try connection.json("status/leader").word
+        checkAgents(of: ensemble) { $0.contains { $0.address != leader } }
+        if case let addresses = Set(try source.urls()).count, addresses < ensemble.voters.count {
+            add(
+                .warning, "ports",
+                "--source has \(addresses) of the \(ensemble.voters.count) voting servers.",
+                remedy:
+                    "Run synod migrate start again with all HTTP addresses. The cutover needs that of the leader."
+            )
+        }
+        let agents: [String] = try connection.json("agent/members").elements
+            .filter { $0["Tags"]?.string("role") == "node" && $0.string("Status") == "1" }.map {
+                $0.string("Name")
+            }
+        if !agents.isEmpty {
+            add(
+                .warning, "clients",
+                "HashiCorp's client agents cannot use Synod's servers: \(Self.list(agents)).",
+                remedy:
+                    "Replace each with synod consul agent right after the cutover; its machine has no Consul until then."
+            )
+        }
+        let sessions: Int = try connection.json("session/list").elements.count
+        note(
+            "Consul has \(counted(sizes.count, "key")), \(counted(sessions, "session")) and \(counted(agents.count, "client agent"))."
+        )
+    }
+}

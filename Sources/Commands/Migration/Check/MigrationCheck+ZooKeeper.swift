@@ -1,0 +1,116 @@
+import AdminAPI
+import CommandSupport
+import Coordination
+import NIOCore
+import ZooKeeperDialect
+
+extension MigrationCheck {
+    mutating func checkZooKeeper() throws {
+        let observer: Observer = try ZooKeeperSource.connect(to: source)
+        for url in try source.urls() where url != observer.url {
+            // Only the leader listens on its quorum port, so a refusal is normal.
+            do {
+                _ = try PeerSocket(host: url.host, port: Int(url.port), encryption: nil)
+            } catch is PeerSocket.Refused {
+            } catch {
+                add(
+                    .warning, "ports", "\(url.host):\(url.port) does not respond.",
+                    remedy:
+                        "Open the quorum port to every member of this cluster. Synod needs it if that server becomes the leader."
+                )
+            }
+        }
+        var sizes = Sizes(limit: zookeeper.maxFrameBytes)
+        var schemes: [String: String] = [:]
+        observer.mirror.visitNodes { (path: [UInt8], node: TreeImport.Node) in
+            let bytes: Int = node.data?.count ?? 0
+            sizes.add(path, valueBytes: bytes, requestBytes: path.count + bytes + 20)
+            for entry in node.access {
+                let scheme = String(decoding: entry.identity.scheme, as: UTF8.self)
+                let isKerberos: Bool = scheme == "sasl" && entry.identity.id.contains(UInt8(ascii: "@"))
+                schemes[isKerberos ? "Kerberos" : scheme] = AdminJSON(key: Array(path.prefix(200))).encoded
+            }
+        }
+        // The follower has the tree in memory, and a verification has a snapshot and a second tree.
+        check(sizes, limitFlag: "--zookeeper-max-request-bytes", stored: 1, inMemory: 3)
+        var proof = MigrationRecord()
+        proof.ensemble = observer.ensemble
+        let (spare, dead): (Int, Int) = (
+            proof.ensemble.voters.count - FenceProof(proof).needed, request.dead.count
+        )
+        let ensemble: SourceEnsemble = checkAgents(of: proof.ensemble) { $0.count + dead > spare }
+        checkSchemes(
+            schemes, isForwarded: ensemble.servers.contains { $0.agent.isPresent && $0.agent.forwards })
+        checkClients(of: ensemble, sessions: observer.mirror.sessionCount)
+    }
+
+    /// - Parameter schemes: each with a znode whose ACL names it.
+    private mutating func checkSchemes(_ schemes: [String: String], isForwarded: Bool) {
+        let known: [String] = zookeeper.authentication.schemes + ["world"]
+        for (scheme, path) in schemes.sorted(by: { $0.key < $1.key }) where !known.contains(scheme) {
+            let remedy: String =
+                switch scheme {
+                case "sasl":
+                    "Give the members the JAAS file with the DIGEST-MD5 users. Synod does not support Kerberos."
+                case "x509": "Give the members a secureClientPort that asks for client certificates."
+                default: "Synod does not support it. Move these clients to digest, DIGEST-MD5 or x509 first."
+                }
+            add(
+                beforeCutover, "authentication",
+                "The ACL of \(path) needs \(scheme), with which no client can authenticate on this member.",
+                remedy: remedy)
+        }
+        guard isForwarded, let path: String = schemes["ip"] else { return }
+        add(
+            beforeCutover, "authentication",
+            "The ACL of \(path) names IP addresses, but forwarded clients have the old server's.",
+            remedy:
+                "Give Synod the old servers' client addresses instead of using --forward-to, or remove these ACLs."
+        )
+    }
+
+    /// Nil if the server does not respond, or does not allow the command.
+    private func ask(_ word: String, of server: SourceServer) -> String? {
+        guard let client = try? ServerURL("http://" + server.clientAddress),
+            let peer = try? ServerURL("http://" + server.address),
+            let socket = try? PeerSocket(
+                host: ["0.0.0.0", "::"].contains(client.host) ? peer.host : client.host,
+                port: Int(client.port), encryption: nil)
+        else { return nil }
+        socket.send(ByteBuffer(string: word))
+        guard let text: String = (try? socket.readToEnd(maxBytes: 64 << 20)).map({ String(buffer: $0) }),
+            !text.contains("is not executed"), !text.contains("not currently serving")
+        else { return nil }
+        return text
+    }
+
+    private mutating func checkClients(of ensemble: SourceEnsemble, sessions: Int) {
+        guard sessions > 0 else { return note("ZooKeeper has no sessions.") }
+        let lines: [Substring] = ensemble.servers.compactMap { ask("cons", of: $0) }.flatMap {
+            $0.split(separator: "\n")
+        }
+        let hosts: Set<String> = Set(
+            lines.filter { $0.contains("sid=") }.map { (line: Substring) in
+                let address: Substring = line.drop { $0 != "/" }.dropFirst().prefix { $0 != "(" }
+                return String(address[..<(address.lastIndex(of: ":") ?? address.endIndex)])
+            })
+        note(
+            "ZooKeeper has \(counted(sessions, "session"))"
+                + (hosts.isEmpty
+                    ? ". Its command cons lists the clients." : ", from \(Self.list(Array(hosts)))."))
+        guard ensemble.servers.allSatisfy({ !$0.clientAddress.isEmpty }),
+            !ensemble.servers.contains(where: { $0.agent.isPresent && $0.agent.forwards })
+        else { return }
+        let watches: [String] = ensemble.servers.compactMap { ask("wchp", of: $0) }
+        guard watches.isEmpty || watches.contains(where: { $0.contains("/zookeeper/config\n") }) else {
+            return
+        }
+        add(
+            beforeCutover, "client-addresses",
+            "The ensemble's configuration lists client addresses, and clients \(watches.isEmpty ? "may watch" : "watch") it. "
+                + "Curator replaces its connect string with them, so it would never reach Synod.",
+            remedy:
+                "Run synod migrate fence with --forward-to on the old machines. If no client is Curator with its "
+                + "ensemble tracker, add --accept=client-addresses to the cutover.")
+    }
+}

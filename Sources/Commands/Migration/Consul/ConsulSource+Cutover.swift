@@ -1,0 +1,104 @@
+import CommandSupport
+import ConsulCLI
+import ConsulDialect
+import Coordination
+import NIOCore
+
+// Consul's followers are fenced first. Its leader then steps down, and still serves a snapshot of what it has applied.
+extension ConsulSource {
+    func prepare() throws -> MigrationPlanner.Outcome {
+        var ensemble: SourceEnsemble = try connection.ensemble()
+        guard ensemble.voters.count > 1 else {
+            return .refused("a single Consul server cannot be fenced; stop its clients and use --force")
+        }
+        guard
+            let (leader, description) = try server(where: {
+                $0["Stats"]?["raft"]?.string("state") == "Leader"
+            }),
+            let raft: JSONValue = description["Stats"]?["raft"],
+            raft.string("term") == raft.string("last_log_term"),
+            let spared: SourceServer = ensemble.servers.first(where: {
+                $0.id == description["Config"]?.string("NodeID")
+            })
+        else { return .pending("no address in --source belongs to Consul's leader") }
+        connection = leader
+        let alive: [String] = try leader.json("agent/members").elements.filter { $0.string("Status") == "1" }
+            .map { $0.string("Name") }
+        if let name: String = target.record.request.deadNames.first(where: alive.contains) {
+            return .refused("--dead names \(name), but Consul's leader considers it alive")
+        }
+        settleConfiguration(raft)
+        ensemble.spared = spared.name
+        ensemble.leaderTerm = UInt64(raft.string("term")) ?? 0
+        ensemble.leaderIndex = max(1, UInt64(raft.string("commit_index")) ?? 0)
+        try target.describe(ensemble)
+        return FenceProof(target.record).obstacleToConsulFence.map { .pending($0) } ?? .done
+    }
+
+    private func server(where isWanted: (JSONValue) -> Bool) throws -> (ConsulConnection, JSONValue)? {
+        let source: MigrationSource = target.record.source
+        for url in try [connection.url] + source.urls().filter({ $0 != connection.url }) {
+            let candidate = try ConsulConnection(url, of: source)
+            if let description: JSONValue = try? candidate.describe(), isWanted(description) {
+                return (candidate, description)
+            }
+        }
+        return nil
+    }
+
+    /// Consul takes no snapshot while its last log entry is a change of the configuration. This write changes nothing.
+    private func settleConfiguration(_ raft: JSONValue) {
+        let text: String = raft.string("latest_configuration")
+        guard raft.string("state") == "Leader", exchange(&settledConfiguration, with: text) != text else {
+            return
+        }
+        _ = try? connection.send(.DELETE, "kv/synod-migration?cas=1", seconds: 1) { _ in }
+    }
+
+    /// Nil if the spared leader does not respond.
+    private func leaderState() throws -> FenceProof.LeaderState? {
+        let id: String? = target.record.ensemble[target.record.ensemble.spared]?.id
+        guard let (leader, description) = try server(where: { $0["Config"]?.string("NodeID") == id }),
+            let raft: JSONValue = description["Stats"]?["raft"]
+        else { return nil }
+        connection = leader
+        settleConfiguration(raft)
+        var state = FenceProof.LeaderState()
+        state.isLeader = raft.string("state") == "Leader"
+        state.lastLogTerm = UInt64(raft.string("last_log_term")) ?? 0
+        state.commitIndex = UInt64(raft.string("commit_index")) ?? 0
+        state.hasAppliedAll =
+            UInt64(raft.string("applied_index")) ?? 0 >= state.commitIndex
+            && raft.string("fsm_pending") == "0"
+        state.voters = Set(
+            (" " + raft.string("latest_configuration")).split(separator: "Suffrage:Voter ID:").dropFirst()
+                .map { String($0.prefix { $0 != " " }) })
+        return state
+    }
+
+    func fence(attempt: UInt64) throws -> MigrationPlanner.Outcome {
+        // The reports are older than the leader's state, as the proof needs.
+        let proof = FenceProof(target.record)
+        let outcome = MigrationPlanner.Outcome(proof.consulLeaderHasAllWrites(try leaderState()))
+        if outcome != .done { pause(.milliseconds(20)) }
+        return outcome
+    }
+
+    func drain() throws -> ClosingChanges {
+        let (copy, index): (ConsulSnapshotCopy, Int64) = try stageSnapshot("snapshot?stale")
+        // The snapshot counts only if the leader has not restarted since the proof.
+        guard try target.record.request.isForced || fence(attempt: target.record.attempt) == .done else {
+            throw MigrationFailure("Consul's leader has changed during its snapshot")
+        }
+        return ClosingChanges(
+            items: [try MigrationItem(advancingTo: index)]
+                + ([copy.restore] + copy.sessions).map(MigrationItem.init),
+            position: index, notices: copy.notices)
+    }
+
+    static func closingWithoutSnapshot(at index: Int64) throws -> ClosingChanges {
+        ClosingChanges(
+            items: [try MigrationItem(advancingTo: max(1, index))],
+            notices: ["sessions and locks are lost, and the catalog is that of the last snapshot"])
+    }
+}
