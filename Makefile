@@ -147,9 +147,11 @@ upgrade: release bootstrap-test ## Upgrade a cluster under load from FROM_COMMIT
 	$(WITH_RELEASE) python3 -u Tests/System/upgrade.py --from .build-earlier/products/release/synod
 
 MIGRATIONS ?= 100
-migrations: release bootstrap-test ## Migrate MIGRATIONS=100 times under faults, then at full size
+migrations: release bootstrap-test ## Migrate MIGRATIONS=100 times from each source under faults, then at full size
+	$(WITH_RELEASE) python3 -u Tests/System/cutover_faults.py --count $(MIGRATIONS)
 	SYNOD_TEST_MIGRATIONS=$(MIGRATIONS) SYNOD_TEST_STORE_MB=1000 SYNOD_TEST_ZNODES=100000 $(WITH_RELEASE) scripts/pytest -q -s \
-		Tests/System/test_migrate_faults.py Tests/System/test_migrate_kubernetes.py Tests/System/test_migrate_zookeeper.py
+		Tests/System/test_migrate_faults.py Tests/System/test_migrate_kubernetes.py Tests/System/test_migrate_zookeeper.py \
+		Tests/System/test_cutover_programs.py
 
 agent-fleet: release ## Fail Consul servers beside 200 client agents; FLEET="--agents 20"
 	$(WITH_RELEASE) python3 -u Tests/System/agent_fleet.py --beside-consul $(FLEET)

@@ -86,6 +86,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not keep up with the cluster that it follows"
           description: Run synod migrate status, which shows the reason.
+      - alert: SynodStandbyIsLost
+        expr: synod_standby_lost == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped the backlog of its standby, which cannot catch up"
+          description: Run synod migrate abort on the primary, and create the standby again.
+      - alert: SynodLeasesAreHeld
+        expr: synod_migration_held_leases > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lets imported leases outlive their holders, because the old etcd may renew them"
+          description: Stop the old etcd, and run synod migrate retire.
       - alert: SynodArchiveIsBehind
         expr: time() - synod_archive_last_success_timestamp_seconds > 3 * (synod_archive_interval_seconds > 0) + 60
         for: 5m

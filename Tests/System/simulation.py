@@ -55,6 +55,9 @@ def rare_run(seed):
 
 
 def migrations(runs):
+    for source in ("--zookeeper", "--consul"):
+        code, text = simulate("migration", source, "--runs", runs)
+        expect(code == 0, text)
     code, text = simulate("migration", "--runs", runs)
     found = re.search(r"0 failures; (\d+) fences, (\d+) aborted", text)
     expect(code == 0 and found and int(found[1]) > runs and 0 < int(found[2]) < runs, text[-3000:])

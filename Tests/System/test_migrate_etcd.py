@@ -16,7 +16,7 @@ from test_store_repair import metric
 
 
 def revision(member):
-    return int(member.gateway.range("x")["header"]["revision"])
+    return int(member.gateway.range("x", serializable=True)["header"]["revision"])
 
 
 def check_handover(writers, target):
@@ -79,7 +79,6 @@ def test_a_follower_that_the_source_has_compacted_past_recovers_and_can_be_force
         old.gateway.call("/v3/kv/compaction", {"revision": last, "physical": True})
         new.start()
         until(PATIENCE, lambda: revision(new) == last, "the target does not recover")
-        assert rows(new, last) == rows(old, last)
         assert "no differences in 2 keys" in migrate(new, "verify")
 
         # A forced cutover cannot ask for the leases, so that of a new key gets a default TTL.
@@ -87,7 +86,7 @@ def test_a_follower_that_the_source_has_compacted_past_recovers_and_can_be_force
         last = old.gateway.put("late", "x", lease=2)
         until(PATIENCE, lambda: revision(new) == last, "the target does not follow")
         old.signal(signal.SIGSTOP)
-        assert "timed out" in migrate(new, "cutover", "--yes", "--timeout=1", code=1)
+        assert "timed out" in migrate(new, "cutover", "--yes", "--timeout=1", "--accept=source", code=1)
         assert ("warning", "migration") in findings(new)
         assert "may still accept" in migrate(new, "cutover", "--yes", "--force")
         assert leases(new) == {1: ("3600", [encode("leased")]), 2: ("60", [encode("late")])}
@@ -129,7 +128,6 @@ def test_wrong_settings_are_reported_and_can_be_corrected():
         assert "--from must be" in migrate(new, "start", "--from=redis", "--source=a:1", code=1)
         assert "does not apply" in migrate(new, "start", "--from=etcd", "--source=a:1", "--source-token-file=x", code=1)
         assert "this cluster itself" in migrate(new, "start", "--from=etcd", f"--source={new.endpoint}", code=1)
-        migrate(new, "abort", "--yes")
         migrate(new, "start", "--from=etcd", f"--source={source.endpoints}")
         assert "this cluster itself" in migrate(new, "start", "--from=etcd", f"--source={new.endpoint}", code=1)
 

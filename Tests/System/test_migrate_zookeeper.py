@@ -71,23 +71,14 @@ def fill(client):
 
 
 def stop_followers(source, new):
-    """Does what the cutover asks for, again if the leader has stepped down before it confirmed its last transaction."""
-    while True:
-        until(PATIENCE, lambda: "stop 2 of" in (migration.status(new)["problem"] or ""), "the cutover asks for nothing")
-        leader = source.leader(PATIENCE)
-        followers = [member for member in source.members if member is not leader]
-        for member in followers:
+    """The servers are on this machine, so the cutover fences them itself."""
+    until(PATIENCE, lambda: "stop 2 of" in (migration.status(new)["problem"] or ""), "the cutover asks for nothing")
+    leader = source.leader(PATIENCE)
+    for member in source.members:
+        if member is not leader:
             member.kill()
-
-        def has_ended():
-            found = migration.status(new)
-            return found["phase"] == "finished" or "found no leader" in (found["problem"] or "")
-
-        until(PATIENCE, has_ended, "the cutover goes no further")
-        if migration.status(new)["phase"] == "finished":
-            return leader.kill()
-        for member in followers:
-            member.start()
+    until(PATIENCE, lambda: migration.status(new)["phase"] == "finished", "the cutover goes no further")
+    leader.kill()
 
 
 def test_an_ensemble_is_replaced_under_load_without_the_loss_of_a_session_and_moves_back():
@@ -151,7 +142,7 @@ def move_back(source, target):
         member.kill()
     for member in source.members:
         folder = pathlib.Path(member.directory, "version-2")
-        shutil.rmtree(folder)
+        folder.unlink() if folder.is_file() else shutil.rmtree(folder)
         folder.mkdir()
         (folder / f"snapshot.{int(zxid, 16):x}").write_bytes(snapshot)
         member.start()

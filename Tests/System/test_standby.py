@@ -19,9 +19,10 @@ from test_store_repair import metric
 class Standby(Secured):
     """Its first member is created from the primary, and the others join it."""
 
-    def __init__(self, source, *options, size=1, flags=()):
+    def __init__(self, source, *options, size=1, flags=(), name=None):
         super().__init__(Mix(), size=size, flags=flags)
         first = self.members[0]
+        first.name = name or first.name
         own = [f"--name={first.name}", f"--initial-advertise-peer-urls={first.peer_url}"]
         assert "created the standby" in migrate(first, "start", "--from=synod", f"--source={source}", *own, *options)
         first.told = own[1:]
@@ -102,7 +103,7 @@ def test_a_primary_keeps_a_bounded_backlog_and_can_detach_its_standby():
         assert metric(old, "synod_standby_backlog_bytes") > 500_000
         new.start()
         until(PATIENCE, lambda: metric(old, "synod_standby_backlog_bytes") == 0, "the standby acknowledges nothing")
-        assert new.gateway.range("kept")["count"] == "1"
+        assert new.gateway.range("kept", serializable=True)["count"] == "1"
 
         new.kill()
         for _ in range(3):
@@ -122,3 +123,34 @@ def test_an_aborted_standby_detaches_itself():
         assert "run the command on its standby" in migrate(primary.members[0], "cutover", "--yes", code=1)
         assert "aborted" in migrate(standby.members[0], "abort", "--yes")
         assert "no migration and no standby" in migrate(primary.members[0], "status")
+
+
+def test_a_primary_gives_up_the_backlog_before_it_refuses_writes():
+    with Secured(Mix(), flags=[f"--quota-backend-bytes={16 << 20}"]) as primary, Standby(addresses(primary)) as standby:
+        old = primary.members[0]
+        standby.members[0].kill()
+        for number in range(60):
+            revision = old.gateway.put(f"key{number % 3}", "v" * 400_000)
+            old.gateway.call("/v3/kv/compaction", {"revision": revision, "physical": True})
+        assert metric(old, "synod_standby_lost") == 1 and ("error", "standby") in findings(old)
+
+
+def test_a_promotion_keeps_the_term_and_the_consul_services_of_the_servers():
+    with Secured(Mix()) as primary:
+        old = primary.members[0]
+        for _ in range(3):
+            old.kill()
+            old.start()
+            primary.wait_ready()
+        assert primary.ask("consul", "PUT", "/v1/agent/service/register", {"Name": "web"})[0] == 200
+        term = int(old.gateway.status()["raftTerm"])
+        with Standby(addresses(primary), name="other") as standby:
+            new = standby.members[0]
+            migrate(new, "cutover", "--yes")
+            assert int(new.gateway.status()["raftTerm"]) > term
+
+            def nodes(service):
+                return [row["Node"] for row in json.loads(standby.ask("consul", "GET", f"/v1/catalog/service/{service}")[1])]
+
+            until(PATIENCE, lambda: nodes("consul") == ["other"], "the standby's server does not replace the primary's")
+            assert nodes("web") == [old.name]

@@ -136,9 +136,12 @@ extension ReplicaThread {
         let names = { (members: [ProcessID]) in
             members.map(self.report.names.name).sorted().joined(separator: ", ")
         }
+        let advice: LogLine =
+            reached.count > voters.count / 2
+            ? ". If that lasts, members have lost their votes with their data; run synod admin doctor" : ""
         report(
             .warning,
-            "waiting for \(awaited): reached \(names(reached), as: "reached") of \(names(voters), as: "voters")"
+            "waiting for \(awaited): reached \(names(reached), as: "reached") of \(names(voters), as: "voters")" + advice
         )
     }
 

@@ -13,7 +13,7 @@ struct ProcessEntry {
 
     /// The processes that this user can see. Empty if /proc belongs to another PID namespace.
     static func all() -> [ProcessEntry] {
-        guard ProcessEntry(named: "self")?.id == getpid() else { return [] }
+        guard ProcessTable.isOfThisNamespace else { return [] }
         let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
         return names.filter { pid_t($0) != nil }.compactMap { ProcessEntry(named: $0) }
     }

@@ -30,6 +30,9 @@ struct Installation {
         else {
             return nil
         }
+        guard ProcessTable.isOfThisNamespace else {
+            throw MigrationFailure("/proc belongs to another PID namespace, so this command cannot find \(server.label)")
+        }
         let sockets: [ListeningSocket] = ListeningSocket.all()
         let known: [String] = String(decoding: server.agent.installation, as: UTF8.self)
             .split(separator: "\0", omittingEmptySubsequences: false).map(String.init)

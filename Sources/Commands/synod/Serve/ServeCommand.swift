@@ -50,6 +50,12 @@ struct ServeCommand: Sendable {
         var settings = try ServeSettings(values, personality: personality, hasData: DataDirectory.isClaimed)
         complete(&settings)
         if !BuildProfile.isOptimized { settings.notices.append(BuildProfile.notice) }
+        // libdispatch looks its threads up in /proc, and traps if it does not find one.
+        if !ProcessTable.isOfThisNamespace {
+            settings.notices.append(
+                "/proc is missing or belongs to another PID namespace, which can make Swift's runtime end this process with "
+                    + "SIGILL; mount /proc, for example with unshare --mount-proc")
+        }
         var output = try Log(settings.logOutputs, form: settings.logForm)
         output.frontends = settings.frontends
         let log = Reporter(from: settings.server.logThreshold, log: output.write)

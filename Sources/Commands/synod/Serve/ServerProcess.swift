@@ -71,7 +71,7 @@ struct ServerProcess: Sendable {
         options.failed = { [log] message in
             if shouldRejoin(after: message) {
                 rejoins.store(true, ordering: .releasing)
-            } else {
+            } else if message != Server.newDiskIDReason {
                 log(.fatal, LogLine(message))
             }
             kill(getpid(), failure)
