@@ -12,7 +12,9 @@ import Testing
     }
 
     @discardableResult
-    private func apply(_ action: MigrationCommand.Action, _ change: (inout MigrationCommand) -> Void = { _ in })
+    private func apply(
+        _ action: MigrationCommand.Action, _ change: (inout MigrationCommand) -> Void = { _ in }
+    )
         throws -> MigrationOutcome
     {
         var command = MigrationCommand(action)
@@ -31,7 +33,9 @@ import Testing
         var batch = MigrationBatch([], position: 1)
         (batch.sourceClusterID, batch.hold) = (77, LeaseHold(leases))
         let outcome = try apply(.finish) {
-            ($0.bytes, $0.sourceTerm, $0.record.awaitsSourceEnd, $0.record.result.request) = (batch.encoded, 9, true, 1)
+            ($0.bytes, $0.sourceTerm, $0.record.awaitsSourceEnd, $0.record.result.request) = (
+                batch.encoded, 9, true, 1
+            )
         }
         try #require(outcome == .done(1))
     }
@@ -87,7 +91,8 @@ import Testing
 
     @Test("only commands that release 0.4 cannot apply have the later version")
     func versions() {
-        #expect(MigrationCommand(.finish).command.version == 4 && MigrationCommand(.start).command.version == 4)
+        #expect(
+            MigrationCommand(.finish).command.version == 4 && MigrationCommand(.start).command.version == 4)
         var (start, finish) = (MigrationCommand(.start), MigrationCommand(.finish))
         (start.record.importedSpace, finish.sourceTerm) = (.tree, 1)
         for command in [start, finish, MigrationCommand(.describe), MigrationCommand(.dropBacklog)] {

@@ -31,7 +31,8 @@ struct Installation {
             return nil
         }
         guard ProcessTable.isOfThisNamespace else {
-            throw MigrationFailure("/proc belongs to another PID namespace, so this command cannot find \(server.label)")
+            throw MigrationFailure(
+                "/proc belongs to another PID namespace, so this command cannot find \(server.label)")
         }
         let sockets: [ListeningSocket] = ListeningSocket.all()
         let known: [String] = String(decoding: server.agent.installation, as: UTF8.self)
