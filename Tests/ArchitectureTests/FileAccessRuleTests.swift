@@ -35,8 +35,8 @@ import Testing
                 "BackupFile.swift", "BoltFile.swift", "EtcdDirectory.swift", "EtcdSource+Snapshot.swift",
                 // This scans a table in /proc line by line.
                 "PeerReachability.swift",
-                // This needs the file's descriptor.
-                "DirectoryOrigin.swift",
+                // These need the descriptor of a file or a directory.
+                "DirectoryOrigin.swift", "StateDirectory.swift",
                 // These give /dev/null to a child process.
                 "LockVerb.swift", "ScriptProbe.swift",
                 // These read /proc, in layers that cannot import FileAccess.

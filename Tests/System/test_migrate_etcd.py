@@ -49,7 +49,7 @@ def test_a_cluster_moves_under_load_with_its_history_leases_and_id(kind):
             leader = target.leader(PATIENCE)
             leader.kill()
             leader.start()
-            target.wait_ready()
+            target.wait_ready(serializable=True)
             old.gateway.call("/v3/kv/compaction", {"revision": past})
             until(PATIENCE, lambda: metric(new, "etcd_debugging_mvcc_compact_revision") == past, "no compaction follows")
             assert "no differences" in migrate(new, "verify")

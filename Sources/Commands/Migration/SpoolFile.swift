@@ -8,7 +8,8 @@ final class SpoolFile {
 
     init(in directory: String) throws {
         name = directory + "/migration.snapshot"
-        descriptor = open(name, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+        unlink(name)
+        descriptor = open(name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw FileFailure("create", name) }
         unlink(name)
     }

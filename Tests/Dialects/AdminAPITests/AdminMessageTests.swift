@@ -97,7 +97,7 @@ import Testing
     func releasedResponses() throws {
         for (type, text) in Self.released {
             var written = try type.init(json: json(text)).json.encoded
-            for field in ["notes", "valuesNotKept", "until"] {
+            for field in ["notes", "valuesNotKept", "until", "servers", "heldLeases", "term"] {
                 written.replace(#","\#(field)":null"#, with: "")
             }
             #expect(written == text)

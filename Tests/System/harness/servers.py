@@ -189,15 +189,15 @@ class Cluster:
     def endpoints(self):
         return ",".join(member.endpoint for member in self.members)
 
-    def wait_ready(self, timeout=60, members=None):
-        """Waits until each member answers a linearizable read."""
+    def wait_ready(self, timeout=60, members=None, **read):
+        """Waits until each member answers a read, which is linearizable by default."""
         deadline = time.monotonic() + timeout
         for member in members or self.members:
             while True:
                 if not member.running:
                     raise AssertionError(f"{member.name} ended with {member.process.returncode}")
                 try:
-                    member.gateway.range("ready", timeout=2)
+                    member.gateway.range("ready", timeout=2, **read)
                     break
                 except (OSError, GatewayError) as error:
                     if time.monotonic() > deadline:

@@ -24,7 +24,7 @@ package struct FenceProof: Sendable {
         package var commitIndex: UInt64 = 0
         package var hasAppliedAll: Bool = false
         /// The IDs in its latest configuration.
-        package var voters: Set<String> = []
+        package var voters: [String] = []
 
         package init() {}
     }
@@ -128,6 +128,7 @@ package struct FenceProof: Sendable {
         guard let leader else { return .pending("Consul's leader does not respond") }
         guard !leader.isLeader else { return .pending("waiting for Consul's leader to step down") }
         let term: UInt64 = record.ensemble.leaderTerm
+        // Until it commits an entry of its own term, a leader may not have applied what its predecessor acknowledged.
         // A restart resets the commit index, and loses what was applied after the last snapshot.
         guard leader.lastLogTerm == term, leader.commitIndex >= record.ensemble.leaderIndex else {
             return .failed("Consul's leader has changed or restarted during the cutover")
@@ -135,14 +136,15 @@ package struct FenceProof: Sendable {
         let witnesses: Set<String> = Set(
             [spared.id] + followers.filter { isFenced($0) && $0.agent.term <= term }.map(\.id))
         let original: Set<String> = Set(voters.map(\.id))
-        guard leader.voters.isSubset(of: original), leader.voters.count > 1 else {
+        let latest: Set<String> = Set(leader.voters)
+        guard latest.isSubset(of: original), latest.count > 1 else {
             return .failed("Consul's voting servers have changed during the cutover")
         }
         // Autopilot removes stopped servers one at a time, and the last removal may be uncommitted.
         let isEnough: Bool =
-            leader.voters == original
+            latest == original
             ? witnesses.count >= needed
-            : witnesses.intersection(leader.voters).count > leader.voters.count / 2
+            : witnesses.intersection(latest).count > latest.count / 2
         guard isEnough else { return .failed("Consul has held an election during the cutover") }
         return leader.hasAppliedAll ? .proven(()) : .pending("waiting for Consul's leader to apply its log")
     }

@@ -3,7 +3,7 @@ import ProtobufWire
 
 /// The imported leases that do not expire, because their holders may still be renewing them at the fenced etcd.
 package struct LeaseHold: CodedMessage {
-    /// Eight bytes for each lease.
+    /// Eight bytes for each lease, in ascending order.
     private var ids: [UInt8] = []
 
     package init() {}
@@ -14,7 +14,23 @@ package struct LeaseHold: CodedMessage {
 
     package var leases: Set<LeaseID> {
         ids.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
-            Set((0..<bytes.count / 8).map { LeaseID(bytes.bigEndian(Int64.self, at: $0 * 8)) })
+            Set((0..<count).map { LeaseID(bytes.bigEndian(Int64.self, at: $0 * 8)) })
+        }
+    }
+
+    package var count: Int { ids.count / 8 }
+    package var isEmpty: Bool { ids.isEmpty }
+
+    package func contains(_ lease: LeaseID) -> Bool {
+        ids.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) in
+            var range: Range<Int> = 0..<count
+            while !range.isEmpty {
+                let middle: Int = range.lowerBound + range.count / 2
+                let held = LeaseID(bytes.bigEndian(Int64.self, at: middle * 8))
+                if held == lease { return true }
+                range = held < lease ? middle + 1..<range.upperBound : range.lowerBound..<middle
+            }
+            return false
         }
     }
 

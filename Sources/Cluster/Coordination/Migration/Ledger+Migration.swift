@@ -89,18 +89,6 @@ extension Ledger {
         return .done(0)
     }
 
-    /// A server that starts from ZooKeeper's or Consul's configuration describes itself in that API's data.
-    private static func isUnused(_ space: SpaceID, in reader: any OrderedReader) throws -> Bool {
-        guard space == .catalog else { return try TreeReader(reader).descendantCount(of: TreePath.root) <= 3 }
-        let catalog = CatalogReader(reader)
-        var hasKey: Bool = false
-        try catalog.visitKeys(atOrAfter: []) { _ in
-            hasKey = true
-            return false
-        }
-        return try !hasKey && catalog.nodes().allSatisfy(MemberNodes.isMember) && catalog.sessions().isEmpty
-    }
-
     private func isEmpty(except space: UInt8, in reader: any OrderedReader) throws -> Bool {
         let others: [any Space.Type] = families.filter {
             !$0.judges && $0.id != .unmarked && $0.id.rawValue != space
@@ -210,7 +198,7 @@ extension Ledger {
             try raiseTerm(above: command.sourceTerm, in: turn)
             record.awaitsSourceEnd = command.record.awaitsSourceEnd
             if record.awaitsSourceEnd {
-                record.usersRevision = try UserReader(turn.transaction).rules().revision
+                record.usersRevision = try Self.usersRevision(in: turn.transaction)
             }
             (record.phase, record.result, record.report) = (
                 .finished, command.record.result, MigrationReport()
@@ -240,7 +228,7 @@ extension Ledger {
         if carriesLateUsers {
             try require(
                 try migration.standby == nil
-                    && UserReader(turn.transaction).rules().revision == record.usersRevision,
+                    && Self.usersRevision(in: turn.transaction) == record.usersRevision,
                 "this cluster has changed its users or attached a standby since the cutover")
         }
         if command.number > 0 { try MigrationState.removeRows(of: .stagedPart, in: turn.transaction) }
@@ -251,7 +239,7 @@ extension Ledger {
             try apply(item, in: &turn)
         }
         try batch.hold?.write(to: turn.transaction)
-        if carriesLateUsers { record.usersRevision = try UserReader(turn.transaction).rules().revision }
+        if carriesLateUsers { record.usersRevision = try Self.usersRevision(in: turn.transaction) }
         if batch.position != 0 { record.position = batch.position }
         if batch.sourceClusterID != 0 { record.sourceClusterID = batch.sourceClusterID }
         if !batch.accessVersion.isEmpty { record.accessVersion = batch.accessVersion }

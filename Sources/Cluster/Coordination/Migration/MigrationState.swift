@@ -14,8 +14,7 @@ package struct MigrationState: Sendable {
     /// The latest version of `MigrationCommand` that every member has applied, or will; 0 for none.
     let appliedVersion: UInt8
     package internal(set) var standby: StandbySlot?
-    /// See `LeaseHold`.
-    package let heldLeases: Set<LeaseID>
+    package let heldLeases: LeaseHold
 
     package init(from reader: any OrderedReader) throws {
         let record: MigrationRecord? = try MigrationRecord.read(from: reader)
@@ -30,7 +29,7 @@ package struct MigrationState: Sendable {
             record?.hasLaterVersion == true
             ? MigrationCommand.versions.upperBound
             : record != nil || standby != nil ? MigrationCommand.version : 0
-        heldLeases = record?.awaitsSourceEnd == true ? try LeaseHold.read(from: reader).leases : []
+        heldLeases = record?.awaitsSourceEnd == true ? try LeaseHold.read(from: reader) : LeaseHold()
     }
 
     package func isReadOnly(_ space: SpaceID) -> Bool { isReadOnly || space == importedSpace }

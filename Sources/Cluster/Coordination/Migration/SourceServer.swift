@@ -76,7 +76,7 @@ package struct SourceEnsemble: CodedMessage {
     package var needsAllVoters: Bool = false
     /// The name of the leader that keeps running while the other servers are stopped; empty if all may stop.
     package var spared: String = ""
-    /// Consul: that leader's term and commit index when the cutover began.
+    /// Consul: that leader's term and last index when the cutover began.
     package var leaderTerm: UInt64 = 0
     package var leaderIndex: UInt64 = 0
 

@@ -30,7 +30,7 @@ extension ConsulSource {
         settleConfiguration(raft)
         ensemble.spared = spared.name
         ensemble.leaderTerm = UInt64(raft.string("term")) ?? 0
-        ensemble.leaderIndex = max(1, UInt64(raft.string("commit_index")) ?? 0)
+        ensemble.leaderIndex = max(1, UInt64(raft.string("last_log_index")) ?? 0)
         try target.describe(ensemble)
         return FenceProof(target.record).obstacleToConsulFence.map { .pending($0) } ?? .done
     }
@@ -70,9 +70,9 @@ extension ConsulSource {
         state.hasAppliedAll =
             UInt64(raft.string("applied_index")) ?? 0 >= state.commitIndex
             && raft.string("fsm_pending") == "0"
-        state.voters = Set(
-            (" " + raft.string("latest_configuration")).split(separator: "Suffrage:Voter ID:").dropFirst()
-                .map { String($0.prefix { $0 != " " }) })
+        state.voters = (" " + raft.string("latest_configuration")).split(separator: "Suffrage:Voter ID:")
+            .dropFirst()
+            .map { String($0.prefix { $0 != " " }) }
         return state
     }
 

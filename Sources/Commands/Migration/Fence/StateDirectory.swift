@@ -78,14 +78,15 @@ final class StateDirectory {
         try LocalFile.write(Array(text.utf8), to: sibling(temporary), mode: 0o644)
         let result: Int32 =
             known == nil ? linux_exchange(parent, name, temporary) : renameat(parent, temporary, parent, name)
-        guard result == 0, fsync(parent) == 0 else { throw FileFailure("rename", path) }
+        guard result == 0 else { throw FileFailure("rename", path) }
+        try LocalFile.synchronizeDirectory(sibling("."))
     }
 
     func lift() throws {
         guard mark != nil else { return }
-        guard linux_exchange(parent, name, name + ".fenced") == 0, unlinkat(parent, name + ".fenced", 0) == 0,
-            fsync(parent) == 0
+        guard linux_exchange(parent, name, name + ".fenced") == 0, unlinkat(parent, name + ".fenced", 0) == 0
         else { throw FileFailure("rename", path) }
+        try LocalFile.synchronizeDirectory(sibling("."))
     }
 
     /// What a process that began before the fence can still write to.

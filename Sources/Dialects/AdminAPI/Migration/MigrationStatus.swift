@@ -18,7 +18,7 @@ package struct MigrationStatus: Sendable {
 
     package init(_ reader: any OrderedReader, unixSeconds: Int) throws {
         (record, slot) = (try MigrationRecord.read(from: reader), try StandbySlot.read(from: reader))
-        heldLeases = record?.awaitsSourceEnd == true ? try LeaseHold.read(from: reader).leases.count : nil
+        heldLeases = record?.awaitsSourceEnd == true ? try LeaseHold.read(from: reader).count : nil
         (revision, self.unixSeconds) = (try LedgerReader(reader).revision(), unixSeconds)
     }
 

@@ -209,7 +209,7 @@ package struct FenceRun: CutoverRun {
         }
         if product == .consul || reports.contains(where: \.waitsForOperator) { ensemble.spared = "\(leader)" }
         ensemble.leaderTerm = source.servers[leader].term
-        ensemble.leaderIndex = UInt64(max(1, source.servers[leader].committed))
+        ensemble.leaderIndex = UInt64(source.servers[leader].log.count)
         guard try propose(.describe, { $0.record.ensemble = ensemble }) == .done else {
             return .failed("refused")
         }
@@ -235,7 +235,7 @@ package struct FenceRun: CutoverRun {
         var state = FenceProof.LeaderState()
         (state.isLeader, state.lastLogTerm) = (leader.matched != nil, UInt64(leader.last >> 32))
         (state.commitIndex, state.hasAppliedAll) = (UInt64(leader.committed), true)
-        state.voters = Set(source.servers.indices.map(String.init))
+        state.voters = source.servers.indices.map(String.init)
         closing = Array(leader.log.prefix(leader.committed))
         return MigrationPlanner.Outcome(proof.consulLeaderHasAllWrites(leader.isRunning ? state : nil))
     }
