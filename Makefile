@@ -162,6 +162,7 @@ group-faults: release ## Partition groups for GROUP_SECONDS=60 each; needs root
 	swift build --package-path Examples/ReplicatedMap --scratch-path .build-examples
 	$(WITH_RELEASE) python3 -u Tests/System/group_faults.py --seconds $(GROUP_SECONDS)
 	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest -s Tests/System/test_group_replacement.py Tests/System/test_group_members.py
+	SYNOD_GROUP_SECONDS=$$((10 * $(GROUP_SECONDS))) $(WITH_RELEASE) scripts/pytest -s Tests/System/test_group_recovery.py
 
 CLIENT_SEEDS ?= 1000
 CLIENT_SECONDS ?= 600

@@ -229,7 +229,7 @@ let modules: [Module] = [
         uses: """
             Automata Paxos Replica Coordination WriteAheadLog LMDBStore Runtime Listening GRPC HTTP TLS
             Endpoints EtcdDialect ZooKeeperDialect ConsulDialect Hosting ChubbyProtocol ChubbyDialect
-            GroupService StudyCommands CommandSupport ConsulCLI ConsulAgent ChubbyCLI ChubbyProxy AdminAPI
+            HostingTLS GroupService StudyCommands CommandSupport ConsulCLI ConsulAgent ChubbyCLI ChubbyProxy AdminAPI
             AdminCLI ScheduledBackups Migration TextForms CLinux CJemalloc CResolver CYaml FileAccess CSockets
             COldGlibc NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
@@ -264,7 +264,7 @@ let tests: [Module] = [
     Module("WriteAheadLogTests", part: .core, uses: "WriteAheadLog Automata Simulation CLinux"),
     Module("ExplorationTests", part: .lab, uses: "Exploration ModelChecking SpaceTime Automata"),
     Module("FileAccessTests", part: .lab, uses: "FileAccess"),
-    Module("GroupSimulationTests", part: .lab, uses: "GroupSimulation Multicast"),
+    Module("GroupSimulationTests", part: .lab, uses: "GroupSimulation GroupCommunication Multicast"),
     Module("ImpossibilityTests", part: .lab, uses: "Impossibility Paxos Consensus Automata Simulation"),
     Module("LabTests", part: .lab, uses: "Lab Exploration ModelChecking Models SpaceTime"),
     Module("LinearizabilityTests", part: .lab, uses: "Linearizability"),

@@ -2,7 +2,7 @@
 """Groups of three members on this machine that multicast as much as they can, and then a tenth of that.
 
     groups.py [--orders fifo,causal,sequencer,agreed] [--size 1000] [--seconds 8] [--warm-up 2] [--rounds 3]
-              [--window 1024] [--beside COMMAND]
+              [--window 1024] [--state-dir FOLDER] [--beside COMMAND]
 
 --beside: another system's command, which is given {order}, {seconds} and {rate} (multicasts of each member a second, or nothing) and
 prints a line of JSON for each member with `delivered_per_second` and `cpu_seconds`, and with a rate `own_p50_us`, `own_p99_us`,
@@ -19,6 +19,7 @@ import shlex
 import statistics
 import subprocess
 import sys
+import tempfile
 
 sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "Tests", "System"))
 
@@ -35,14 +36,16 @@ def free_ports(count):
 
 def synod(options, order, rate):
     addresses = [f"127.0.0.1:{port}" for port in free_ports(3)]
-    members = [
-        subprocess.Popen(
-            [MEMBER, "--listen", address, "--seeds", ",".join(addresses), "--members", "3", "--order", order,
-             "--size", str(options.size), "--warm-up", str(options.warm_up), "--seconds", str(options.seconds),
-             "--window", str(options.window), "--rate", str(rate)],
-            stdout=subprocess.PIPE, text=True)
-        for address in addresses]
-    return [json.loads(member.communicate(timeout=options.seconds + 120)[0]) for member in members]
+    with tempfile.TemporaryDirectory(dir=options.state_dir) as folder:
+        members = [
+            subprocess.Popen(
+                [MEMBER, "--listen", address, "--seeds", ",".join(addresses), "--members", "3", "--order", order,
+                 "--size", str(options.size), "--warm-up", str(options.warm_up), "--seconds", str(options.seconds),
+                 "--window", str(options.window), "--rate", str(rate),
+                 *(["--state-dir", f"{folder}/{address}"] if options.state_dir else [])],
+                stdout=subprocess.PIPE, text=True)
+            for address in addresses]
+        return [json.loads(member.communicate(timeout=options.seconds + 120)[0]) for member in members]
 
 
 def other(options, order, rate):
@@ -66,6 +69,7 @@ def main():
     parser.add_argument("--warm-up", type=float, default=2, help="seconds before each measurement of Synod")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--window", type=int, default=1024, help="multicasts that one member of Synod may have in flight")
+    parser.add_argument("--state-dir", help="gives each member of Synod a temporary state directory in this folder")
     parser.add_argument("--beside")
     options = parser.parse_args()
     systems = {"synod": synod, **({"beside": other} if options.beside else {})}

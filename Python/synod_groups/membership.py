@@ -1,12 +1,13 @@
 """What groups and programs share: joining, dispatching events, rejoining and leaving."""
 
 import asyncio
+import inspect
 import logging
 import time
-from collections.abc import Coroutine, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from contextlib import aclosing
 from dataclasses import dataclass, field
-from typing import Any, Self
+from typing import Any, Self, TypeVar
 
 from .errors import GroupError
 from .sidecar import Sidecar
@@ -16,6 +17,10 @@ log = logging.getLogger("synod_groups")
 RETRY_SECONDS = 0.5
 # The sidecar of a program that was killed keeps the member's address while it leaves the group.
 _ADDRESS_WAIT_SECONDS = 12
+
+_Result = TypeVar("_Result")
+# The result of a handler, which may be a plain method or a coroutine.
+Handled = _Result | Awaitable[_Result]
 
 
 @dataclass(frozen=True)
@@ -40,6 +45,17 @@ def milliseconds(seconds: float, what: str) -> int:
     return round(seconds * 1000)
 
 
+def count(value: int | None, what: str) -> int:
+    if value is not None and not 1 <= value < 1 << 32:
+        raise ValueError(f"{what} is {value}, but must be positive")
+    return value or 0
+
+
+async def invoke(handler: Callable[..., Any], *arguments: object) -> Any:
+    result = handler(*arguments)
+    return await result if result is not None and inspect.isawaitable(result) else result
+
+
 def identity(group: str, address: str, seeds: Iterable[str], name: str) -> list[Field]:
     """The first four fields of `JoinRequest` and `JoinProgramRequest`."""
     if isinstance(seeds, str):
@@ -48,11 +64,13 @@ def identity(group: str, address: str, seeds: Iterable[str], name: str) -> list[
 
 
 class Membership:
-    """The process is a member inside `async with`. If a handler or the membership fails, the block raises that error."""
+    """The process is a member inside `async with`. If the membership fails, the block raises that error."""
 
-    def __init__(self, service: str, join_request: bytes, sidecar: str | None) -> None:
-        self._service, self._join_request = service, join_request
-        self._sidecar = Sidecar(sidecar)
+    _piece_sizes = (512, 1 << 20)
+
+    def __init__(self, service: str, join_request: bytes, sidecar: Sidecar) -> None:
+        self._service, self._join_request, self._sidecar = service, join_request, sidecar
+        self._is_durable = False
         self._membership = ""
         self._ready = asyncio.Event()
         self._is_active = False
@@ -61,10 +79,10 @@ class Membership:
         self._failure: BaseException | None = None
         self._has_cancelled_owner = False
 
-    def on_blocked(self, blocked: bool) -> None:
+    def on_blocked(self, blocked: bool) -> Handled[None]:
         """This member cannot reach a majority, or can again."""
 
-    def on_excluded(self) -> None:
+    def on_excluded(self) -> Handled[None]:
         """The others have excluded this member, or its sidecar has stopped. It rejoins automatically."""
 
     @property
@@ -73,7 +91,7 @@ class Membership:
         return self._sidecar.address
 
     def spawn(self, work: Coroutine[Any, Any, object]) -> asyncio.Task[Any]:
-        """Runs a coroutine until the membership ends. Use it to multicast or send from a handler."""
+        """Runs a coroutine until the membership ends."""
         task = asyncio.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._on_task_done)
@@ -102,11 +120,11 @@ class Membership:
             raise
         return self
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, kind: type[BaseException] | None = None, *_: object) -> None:
         self._is_active = False
         try:
             if self._failure is None and self._ready.is_set():
-                await self._leave()
+                await self._leave(has_failed=kind is not None and issubclass(kind, Exception))
         finally:
             for task in self._tasks:
                 task.cancel()
@@ -124,7 +142,7 @@ class Membership:
         while self._is_active:
             try:
                 await self._sidecar.connect()
-                async with aclosing(self._sidecar.stream(f"{self._service}/Join", self._join_request)) as events:
+                async with aclosing(self._sidecar.stream(f"{self._service}/Join", self._join_request + self._history())) as events:
                     async for event in events:
                         await self._dispatch(event)
                 return
@@ -138,22 +156,49 @@ class Membership:
                 log.warning("joining again after %s", error)
             if self._ready.is_set():
                 self._ready.clear()
-                self.on_excluded()
+                await invoke(self.on_excluded)
             await asyncio.sleep(RETRY_SECONDS)
 
-    async def _call(self, method: str, *fields: Field) -> bytes:
-        """Waits while the sidecar restarts."""
-        if self._is_active:
+    async def _wait_until_ready(self) -> None:
+        """Waits while the sidecar restarts. A handler would wait for itself."""
+        if self._is_active and asyncio.current_task() is not self._reader:
             await self._ready.wait()
         if not self._is_active:
             raise GroupError("FAILED_PRECONDITION", "this process is a member only inside `async with`")
+
+    async def _call(self, method: str, *fields: Field) -> bytes:
+        await self._wait_until_ready()
         return await self._call_as(self._membership, method, *fields)
 
     async def _call_as(self, membership: str, method: str, *fields: Field) -> bytes:
         return await self._sidecar.call(f"{self._service}/{method}", encode((1, membership), *fields))
 
+    async def _upload(self, membership: str, method: str, data: bytes, fields: Callable[[bytes, int, bool], list[Field]]) -> None:
+        """Sends data of any size. `fields` makes a request from a piece, its offset, and whether more follow."""
+        offset, (smallest, size) = 0, self._piece_sizes
+        while offset < max(1, len(data)):
+            end = offset + size
+            try:
+                await self._call_as(membership, method, *fields(data[offset:end], offset, end < len(data)))
+                offset = end
+            except GroupError as error:
+                if error.code != "RESOURCE_EXHAUSTED" or size <= smallest:
+                    raise
+                # The sidecar has a lower --max-message-bytes.
+                size //= 2
+
+    async def _give_state(self, membership: str, question: int, state: bytes) -> None:
+        try:
+            await self._upload(membership, "GiveState", state, lambda piece, _, more: [(2, question), (3, piece), (4, more)])
+        except GroupError as error:
+            log.warning("cannot provide the state: %s", error)
+
+    def _history(self) -> bytes:
+        """Fields of the join request that describe the state that this program holds."""
+        return b""
+
     async def _dispatch(self, event: Message) -> None:
         raise NotImplementedError
 
-    async def _leave(self) -> None:
+    async def _leave(self, has_failed: bool) -> None:
         """Called before the event stream is canceled."""

@@ -5,6 +5,7 @@ import logging
 import os
 from collections.abc import AsyncGenerator
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any
 
 import grpc  # type: ignore[import-not-found, import-untyped, unused-ignore]
@@ -27,8 +28,29 @@ _CHANNEL_OPTIONS = [
 ]
 
 
+Path = str | os.PathLike[str]
+
+
+@dataclass(frozen=True)
+class TLS:
+    """PEM files for mutual TLS between members. Every certificate that `authority` has signed admits its holder."""
+
+    certificate: Path
+    key: Path
+    authority: Path
+
+
 class Sidecar:
-    def __init__(self, address: str | None) -> None:
+    def __init__(self, address: str | None, tls: TLS | None = None, state_dir: Path | None = None) -> None:
+        flags = {"data-dir": state_dir}
+        if tls:
+            flags |= {"peer-cert-file": tls.certificate, "peer-key-file": tls.key, "peer-trusted-ca-file": tls.authority}
+        if "" in flags.values():
+            raise ValueError("a path in tls or state_dir is empty")
+        # The program may change its working directory before the sidecar restarts.
+        self._flags = [f"--{flag}={os.path.abspath(path)}" for flag, path in flags.items() if path is not None]
+        if self._flags and address is not None:
+            raise ValueError("tls and state_dir configure the package's own sidecar; give yours --peer-cert-file or --data-dir")
         self.address = address or ""
         self._is_owned = address is None
         self._process: asyncio.subprocess.Process | None = None
@@ -51,7 +73,7 @@ class Sidecar:
             # In its own session, the sidecar does not get the terminal's Ctrl-C, so the program can leave in order.
             # The pipe stops it if the program is killed.
             self._process = await asyncio.create_subprocess_exec(
-                binary, "group", "--listen=127.0.0.1:0", "--exit-on-eof", f"--max-message-bytes={_MAX_MESSAGE_BYTES}",
+                binary, "group", "--listen=127.0.0.1:0", "--exit-on-eof", f"--max-message-bytes={_MAX_MESSAGE_BYTES}", *self._flags,
                 stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE, start_new_session=True)
         except OSError as error:
             remedy = "add synod to PATH or set SYNOD_BINARY"

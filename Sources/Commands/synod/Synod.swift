@@ -131,11 +131,12 @@ struct Subcommand: Sendable {
             ),
             Subcommand(
                 name: "group", abstract: GroupCommand.configuration.abstract,
-                subcommands: ["status", "go-on"],
+                subcommands: ["status", "go-on", "snapshot"],
                 run: {
                     switch $0.first {
                     case "status": GroupStatusCommand.run(arguments: Array($0.dropFirst()))
                     case "go-on": GoOnCommand.run(arguments: Array($0.dropFirst()))
+                    case "snapshot": GroupSnapshotCommand.run(arguments: Array($0.dropFirst()))
                     default: GroupCommand.run(arguments: $0)
                     }
                 }),

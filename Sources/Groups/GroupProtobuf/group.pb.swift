@@ -45,59 +45,139 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
-public nonisolated struct WireJoinRequest: Sendable {
+public nonisolated struct WireJoinRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The name of the group. Members of others are refused.
-  public var group: String = String()
+  public var group: String {
+    get {_storage._group}
+    set {_uniqueStorage()._group = newValue}
+  }
 
   /// HOST:PORT at which the other members reach this one; with port 0 any that is free. Not the address of this service.
-  public var address: String = String()
+  public var address: String {
+    get {_storage._address}
+    set {_uniqueStorage()._address = newValue}
+  }
 
   /// Addresses of members, those that may not run yet among them. Everybody can have the same list, with the own address in
   /// it: a caller that finds a member joins it; if there is none, one of the list founds the group. A name stands for all its addresses.
   /// Without seeds the caller founds a group of its own.
-  public var seeds: [String] = []
+  public var seeds: [String] {
+    get {_storage._seeds}
+    set {_uniqueStorage()._seeds = newValue}
+  }
 
   /// What the others are told that this member is called; its address where it is empty. No two members have the same.
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  public var order: WireJoinRequest.Order = .fifo
+  public var order: WireJoinRequest.Order {
+    get {_storage._order}
+    set {_uniqueStorage()._order = newValue}
+  }
 
   /// Whether all members deliver what any of them has delivered, also one that crashed right after. It takes longer.
-  public var uniform: Bool = false
+  public var uniform: Bool {
+    get {_storage._uniform}
+    set {_uniqueStorage()._uniform = newValue}
+  }
 
   /// Whether the members make a state of what is delivered, which is given to those who join: the same for all members.
-  public var hasState_p: Bool = false
+  public var hasState_p: Bool {
+    get {_storage._hasState_p}
+    set {_uniqueStorage()._hasState_p = newValue}
+  }
 
   /// HOST:PORT that the others are to call where it is not `address`, as behind a translation of addresses.
-  public var advertisedAddress: String = String()
+  public var advertisedAddress: String {
+    get {_storage._advertisedAddress}
+    set {_uniqueStorage()._advertisedAddress = newValue}
+  }
 
   /// After how long without a sign of life a member is left out of the group; half a second where it is 0.
   /// From 250 to 60,000. Heartbeats are sent at a fifth of the shortest limit in the view, and at least once a second.
-  public var silenceLimitMilliseconds: UInt32 = 0
+  public var silenceLimitMilliseconds: UInt32 {
+    get {_storage._silenceLimitMilliseconds}
+    set {_uniqueStorage()._silenceLimitMilliseconds = newValue}
+  }
 
   /// The member's description in each view, 2 KiB at most.
-  public var role: String = String()
+  public var role: String {
+    get {_storage._role}
+    set {_uniqueStorage()._role = newValue}
+  }
 
-  public var tags: Dictionary<String,String> = [:]
+  public var tags: Dictionary<String,String> {
+    get {_storage._tags}
+    set {_uniqueStorage()._tags = newValue}
+  }
 
   /// When two groups of one name meet, the group whose member has the greatest precedence stays.
-  public var precedence: UInt64 = 0
+  public var precedence: UInt64 {
+    get {_storage._precedence}
+    set {_uniqueStorage()._precedence = newValue}
+  }
 
-  public var mergeRule: WireJoinRequest.MergeRule = .older
+  public var mergeRule: WireJoinRequest.MergeRule {
+    get {_storage._mergeRule}
+    set {_uniqueStorage()._mergeRule = newValue}
+  }
 
   /// Whether the caller reads `state_piece`, and so takes a state of any size.
-  public var stateInPieces: Bool = false
+  public var stateInPieces: Bool {
+    get {_storage._stateInPieces}
+    set {_uniqueStorage()._stateInPieces = newValue}
+  }
 
   /// How long this member may hold up the group without any progress before it is excluded. During a state transfer, it also
   /// tolerates this much silence from the others. From 1 s to 24 h; 0 means 10 s.
-  public var progressTimeoutMilliseconds: UInt32 = 0
+  public var progressTimeoutMilliseconds: UInt32 {
+    get {_storage._progressTimeoutMilliseconds}
+    set {_uniqueStorage()._progressTimeoutMilliseconds = newValue}
+  }
 
   /// How long the caller may take to answer `state_wanted`, or to send the next piece. From 1 s to 24 h; 0 means 60 s.
-  public var stateTimeoutMilliseconds: UInt32 = 0
+  public var stateTimeoutMilliseconds: UInt32 {
+    get {_storage._stateTimeoutMilliseconds}
+    set {_uniqueStorage()._stateTimeoutMilliseconds = newValue}
+  }
+
+  /// Lets the first seed create the group alone after 2 s, as in release 0.4, although other seeds are silent. If it restarts
+  /// during a partition, there are then two groups.
+  public var firstSeedCreates: Bool {
+    get {_storage._firstSeedCreates}
+    set {_uniqueStorage()._firstSeedCreates = newValue}
+  }
+
+  /// With `synod group --data-dir`: the number of members, if it is not the number of seeds.
+  public var expectedMembers: UInt32 {
+    get {_storage._expectedMembers}
+    set {_uniqueStorage()._expectedMembers = newValue}
+  }
+
+  /// Whether the caller calls ConfirmState after each `state`. Members that leave wait for that call, so that the state
+  /// survives a failure of this sidecar.
+  public var confirmsState: Bool {
+    get {_storage._confirmsState}
+    set {_uniqueStorage()._confirmsState = newValue}
+  }
+
+  /// For a caller that has kept its state through a restart of the sidecar: the last `View.history` that it has read, and the
+  /// number of deliveries since. If the group is gone, the process with the latest state then creates it again.
+  public var history: Data {
+    get {_storage._history}
+    set {_uniqueStorage()._history = newValue}
+  }
+
+  public var deliveriesSinceHistory: UInt64 {
+    get {_storage._deliveriesSinceHistory}
+    set {_uniqueStorage()._deliveriesSinceHistory = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -192,6 +272,8 @@ public nonisolated struct WireJoinRequest: Sendable {
   }
 
   public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// What a member hears, in order. Members that go from one view to the next together have heard the same in between.
@@ -371,6 +453,10 @@ public nonisolated struct WireJoined: Sendable {
   /// Where the other members reach this one: a seed for them.
   public var address: String = String()
 
+  /// Whether the sidecar keeps a state directory for this membership. A group then sends `state`, and the deliveries after
+  /// that state, before the first view.
+  public var durable: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -389,6 +475,9 @@ public nonisolated struct WireView: Sendable {
 
   /// The `process` of the caller.
   public var me: UInt64 = 0
+
+  /// With `confirms_state`: identifies the state at this view, for `JoinRequest.history`.
+  public var history: Data = Data()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -555,7 +644,7 @@ public nonisolated struct WireGiveStateRequest: Sendable {
   /// another member is asked.
   public var state: Data = Data()
 
-  /// This is a piece, and the next follows once this call is answered. Only for groups.
+  /// This is a piece, and the next follows once this call is answered.
   public var more: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -564,6 +653,28 @@ public nonisolated struct WireGiveStateRequest: Sendable {
 }
 
 public nonisolated struct WireGiveStateResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireConfirmStateRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var membership: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct WireConfirmStateResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -719,6 +830,9 @@ public nonisolated struct WireMembershipStatus: Sendable {
   /// The member itself comes first.
   public var members: [WireMemberStatus] = []
 
+  /// With a state directory: whom the member waits for.
+  public var waitingReason: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -753,104 +867,205 @@ fileprivate nonisolated let _protobuf_package = "synod.group.v1"
 
 nonisolated extension WireJoinRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JoinRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}address\0\u{1}seeds\0\u{1}name\0\u{1}order\0\u{1}uniform\0\u{3}has_state\0\u{3}advertised_address\0\u{3}silence_limit_milliseconds\0\u{1}role\0\u{1}tags\0\u{1}precedence\0\u{3}merge_rule\0\u{3}state_in_pieces\0\u{3}progress_timeout_milliseconds\0\u{3}state_timeout_milliseconds\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}address\0\u{1}seeds\0\u{1}name\0\u{1}order\0\u{1}uniform\0\u{3}has_state\0\u{3}advertised_address\0\u{3}silence_limit_milliseconds\0\u{1}role\0\u{1}tags\0\u{1}precedence\0\u{3}merge_rule\0\u{3}state_in_pieces\0\u{3}progress_timeout_milliseconds\0\u{3}state_timeout_milliseconds\0\u{3}first_seed_creates\0\u{3}expected_members\0\u{3}confirms_state\0\u{1}history\0\u{3}deliveries_since_history\0")
+
+  fileprivate class _StorageClass {
+    var _group: String = String()
+    var _address: String = String()
+    var _seeds: [String] = []
+    var _name: String = String()
+    var _order: WireJoinRequest.Order = .fifo
+    var _uniform: Bool = false
+    var _hasState_p: Bool = false
+    var _advertisedAddress: String = String()
+    var _silenceLimitMilliseconds: UInt32 = 0
+    var _role: String = String()
+    var _tags: Dictionary<String,String> = [:]
+    var _precedence: UInt64 = 0
+    var _mergeRule: WireJoinRequest.MergeRule = .older
+    var _stateInPieces: Bool = false
+    var _progressTimeoutMilliseconds: UInt32 = 0
+    var _stateTimeoutMilliseconds: UInt32 = 0
+    var _firstSeedCreates: Bool = false
+    var _expectedMembers: UInt32 = 0
+    var _confirmsState: Bool = false
+    var _history: Data = Data()
+    var _deliveriesSinceHistory: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _group = source._group
+      _address = source._address
+      _seeds = source._seeds
+      _name = source._name
+      _order = source._order
+      _uniform = source._uniform
+      _hasState_p = source._hasState_p
+      _advertisedAddress = source._advertisedAddress
+      _silenceLimitMilliseconds = source._silenceLimitMilliseconds
+      _role = source._role
+      _tags = source._tags
+      _precedence = source._precedence
+      _mergeRule = source._mergeRule
+      _stateInPieces = source._stateInPieces
+      _progressTimeoutMilliseconds = source._progressTimeoutMilliseconds
+      _stateTimeoutMilliseconds = source._stateTimeoutMilliseconds
+      _firstSeedCreates = source._firstSeedCreates
+      _expectedMembers = source._expectedMembers
+      _confirmsState = source._confirmsState
+      _history = source._history
+      _deliveriesSinceHistory = source._deliveriesSinceHistory
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.group) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.seeds) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 5: try { try decoder.decodeSingularEnumField(value: &self.order) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.uniform) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.hasState_p) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.advertisedAddress) }()
-      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.silenceLimitMilliseconds) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.role) }()
-      case 11: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.tags) }()
-      case 12: try { try decoder.decodeSingularUInt64Field(value: &self.precedence) }()
-      case 13: try { try decoder.decodeSingularEnumField(value: &self.mergeRule) }()
-      case 14: try { try decoder.decodeSingularBoolField(value: &self.stateInPieces) }()
-      case 15: try { try decoder.decodeSingularUInt32Field(value: &self.progressTimeoutMilliseconds) }()
-      case 16: try { try decoder.decodeSingularUInt32Field(value: &self.stateTimeoutMilliseconds) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._group) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._address) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._seeds) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 5: try { try decoder.decodeSingularEnumField(value: &_storage._order) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._uniform) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._hasState_p) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._advertisedAddress) }()
+        case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._silenceLimitMilliseconds) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._role) }()
+        case 11: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._tags) }()
+        case 12: try { try decoder.decodeSingularUInt64Field(value: &_storage._precedence) }()
+        case 13: try { try decoder.decodeSingularEnumField(value: &_storage._mergeRule) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._stateInPieces) }()
+        case 15: try { try decoder.decodeSingularUInt32Field(value: &_storage._progressTimeoutMilliseconds) }()
+        case 16: try { try decoder.decodeSingularUInt32Field(value: &_storage._stateTimeoutMilliseconds) }()
+        case 17: try { try decoder.decodeSingularBoolField(value: &_storage._firstSeedCreates) }()
+        case 18: try { try decoder.decodeSingularUInt32Field(value: &_storage._expectedMembers) }()
+        case 19: try { try decoder.decodeSingularBoolField(value: &_storage._confirmsState) }()
+        case 20: try { try decoder.decodeSingularBytesField(value: &_storage._history) }()
+        case 21: try { try decoder.decodeSingularUInt64Field(value: &_storage._deliveriesSinceHistory) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.group.isEmpty {
-      try visitor.visitSingularStringField(value: self.group, fieldNumber: 1)
-    }
-    if !self.address.isEmpty {
-      try visitor.visitSingularStringField(value: self.address, fieldNumber: 2)
-    }
-    if !self.seeds.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.seeds, fieldNumber: 3)
-    }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 4)
-    }
-    if self.order != .fifo {
-      try visitor.visitSingularEnumField(value: self.order, fieldNumber: 5)
-    }
-    if self.uniform != false {
-      try visitor.visitSingularBoolField(value: self.uniform, fieldNumber: 6)
-    }
-    if self.hasState_p != false {
-      try visitor.visitSingularBoolField(value: self.hasState_p, fieldNumber: 7)
-    }
-    if !self.advertisedAddress.isEmpty {
-      try visitor.visitSingularStringField(value: self.advertisedAddress, fieldNumber: 8)
-    }
-    if self.silenceLimitMilliseconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.silenceLimitMilliseconds, fieldNumber: 9)
-    }
-    if !self.role.isEmpty {
-      try visitor.visitSingularStringField(value: self.role, fieldNumber: 10)
-    }
-    if !self.tags.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.tags, fieldNumber: 11)
-    }
-    if self.precedence != 0 {
-      try visitor.visitSingularUInt64Field(value: self.precedence, fieldNumber: 12)
-    }
-    if self.mergeRule != .older {
-      try visitor.visitSingularEnumField(value: self.mergeRule, fieldNumber: 13)
-    }
-    if self.stateInPieces != false {
-      try visitor.visitSingularBoolField(value: self.stateInPieces, fieldNumber: 14)
-    }
-    if self.progressTimeoutMilliseconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.progressTimeoutMilliseconds, fieldNumber: 15)
-    }
-    if self.stateTimeoutMilliseconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.stateTimeoutMilliseconds, fieldNumber: 16)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      if !_storage._group.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._group, fieldNumber: 1)
+      }
+      if !_storage._address.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._address, fieldNumber: 2)
+      }
+      if !_storage._seeds.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._seeds, fieldNumber: 3)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 4)
+      }
+      if _storage._order != .fifo {
+        try visitor.visitSingularEnumField(value: _storage._order, fieldNumber: 5)
+      }
+      if _storage._uniform != false {
+        try visitor.visitSingularBoolField(value: _storage._uniform, fieldNumber: 6)
+      }
+      if _storage._hasState_p != false {
+        try visitor.visitSingularBoolField(value: _storage._hasState_p, fieldNumber: 7)
+      }
+      if !_storage._advertisedAddress.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._advertisedAddress, fieldNumber: 8)
+      }
+      if _storage._silenceLimitMilliseconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._silenceLimitMilliseconds, fieldNumber: 9)
+      }
+      if !_storage._role.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._role, fieldNumber: 10)
+      }
+      if !_storage._tags.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._tags, fieldNumber: 11)
+      }
+      if _storage._precedence != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._precedence, fieldNumber: 12)
+      }
+      if _storage._mergeRule != .older {
+        try visitor.visitSingularEnumField(value: _storage._mergeRule, fieldNumber: 13)
+      }
+      if _storage._stateInPieces != false {
+        try visitor.visitSingularBoolField(value: _storage._stateInPieces, fieldNumber: 14)
+      }
+      if _storage._progressTimeoutMilliseconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._progressTimeoutMilliseconds, fieldNumber: 15)
+      }
+      if _storage._stateTimeoutMilliseconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._stateTimeoutMilliseconds, fieldNumber: 16)
+      }
+      if _storage._firstSeedCreates != false {
+        try visitor.visitSingularBoolField(value: _storage._firstSeedCreates, fieldNumber: 17)
+      }
+      if _storage._expectedMembers != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._expectedMembers, fieldNumber: 18)
+      }
+      if _storage._confirmsState != false {
+        try visitor.visitSingularBoolField(value: _storage._confirmsState, fieldNumber: 19)
+      }
+      if !_storage._history.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._history, fieldNumber: 20)
+      }
+      if _storage._deliveriesSinceHistory != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._deliveriesSinceHistory, fieldNumber: 21)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: WireJoinRequest, rhs: WireJoinRequest) -> Bool {
-    if lhs.group != rhs.group {return false}
-    if lhs.address != rhs.address {return false}
-    if lhs.seeds != rhs.seeds {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.order != rhs.order {return false}
-    if lhs.uniform != rhs.uniform {return false}
-    if lhs.hasState_p != rhs.hasState_p {return false}
-    if lhs.advertisedAddress != rhs.advertisedAddress {return false}
-    if lhs.silenceLimitMilliseconds != rhs.silenceLimitMilliseconds {return false}
-    if lhs.role != rhs.role {return false}
-    if lhs.tags != rhs.tags {return false}
-    if lhs.precedence != rhs.precedence {return false}
-    if lhs.mergeRule != rhs.mergeRule {return false}
-    if lhs.stateInPieces != rhs.stateInPieces {return false}
-    if lhs.progressTimeoutMilliseconds != rhs.progressTimeoutMilliseconds {return false}
-    if lhs.stateTimeoutMilliseconds != rhs.stateTimeoutMilliseconds {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._group != rhs_storage._group {return false}
+        if _storage._address != rhs_storage._address {return false}
+        if _storage._seeds != rhs_storage._seeds {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._order != rhs_storage._order {return false}
+        if _storage._uniform != rhs_storage._uniform {return false}
+        if _storage._hasState_p != rhs_storage._hasState_p {return false}
+        if _storage._advertisedAddress != rhs_storage._advertisedAddress {return false}
+        if _storage._silenceLimitMilliseconds != rhs_storage._silenceLimitMilliseconds {return false}
+        if _storage._role != rhs_storage._role {return false}
+        if _storage._tags != rhs_storage._tags {return false}
+        if _storage._precedence != rhs_storage._precedence {return false}
+        if _storage._mergeRule != rhs_storage._mergeRule {return false}
+        if _storage._stateInPieces != rhs_storage._stateInPieces {return false}
+        if _storage._progressTimeoutMilliseconds != rhs_storage._progressTimeoutMilliseconds {return false}
+        if _storage._stateTimeoutMilliseconds != rhs_storage._stateTimeoutMilliseconds {return false}
+        if _storage._firstSeedCreates != rhs_storage._firstSeedCreates {return false}
+        if _storage._expectedMembers != rhs_storage._expectedMembers {return false}
+        if _storage._confirmsState != rhs_storage._confirmsState {return false}
+        if _storage._history != rhs_storage._history {return false}
+        if _storage._deliveriesSinceHistory != rhs_storage._deliveriesSinceHistory {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1105,7 +1320,7 @@ nonisolated extension WireEvent: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireJoined: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Joined"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}address\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}address\0\u{1}durable\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1115,6 +1330,7 @@ nonisolated extension WireJoined: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.membership) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.durable) }()
       default: break
       }
     }
@@ -1127,12 +1343,16 @@ nonisolated extension WireJoined: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.address.isEmpty {
       try visitor.visitSingularStringField(value: self.address, fieldNumber: 2)
     }
+    if self.durable != false {
+      try visitor.visitSingularBoolField(value: self.durable, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: WireJoined, rhs: WireJoined) -> Bool {
     if lhs.membership != rhs.membership {return false}
     if lhs.address != rhs.address {return false}
+    if lhs.durable != rhs.durable {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1140,7 +1360,7 @@ nonisolated extension WireJoined: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireView: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".View"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}members\0\u{1}me\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}members\0\u{1}me\0\u{1}history\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1151,6 +1371,7 @@ nonisolated extension WireView: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.me) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.history) }()
       default: break
       }
     }
@@ -1166,6 +1387,9 @@ nonisolated extension WireView: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if self.me != 0 {
       try visitor.visitSingularUInt64Field(value: self.me, fieldNumber: 3)
     }
+    if !self.history.isEmpty {
+      try visitor.visitSingularBytesField(value: self.history, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1173,6 +1397,7 @@ nonisolated extension WireView: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs.number != rhs.number {return false}
     if lhs.members != rhs.members {return false}
     if lhs.me != rhs.me {return false}
+    if lhs.history != rhs.history {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1570,6 +1795,55 @@ nonisolated extension WireGiveStateResponse: SwiftProtobuf.Message, SwiftProtobu
   }
 }
 
+nonisolated extension WireConfirmStateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConfirmStateRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.membership) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.membership.isEmpty {
+      try visitor.visitSingularStringField(value: self.membership, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireConfirmStateRequest, rhs: WireConfirmStateRequest) -> Bool {
+    if lhs.membership != rhs.membership {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireConfirmStateResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ConfirmStateResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireConfirmStateResponse, rhs: WireConfirmStateResponse) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireDirectRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DirectRequest"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}to\0\u{1}payload\0")
@@ -1864,7 +2138,7 @@ nonisolated extension WireStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireMembershipStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".MembershipStatus"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}view\0\u{1}waiting\0\u{1}members\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}view\0\u{1}waiting\0\u{1}members\0\u{3}waiting_reason\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1876,6 +2150,7 @@ nonisolated extension WireMembershipStatus: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.view) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.waiting) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.waitingReason) }()
       default: break
       }
     }
@@ -1894,6 +2169,9 @@ nonisolated extension WireMembershipStatus: SwiftProtobuf.Message, SwiftProtobuf
     if !self.members.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 4)
     }
+    if !self.waitingReason.isEmpty {
+      try visitor.visitSingularStringField(value: self.waitingReason, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1902,6 +2180,7 @@ nonisolated extension WireMembershipStatus: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.view != rhs.view {return false}
     if lhs.waiting != rhs.waiting {return false}
     if lhs.members != rhs.members {return false}
+    if lhs.waitingReason != rhs.waitingReason {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -14,6 +14,9 @@
 // order. A snapshot holds the state of every process and all that was on its way between them, as of one consistent cut,
 // and nobody stops for it.
 //
+// With `synod group --data-dir`, the sidecars record the program periodically and roll it back after a crash. A process then
+// hears `went_back` before its first `processes`, and `Send` to a process that has left waits for its restart.
+//
 // What a process sends and the state that it hands in have to fit together: with a message that is sent, the state is one
 // after it. A process with several threads takes a lock where it changes its state and calls `Send`, where it handles an
 // event, and where it answers `state_wanted`. None of these calls keeps the lock for long. In Python:
@@ -65,6 +68,18 @@ public nonisolated struct WireJoinProgramRequest: Sendable {
   public var advertisedAddress: String = String()
 
   public var silenceLimitMilliseconds: UInt32 = 0
+
+  public var firstSeedCreates: Bool = false
+
+  public var expectedMembers: UInt32 = 0
+
+  public var stateInPieces: Bool = false
+
+  /// With `synod group --data-dir`: the time between snapshots, from 0.1 s to 24 h; 0 means 5 s.
+  public var snapshotIntervalMilliseconds: UInt32 = 0
+
+  /// With `synod group --data-dir`: how many snapshots this process keeps, up to 10,000; 0 means 3.
+  public var snapshotsRetained: UInt32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -142,6 +157,15 @@ public nonisolated struct WireProgramEvent: Sendable {
     set {event = .excluded(newValue)}
   }
 
+  /// The beginning of a state that does not fit into one event; its end comes as `went_back`. Only with `state_in_pieces`.
+  public var statePiece: Data {
+    get {
+      if case .statePiece(let v)? = event {return v}
+      return Data()
+    }
+    set {event = .statePiece(newValue)}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public nonisolated enum OneOf_Event: Equatable, Sendable {
@@ -157,6 +181,8 @@ public nonisolated struct WireProgramEvent: Sendable {
     /// As in `Event`.
     case waits(Bool)
     case excluded(WireExcluded)
+    /// The beginning of a state that does not fit into one event; its end comes as `went_back`. Only with `state_in_pieces`.
+    case statePiece(Data)
 
   }
 
@@ -246,6 +272,18 @@ public nonisolated struct WireSnapshot: Sendable {
   public init() {}
 }
 
+public nonisolated struct WireSnapshotPiece: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var piece: Data = Data()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 public nonisolated struct WireRecordedProcess: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -279,6 +317,13 @@ public nonisolated struct WireGoBackRequest: Sendable {
   /// Clears the value of `snapshot`. Subsequent reads from it will return its default value.
   public mutating func clearSnapshot() {self._snapshot = nil}
 
+  /// In place of `snapshot`: a piece of its encoding, at this offset. The call with the last piece rolls back.
+  public var piece: Data = Data()
+
+  public var offset: UInt64 = 0
+
+  public var more: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -302,7 +347,7 @@ fileprivate nonisolated let _protobuf_package = "synod.group.v1"
 
 nonisolated extension WireJoinProgramRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JoinProgramRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}program\0\u{1}address\0\u{1}seeds\0\u{1}name\0\u{3}advertised_address\0\u{3}silence_limit_milliseconds\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}program\0\u{1}address\0\u{1}seeds\0\u{1}name\0\u{3}advertised_address\0\u{3}silence_limit_milliseconds\0\u{3}first_seed_creates\0\u{3}expected_members\0\u{3}state_in_pieces\0\u{3}snapshot_interval_milliseconds\0\u{3}snapshots_retained\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -316,6 +361,11 @@ nonisolated extension WireJoinProgramRequest: SwiftProtobuf.Message, SwiftProtob
       case 4: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.advertisedAddress) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.silenceLimitMilliseconds) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.firstSeedCreates) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.expectedMembers) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.stateInPieces) }()
+      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.snapshotIntervalMilliseconds) }()
+      case 11: try { try decoder.decodeSingularUInt32Field(value: &self.snapshotsRetained) }()
       default: break
       }
     }
@@ -340,6 +390,21 @@ nonisolated extension WireJoinProgramRequest: SwiftProtobuf.Message, SwiftProtob
     if self.silenceLimitMilliseconds != 0 {
       try visitor.visitSingularUInt32Field(value: self.silenceLimitMilliseconds, fieldNumber: 6)
     }
+    if self.firstSeedCreates != false {
+      try visitor.visitSingularBoolField(value: self.firstSeedCreates, fieldNumber: 7)
+    }
+    if self.expectedMembers != 0 {
+      try visitor.visitSingularUInt32Field(value: self.expectedMembers, fieldNumber: 8)
+    }
+    if self.stateInPieces != false {
+      try visitor.visitSingularBoolField(value: self.stateInPieces, fieldNumber: 9)
+    }
+    if self.snapshotIntervalMilliseconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.snapshotIntervalMilliseconds, fieldNumber: 10)
+    }
+    if self.snapshotsRetained != 0 {
+      try visitor.visitSingularUInt32Field(value: self.snapshotsRetained, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -350,6 +415,11 @@ nonisolated extension WireJoinProgramRequest: SwiftProtobuf.Message, SwiftProtob
     if lhs.name != rhs.name {return false}
     if lhs.advertisedAddress != rhs.advertisedAddress {return false}
     if lhs.silenceLimitMilliseconds != rhs.silenceLimitMilliseconds {return false}
+    if lhs.firstSeedCreates != rhs.firstSeedCreates {return false}
+    if lhs.expectedMembers != rhs.expectedMembers {return false}
+    if lhs.stateInPieces != rhs.stateInPieces {return false}
+    if lhs.snapshotIntervalMilliseconds != rhs.snapshotIntervalMilliseconds {return false}
+    if lhs.snapshotsRetained != rhs.snapshotsRetained {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -357,7 +427,7 @@ nonisolated extension WireJoinProgramRequest: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension WireProgramEvent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ProgramEvent"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}joined\0\u{1}processes\0\u{1}received\0\u{3}state_wanted\0\u{3}went_back\0\u{1}waits\0\u{1}excluded\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}joined\0\u{1}processes\0\u{1}received\0\u{3}state_wanted\0\u{3}went_back\0\u{1}waits\0\u{1}excluded\0\u{3}state_piece\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -447,6 +517,14 @@ nonisolated extension WireProgramEvent: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.event = .excluded(v)
         }
       }()
+      case 9: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.event != nil {try decoder.handleConflictingOneOf()}
+          self.event = .statePiece(v)
+        }
+      }()
       default: break
       }
     }
@@ -488,6 +566,10 @@ nonisolated extension WireProgramEvent: SwiftProtobuf.Message, SwiftProtobuf._Me
     case .excluded?: try {
       guard case .excluded(let v)? = self.event else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
+    case .statePiece?: try {
+      guard case .statePiece(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 9)
     }()
     case nil: break
     }
@@ -691,6 +773,36 @@ nonisolated extension WireSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Messag
   }
 }
 
+nonisolated extension WireSnapshotPiece: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".SnapshotPiece"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}piece\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.piece) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.piece.isEmpty {
+      try visitor.visitSingularBytesField(value: self.piece, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WireSnapshotPiece, rhs: WireSnapshotPiece) -> Bool {
+    if lhs.piece != rhs.piece {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireRecordedProcess: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RecordedProcess"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}state\0\u{1}messages\0")
@@ -733,7 +845,7 @@ nonisolated extension WireRecordedProcess: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireGoBackRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".GoBackRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}snapshot\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}membership\0\u{1}snapshot\0\u{1}piece\0\u{1}offset\0\u{1}more\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -743,6 +855,9 @@ nonisolated extension WireGoBackRequest: SwiftProtobuf.Message, SwiftProtobuf._M
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.membership) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._snapshot) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.piece) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.more) }()
       default: break
       }
     }
@@ -759,12 +874,24 @@ nonisolated extension WireGoBackRequest: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._snapshot {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if !self.piece.isEmpty {
+      try visitor.visitSingularBytesField(value: self.piece, fieldNumber: 3)
+    }
+    if self.offset != 0 {
+      try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 4)
+    }
+    if self.more != false {
+      try visitor.visitSingularBoolField(value: self.more, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: WireGoBackRequest, rhs: WireGoBackRequest) -> Bool {
     if lhs.membership != rhs.membership {return false}
     if lhs._snapshot != rhs._snapshot {return false}
+    if lhs.piece != rhs.piece {return false}
+    if lhs.offset != rhs.offset {return false}
+    if lhs.more != rhs.more {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

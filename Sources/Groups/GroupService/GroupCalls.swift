@@ -6,11 +6,10 @@ import Hosting
 /// The calls of `service Group`. `group.proto` says what each promises.
 struct GroupCalls: Sendable {
     let table: MembershipTable
-    let maxMessageBytes: Int
-    let notice: @Sendable (String) -> Void
+    let options: GroupServer.Options
 
     func join(_ request: WireJoinRequest, _ events: Responses) async throws {
-        var plan = try JoinPlan(request, to: request.group, notice)
+        var plan = try JoinPlan(request, to: request.group, hasState: request.hasState_p, options)
         try plan.settings.take(request)
         if request.progressTimeoutMilliseconds > 0 {
             plan.monitoring.progressTimeout = .milliseconds(UInt64(request.progressTimeoutMilliseconds))
@@ -26,7 +25,7 @@ struct GroupCalls: Sendable {
                     hasState: request.hasState_p, on: JoinPlan.loops)
                 let stay = Stay(at: try await group.address, plan.settings) { await group.leave() }
                 return GroupMembership(
-                    group, stay, request, maxMessageBytes: maxMessageBytes,
+                    group, stay, request, maxMessageBytes: options.maxMessageBytes,
                     stateTimeout: plan.monitoring.stateTimeout)
             }
         }
@@ -44,6 +43,11 @@ struct GroupCalls: Sendable {
             try $0.answer(request.question, with: request.state, isWhole: !request.more)
         }
         await response.send(WireGiveStateResponse())
+    }
+
+    func confirmState(_ request: WireConfirmStateRequest, _ response: Responses) async throws {
+        try await carryOut(for: request.membership, evenIfLeaving: true) { $0.group.confirmState() }
+        await response.send(WireConfirmStateResponse())
     }
 
     func send(_ request: WireDirectRequest, _ response: Responses) async throws {
@@ -126,6 +130,14 @@ struct GroupCalls: Sendable {
 extension HostSettings {
     fileprivate mutating func take(_ request: WireJoinRequest) throws(GRPCStatus) {
         (role, tags, precedence) = (request.role, request.tags, request.precedence)
+        awaitsLoading = request.confirmsState
+        if !request.history.isEmpty {
+            inheritedHistory = Payload([UInt8](request.history)).read { try KeptState(from: &$0) }
+            guard inheritedHistory != nil else {
+                throw GRPCStatus(.invalidArgument, "history: not from a view")
+            }
+            inheritedHistory?.multicasts &+= request.deliveriesSinceHistory
+        }
         switch request.mergeRule {
         case .older: mergeRule = .older
         case .larger: mergeRule = .larger

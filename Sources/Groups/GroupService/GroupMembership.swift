@@ -149,6 +149,11 @@ final class GroupMembership: Membership {
             state.withLock { $0.lack.take() }?.cancel()
             told.view.number = view.number
             told.view.me = me.rawValue
+            if let history = await group.history(at: view) {
+                var form = ByteForm()
+                history.append(to: &form)
+                told.view.history = Data(form.bytes)
+            }
             for process in view.members {
                 told.view.members.append(WireMember(process, await group.profile(of: process)))
             }
@@ -228,6 +233,7 @@ extension WireJoined {
         self.init()
         membership = stay.name
         address = stay.address.description
+        durable = stay.isDurable
     }
 }
 

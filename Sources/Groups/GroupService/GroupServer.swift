@@ -13,6 +13,10 @@ public final class GroupServer: Sendable {
         public var maxMessageBytes = 4 << 20
         /// Receives the members' log: views, exclusions, state transfers and faults.
         public var notice: @Sendable (String) -> Void = { _ in }
+        /// For the connections between members.
+        public var encryption: HostEncryption?
+        /// Each group and each program gets a state directory in it.
+        public var dataDirectory: String?
 
         public init() {}
     }
@@ -31,10 +35,8 @@ public final class GroupServer: Sendable {
     {
         let found = try SocketAddress.makeAddressResolvingHost(address.host, port: address.port)
         let table = MembershipTable()
-        let groups = GroupCalls(
-            table: table, maxMessageBytes: options.maxMessageBytes, notice: options.notice)
-        let programs = ProgramCalls(
-            table: table, maxMessageBytes: options.maxMessageBytes, notice: options.notice)
+        let groups = GroupCalls(table: table, options: options)
+        let programs = ProgramCalls(table: table, options: options)
         var serving = GRPCServer.Options()
         serving.grpc.maxMessageBytes = options.maxMessageBytes
         // A machine that has vanished says nothing, and its members would hold up their groups for hours.
@@ -100,6 +102,7 @@ private final class GroupConnection: GRPCService {
         case "/\(Self.package).Group/Join": answered(call, by: groups.join)
         case "/\(Self.package).Group/Multicast": answered(call, by: groups.multicast)
         case "/\(Self.package).Group/GiveState": answered(call, by: groups.giveState)
+        case "/\(Self.package).Group/ConfirmState": answered(call, by: groups.confirmState)
         case "/\(Self.package).Group/Send": answered(call, by: groups.send)
         case "/\(Self.package).Group/Call": answered(call, by: groups.call)
         case "/\(Self.package).Group/Answer": answered(call, by: groups.answer)
@@ -111,6 +114,8 @@ private final class GroupConnection: GRPCService {
         case "/\(Self.package).Program/GiveState": answered(call, by: programs.giveState)
         case "/\(Self.package).Program/TakeSnapshot": answered(call, by: programs.takeSnapshot)
         case "/\(Self.package).Program/GoBack": answered(call, by: programs.goBack)
+        case "/\(Self.package).Program/StreamSnapshot": answered(call, by: programs.streamSnapshot)
+        case "/\(Self.package).Program/Leave": answered(call, by: programs.leave)
         default: nil
         }
     }

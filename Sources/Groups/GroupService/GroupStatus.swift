@@ -37,7 +37,8 @@ package enum GroupStatus {
         let stalled = status.members.filter { $0.stalledSeconds > 0 }.map(\.name).joined(separator: ", ")
         let condition =
             status.waiting
-            ? "blocked without a majority" : stalled.isEmpty ? "running" : "held up by \(stalled)"
+            ? (status.waitingReason.isEmpty ? "blocked without a majority" : status.waitingReason)
+            : stalled.isEmpty ? "running" : "held up by \(stalled)"
         let summary = status.view == 0 ? "waiting to rejoin" : "view \(status.view), \(condition)"
         let rows =
             [["MEMBER", "LAG", "STATUS"]]
@@ -57,6 +58,7 @@ extension WireMembershipStatus {
     init(_ numbers: GroupNumbers, of member: String, in group: String) {
         self.init()
         (self.group, view, waiting) = (group, numbers.view, numbers.isWaiting)
+        waitingReason = numbers.waitingReason ?? ""
         var own = WireMemberStatus()
         (own.name, own.lacksState) = (member, !numbers.hasState)
         (own.stalledSeconds, own.stallCause) = (

@@ -5,6 +5,7 @@ import Hosting
 import NIOCore
 import NIOPosix
 import Synchronization
+import TextForms
 
 /// What requests to join a group and a program have in common.
 protocol JoiningRequest {
@@ -13,6 +14,8 @@ protocol JoiningRequest {
     var name: String { get }
     var advertisedAddress: String { get }
     var silenceLimitMilliseconds: UInt32 { get }
+    var firstSeedCreates: Bool { get }
+    var expectedMembers: UInt32 { get }
 }
 
 extension WireJoinRequest: JoiningRequest {}
@@ -43,14 +46,23 @@ struct JoinPlan: Sendable {
 
     /// - Parameter group: its name, or that of the program.
     init(
-        _ request: some JoiningRequest, to group: String, _ notice: @escaping @Sendable (String) -> Void
+        _ request: some JoiningRequest, to group: String, hasState: Bool, _ options: GroupServer.Options
     ) throws(GRPCStatus) {
+        let notice = options.notice
         guard !group.isEmpty else { throw Self.refusal("the name of the group or program is empty") }
         for name in [group, request.name] where name.utf8.count > Self.nameLimit {
             throw Self.refusal("a name must not be longer than \(Self.nameLimit) bytes")
         }
         settings = HostSettings(cluster: group, listening: try Self.address(request.address, "address"))
-        settings.name = request.name
+        (settings.name, settings.encryption) = (request.name, options.encryption)
+        if request.firstSeedCreates { settings.creationRule = .firstSeed }
+        if request.expectedMembers > 0 { settings.expectedMembers = Int(request.expectedMembers) }
+        if let directory = options.dataDirectory {
+            guard hasState else {
+                throw Self.refusal("this sidecar has a --data-dir, which needs a group that has a state")
+            }
+            settings.stateDirectory = "\(directory)/\(PercentEncoding(alphanumericsAnd: "-_").encode(group))"
+        }
         settings.notice = { [last] text in
             last.text.withLock { $0 = text }
             notice("\(group): \(text)")
@@ -92,6 +104,10 @@ struct JoinPlan: Sendable {
     func carryOut<Made>(_ join: (JoinPlan) async throws -> Made) async throws -> Made {
         do { return try await join(self) } catch let error as HostError {
             if case .refused = error { throw GRPCStatus(.failedPrecondition, "\(error)") }
+            if case .unusableFile(let reason) = error {
+                throw GRPCStatus(
+                    reason.hasPrefix(HostError.directoryInUse) ? .alreadyExists : .failedPrecondition, reason)
+            }
             let notice = error == .notTakenIn ? last.text.withLock { $0 } : ""
             throw GRPCStatus(.unavailable, "\(error)" + (notice.isEmpty ? "" : "; \(notice)"))
         } catch let error as GroupError {

@@ -6,11 +6,22 @@ import Hosting
 /// The calls of `service Program`. `program.proto` says what each promises.
 struct ProgramCalls: Sendable {
     let table: MembershipTable
-    let maxMessageBytes: Int
-    let notice: @Sendable (String) -> Void
+    let options: GroupServer.Options
+
+    private var maxMessageBytes: Int { options.maxMessageBytes }
+    /// Small enough for a library with default limits, whatever the flag allows.
+    private var pieceBytes: Int { min(maxMessageBytes - 32, 1 << 20) }
 
     func join(_ request: WireJoinProgramRequest, _ events: Responses) async throws {
-        let plan = try JoinPlan(request, to: request.program, notice)
+        var plan = try JoinPlan(request, to: request.program, hasState: true, options)
+        if request.snapshotIntervalMilliseconds > 0 || request.snapshotsRetained > 0 {
+            var schedule = SnapshotSchedule()
+            if request.snapshotIntervalMilliseconds > 0 {
+                schedule.interval = .milliseconds(request.snapshotIntervalMilliseconds)
+            }
+            if request.snapshotsRetained > 0 { schedule.retained = Int(request.snapshotsRetained) }
+            plan.settings.snapshots = schedule
+        }
         try await table.keep(plan, for: events) {
             try await plan.carryOut { plan in
                 var process = RecoverableProcess.Settings()
@@ -21,7 +32,7 @@ struct ProgramCalls: Sendable {
                     program,
                     Stay(at: try await program.address, plan.settings) {
                         await program.leave()
-                    })
+                    }, pieceBytes: request.stateInPieces ? pieceBytes : .max)
             }
         }
     }
@@ -35,11 +46,8 @@ struct ProgramCalls: Sendable {
     }
 
     func giveState(_ request: WireGiveStateRequest, _ response: Responses) async throws {
-        let membership: ProgramMembership = try table.find(request.membership)
-        guard !request.more else {
-            throw GRPCStatus(.invalidArgument, "more: a program's state cannot be sent in chunks")
-        }
-        try membership.answer(request.question, with: Payload([UInt8](request.state)))
+        let membership: ProgramMembership = try table.find(request.membership, evenIfLeaving: true)
+        try membership.answer(request.question, with: request.state, isWhole: !request.more)
         await response.send(WireGiveStateResponse())
     }
 
@@ -58,10 +66,32 @@ struct ProgramCalls: Sendable {
         await response.send(snapshot)
     }
 
+    func streamSnapshot(_ request: WireTakeSnapshotRequest, _ response: Responses) async throws {
+        let membership: ProgramMembership = try table.find(request.membership)
+        let snapshot = WireSnapshot(try await carryOut { try await membership.snapshot() })
+        guard let bytes: [UInt8] = try? snapshot.serializedBytes() else {
+            throw GRPCStatus(
+                .resourceExhausted, "the snapshot exceeds the 2 GiB that Protocol Buffers can encode")
+        }
+        for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
+            let piece = Data(bytes[start..<min(bytes.count, start + pieceBytes)])
+            guard await response.send(WireSnapshotPiece.with { $0.piece = piece }) else { return }
+        }
+    }
+
     func goBack(_ request: WireGoBackRequest, _ response: Responses) async throws {
         let membership: ProgramMembership = try table.find(request.membership)
-        try await carryOut { try await membership.goBack(to: ProgramSnapshot(request.snapshot)) }
+        if let snapshot = try membership.collectSnapshot(request) {
+            try await carryOut { try await membership.goBack(to: ProgramSnapshot(snapshot)) }
+        }
         await response.send(WireGoBackResponse())
+    }
+
+    func leave(_ request: WireLeaveRequest, _ response: Responses) async throws {
+        let membership: ProgramMembership = try table.find(request.membership, evenIfLeaving: true)
+        membership.stay.fail(.ok)
+        await membership.stay.leave()
+        await response.send(WireLeaveResponse())
     }
 
     /// Throws `GRPCStatus` with what stands in the way.

@@ -22,13 +22,19 @@ final class ProgramMembership: Membership {
         var full: Set<ProcessID> = []
         /// Waits until it is cancelled by the answer.
         var question: (number: UInt64, question: StateQuestion, patience: Task<Void, Never>)?
+        /// The pieces of the answer, and of a snapshot to go back to.
+        var answer: [UInt8] = []
+        var snapshot: [UInt8] = []
     }
 
     let stay: Stay
     private let program: Program
     private let state = Mutex(State())
 
-    init(_ program: Program, _ stay: Stay) {
+    private let pieceBytes: Int
+
+    init(_ program: Program, _ stay: Stay, pieceBytes: Int) {
+        self.pieceBytes = pieceBytes
         self.program = program
         self.stay = stay
     }
@@ -49,24 +55,52 @@ final class ProgramMembership: Membership {
             }
             return peer
         }
-        // It is sent here and now; what may take longer is that there is room again.
+        do { _ = try program.enqueue(payload, to: peer) } catch {
+            _ = state.withLock { $0.full.remove(receiver) }
+            throw GRPCStatus(error is GroupError ? .resourceExhausted : .notFound, "\(error)")
+        }
+        // What may take longer is that there is room again.
         Task.immediate {
-            try? await program.send(payload, to: peer)
+            try? await program.waitForRoom(to: receiver)
             _ = state.withLock { $0.full.remove(receiver) }
         }
     }
 
     func goOn() async throws { try await program.goOn() }
 
-    func answer(_ number: UInt64, with answer: Payload) throws(GRPCStatus) {
-        let asked = state.withLock { state in
-            let asked = state.question
-            if asked?.number == number { state.question = nil }
-            return asked
+    func answer(_ number: UInt64, with piece: Data, isWhole: Bool) throws(GRPCStatus) {
+        let (asked, answer) = try state.withLock { state throws(GRPCStatus) in
+            guard let asked = state.question, asked.number == number else { throw .unasked(number) }
+            state.answer += piece
+            // Each piece starts the wait again.
+            state.question = isWhole ? nil : (number, asked.question, Self.startWaiting())
+            return (asked, isWhole ? exchange(&state.answer, with: []) : nil)
         }
-        guard let asked, asked.number == number else { throw .unasked(number) }
-        asked.question.answer(answer)
+        if let answer { asked.question.answer(Payload(answer)) }
         asked.patience.cancel()
+    }
+
+    private static func startWaiting() -> Task<Void, Never> {
+        Task { _ = try? await Task.sleep(for: patience) }
+    }
+
+    /// Nil while more pieces follow.
+    func collectSnapshot(_ request: WireGoBackRequest) throws(GRPCStatus) -> WireSnapshot? {
+        guard !request.piece.isEmpty else { return request.snapshot }
+        let bytes: [UInt8]? = try state.withLock { state throws(GRPCStatus) in
+            if request.offset == 0 { state.snapshot = [] }
+            guard request.offset == state.snapshot.count, request.offset < 1 << 31 else {
+                throw GRPCStatus(
+                    .invalidArgument, "offset: pieces must follow each other, and total less than 2 GiB")
+            }
+            state.snapshot += request.piece
+            return request.more ? nil : exchange(&state.snapshot, with: [])
+        }
+        guard let bytes else { return nil }
+        guard let snapshot = try? WireSnapshot(serializedBytes: bytes) else {
+            throw GRPCStatus(.invalidArgument, "the pieces are not an encoded Snapshot")
+        }
+        return snapshot
     }
 
     func snapshot() async throws -> ProgramSnapshot { try await program.snapshot() }
@@ -77,9 +111,26 @@ final class ProgramMembership: Membership {
     func tell(_ caller: Responses) async {
         var isHeard = await caller.send(next { event, _ in event.joined = WireJoined(stay) })
         for await event in program.events where isHeard {
-            isHeard = await caller.send(told(event))
+            if case .wentBack(let past) = event {
+                isHeard = await tell(past, to: caller)
+            } else {
+                isHeard = await caller.send(told(event))
+            }
             if case .stateWanted = event, isHeard { await waitForAnswer() }
         }
+        program.applicationEnded()
+    }
+
+    private func tell(_ past: Payload, to caller: Responses) async -> Bool {
+        // No send from the former state may count while the pieces are on their way.
+        state.withLock { $0.lastReturn = .max }
+        var start = 0
+        while past.count - start > pieceBytes {
+            let piece = Data(past[start..<start + pieceBytes].bytes)
+            guard await caller.send(next { event, _ in event.statePiece = piece }) else { return false }
+            start += pieceBytes
+        }
+        return await caller.send(told(.wentBack(past[start..<past.count])))
     }
 
     private func next(_ fill: (inout WireProgramEvent, inout State) -> Void) -> WireProgramEvent {
@@ -101,8 +152,7 @@ final class ProgramMembership: Membership {
             case .received(let payload, from: let sender):
                 told.received = WireMessage(sender.name, payload)
             case .stateWanted(let question):
-                let patience = Task { _ = try? await Task.sleep(for: Self.patience) }
-                state.question = (state.number, question, patience)
+                (state.question, state.answer) = ((state.number, question, Self.startWaiting()), [])
                 told.stateWanted.question = state.number
             case .wentBack(let past):
                 state.lastReturn = state.number
@@ -115,13 +165,14 @@ final class ProgramMembership: Membership {
 
     /// The next event is not asked for before: with that the question would come to nothing.
     private func waitForAnswer() async {
-        guard let patience = state.withLock({ $0.question?.patience }) else { return }
-        await withTaskCancellationHandler {
-            await patience.value
-        } onCancel: {
-            patience.cancel()
+        while let patience = state.withLock({ $0.question?.patience }) {
+            await withTaskCancellationHandler {
+                await patience.value
+            } onCancel: {
+                patience.cancel()
+            }
+            state.withLock { if $0.question?.patience == patience { ($0.question, $0.answer) = (nil, []) } }
         }
-        state.withLock { $0.question = nil }
     }
 }
 

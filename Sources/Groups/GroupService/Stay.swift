@@ -12,6 +12,7 @@ final class Stay: Sendable {
     let address: HostAddress
     /// The same without a translation of addresses, and with a real port.
     let listening: HostAddress
+    let isDurable: Bool
     private let depart: @Sendable () async -> Void
     private let leaving = Mutex<Task<Void, Never>?>(nil)
 
@@ -20,7 +21,7 @@ final class Stay: Sendable {
     init(
         at address: HostAddress, _ settings: HostSettings, leave depart: @escaping @Sendable () async -> Void
     ) {
-        (group, self.address) = (settings.cluster, address)
+        (group, self.address, isDurable) = (settings.cluster, address, settings.stateDirectory != nil)
         let listening = settings.listening
         self.listening = listening.port == 0 ? HostAddress(listening.host, address.port) : listening
         self.depart = depart

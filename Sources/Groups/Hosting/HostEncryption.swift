@@ -10,6 +10,9 @@ public struct HostEncryption: Sendable {
         _ open:
             @escaping @Sendable (_ notice: @escaping @Sendable (String) -> Void) throws -> any LinkEncryption
     ) { self.open = open }
+
+    /// Throws what a host would throw for these files.
+    package func check() throws { _ = try open { _ in } }
 }
 
 /// Encrypts the connections of one host. Lives on its event loop.

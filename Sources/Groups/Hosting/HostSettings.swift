@@ -20,6 +20,18 @@ public struct HostSettings: Sendable {
     public var precedence: UInt64 = 0
     /// Which stays where that does not decide it. The same for all.
     public var mergeRule = MergeRule.older
+    /// When a process that finds no group creates one. A group with state directories has a stricter rule of its own.
+    public var creationRule = CreationRule.majority
+    /// Where a group member keeps the group's state, or a program's process its snapshots. Each needs a directory of its own,
+    /// and either all have one or none.
+    public var stateDirectory: String? = nil
+    /// With a state directory: the number of members or processes, if it is not the number of seeds.
+    public var expectedMembers: Int? = nil
+    /// For a program with a state directory. Nil is the default schedule.
+    public var snapshots: SnapshotSchedule? = nil
+    /// For an application in another process. See `LastingMember.awaitsLoading` and `inherit`.
+    package var awaitsLoading = false
+    package var inheritedHistory: KeptState? = nil
     /// Nil for connections in the clear. The same for all: who encrypts and who does not refuse each other.
     public var encryption: HostEncryption? = nil
     /// A file in which the process writes down what it does and hears, for `synod lab view`; it goes on where it ended. Past 16 MiB
@@ -35,7 +47,8 @@ public struct HostSettings: Sendable {
     public var notice: @Sendable (String) -> Void = { _ in }
     /// Receives a line for each view, exclusion and state transfer.
     public var log: @Sendable (String) -> Void = { _ in }
-    /// Called before the events end if the process cannot rejoin, because another member has taken its name.
+    /// Called before the events end if the process stops: another member has taken its name, or its state
+    /// directory cannot be used.
     public var onFailure: @Sendable (HostError) -> Void = { _ in }
 
     public init(cluster: String, listening: HostAddress) {
@@ -75,7 +88,7 @@ public enum HostError: Error, Hashable, Sendable, CustomStringConvertible {
     case nobodyAnswers([HostAddress])
     /// Somebody is there, and the two have nothing to say to each other, for this reason.
     case refused(HostAddress, String)
-    /// Its certificate, key, authority or journal, for this reason.
+    /// Its certificate, key, authority, journal or state directory, for this reason.
     case unusableFile(String)
     /// So many bytes are to be sent at once, where at most so many may be.
     case tooLarge(Int, limit: Int)

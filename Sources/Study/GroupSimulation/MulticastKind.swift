@@ -7,12 +7,14 @@ package enum MulticastKind: CaseIterable {
     case states
     /// Processes that found, leave and merge groups by themselves, under any crashes and cuts.
     case reunions
+    /// The same with state directories, power failures and lost disks.
+    case durable
     /// State transfers and stalls, with slow processes and limited bandwidth.
     case bottlenecks
 
     package static var allCases: [MulticastKind] {
         StaticKind.allCases.map(MulticastKind.members) + GroupKind.allCases.map(MulticastKind.views) + [
-            .groups, .states, .reunions, .bottlenecks,
+            .groups, .states, .reunions, .durable, .bottlenecks,
         ]
     }
 
@@ -23,6 +25,7 @@ package enum MulticastKind: CaseIterable {
         case .groups: "skeen"
         case .states: "states"
         case .reunions: "reunions"
+        case .durable: "durable"
         case .bottlenecks: "bottlenecks"
         }
     }
@@ -38,6 +41,7 @@ package enum MulticastKind: CaseIterable {
         case .views(let kind): GroupRun(kind, seed: seed, keepsTrace: keepsTrace).tally
         case .groups: SkeenRun(seed: seed, keepsTrace: keepsTrace).tally
         case .reunions: ReunionRun(seed: seed, keepsTrace: keepsTrace).tally
+        case .durable: ReunionRun(seed: seed, keepsTrace: keepsTrace, isDurable: true).tally
         case .bottlenecks: BottleneckRun(seed: seed, keepsTrace: keepsTrace).tally
         case .states: StatefulRun(seed: seed, keepsTrace: keepsTrace).tally
         }

@@ -20,7 +20,7 @@ import Testing
 
     private func member(
         _ name: UInt64, of lineage: Lineage, _ stage: Standing.Stage = .going, among others: [UInt64] = [],
-        view: UInt64 = 3, multicasts: UInt64 = 0, precedence: UInt64 = 0
+        view: UInt64 = 3, multicasts: UInt64 = 1, precedence: UInt64 = 0
     ) -> Result {
         var standing = Standing(ProcessID(name), name: "")
         (standing.stage, standing.lineage, standing.hasState) = (stage, lineage, true)
@@ -50,8 +50,11 @@ import Testing
     }
 
     /// The first second in which a new process founds a group, where it finds the same in each.
-    private func founding(_ others: [Result], seeds: [Int], name: UInt64 = 1) -> UInt64? {
+    private func founding(
+        _ others: [Result], seeds: [Int], name: UInt64 = 1, _ rule: CreationRule = .majority
+    ) -> UInt64? {
         var reunion = Reunion<Int>(ProcessID(name), name: "", rule: .older, at: .zero)
+        reunion.creation = rule
         return (0...20).first { step(&reunion, others, at: $0, seeds: seeds) != .stay }
     }
 
@@ -64,7 +67,12 @@ import Testing
     )
     func beginning() {
         #expect(founding([seeker(2), seeker(3)], seeds: [1, 2, 3]) == 0)
-        #expect(founding([.silent, .silent], seeds: [1, 2, 3]) == 2)
+        #expect(founding([.silent, .silent], seeds: [1, 2, 3]) == nil)
+        #expect(founding([.silent, .nobody], seeds: [1, 2, 3]) == nil)
+        #expect(founding([.silent, seeker(3)], seeds: [1, 2, 3]) == 2)
+        #expect(founding([.nobody, .nobody], seeds: [1, 2, 3]) == 2)
+        #expect(founding([], seeds: [1]) == 0)
+        #expect(founding([.silent, .silent], seeds: [1, 2, 3], .firstSeed) == 2)
         #expect(founding([.silent, seeker(3)], seeds: [2, 1, 3]) == 4)
         #expect(founding([.nobody, .nobody], seeds: [2, 1, 3]) == 4)
         #expect(founding([.silent, .nobody], seeds: [2, 1, 3]) == nil)
@@ -119,6 +127,7 @@ import Testing
         #expect(
             yields(to: member(9, of: older)) && !yields(to: member(9, of: Self.younger, among: [10, 11, 12])))
         #expect(!yields(to: member(9, of: older, .waiting)))
+        #expect(!yields(to: member(9, of: older, multicasts: 0, precedence: 1)))
         #expect(!yields(to: member(9, of: older, view: 1)))
         #expect(yields(to: member(9, of: Self.younger, precedence: 1)))
         #expect(yields(to: member(9, of: Self.younger, among: [10, 11, 12]), rule: .larger))
@@ -131,6 +140,18 @@ import Testing
             var reunion = survivor()
             let others = [member(12, of: Self.younger, multicasts: multicasts), .nobody]
             #expect(step(&reunion, others, at: 0) == .stay && step(&reunion, others, at: 2) == wanted)
+        }
+    }
+
+    @Test("a survivor does not yield to a group without history, although other members are silent")
+    func emptyRival() {
+        for origin in [50, 200] as [UInt64] {
+            var reunion = survivor()
+            let others = [
+                member(12, of: Lineage(origin: origin, generation: 0, founder: ProcessID(9)), multicasts: 0),
+                .silent,
+            ]
+            #expect(step(&reunion, others, at: 0) == .stay && step(&reunion, others, at: 2) == anew)
         }
     }
 

@@ -17,6 +17,15 @@ import Testing
         #expect(try violation("is 1;view 1 1;ends", "is 2;view 1 2;ends") == "there are 2 groups in the end")
     }
 
+    @Test("FIFO order is that of the sends, whatever numbers the group has given")
+    func orderOfSends() throws {
+        let sends = "is 1;view 1 1;sends x;sends y;"
+        #expect(try violation(sends + "delivers 1 1 x;delivers 1 2 y;ends") == nil)
+        #expect(
+            try violation(sends + "delivers 1 1 y;delivers 1 2 x;ends")?.contains("x was sent before y")
+                == true)
+    }
+
     @Test("a multicast that nobody delivers must have been reported")
     func losses() throws {
         #expect(try violation("is 1;view 1 1;sends a.1;ends")?.contains("nobody delivers a.1") == true)

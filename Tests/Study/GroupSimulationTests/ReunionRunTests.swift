@@ -1,3 +1,4 @@
+import GroupCommunication
 import Testing
 
 @testable import GroupSimulation
@@ -6,18 +7,35 @@ import Testing
     @Test(
         "a host that leaves a duty undone breaks a promise, in a run that keeps them all otherwise",
         arguments: [
-            (ReunionRun.Neglect.looking, 31, "two groups for good"),
-            (.refounding, 27, "stands still for good"),
-            (.foundingWithoutFirst, 4, "nobody has founded"), (.resending, 34, "nobody was told"),
-        ] as [(ReunionRun.Neglect, UInt64, String)])
-    func neglects(neglect: ReunionRun.Neglect, seed: UInt64, violation: String) {
-        #expect(ReunionRun(seed: seed, neglect: neglect).tally.violation?.contains(violation) == true)
+            (ReunionRun.Neglect.looking, "two groups for good"), (.refounding, "stands still for good"),
+            (.foundingWithoutFirst, "nobody has founded"), (.resending, "nobody was told"),
+        ])
+    func neglects(neglect: ReunionRun.Neglect, violation: String) throws {
+        let seed = try #require(
+            (1...2000).first {
+                ReunionRun(seed: $0, neglect: neglect).tally.violation?.contains(violation) == true
+            })
         #expect(ReunionRun(seed: seed).tally.violation == nil)
     }
 
     @Test("runs come by groups that yield, reported losses and groups that are founded again")
     func reach() {
-        let counts = [34, 27].map { ReunionRun(seed: $0).counts }
-        #expect(counts[0].yields > 0 && counts[0].losses > 0 && counts[1].refoundings > 0)
+        #expect((1...2000).contains { ReunionRun(seed: $0).counts.losses > 0 })
+        #expect((1...2000).contains { ReunionRun(seed: $0).counts.yields > 0 })
+        #expect((1...2000).contains { ReunionRun(seed: $0).counts.refoundings > 0 })
+    }
+
+    @Test("with state directories, nothing is lost through power failures, lost disks and compactions")
+    func durable() {
+        let runs = (1...12).map { ReunionRun(seed: $0, isDurable: true) }
+        #expect(runs.compactMap(\.tally.violation) == [])
+        let counts = runs.compactMap(\.directories?.counts)
+        #expect(counts.contains { $0.wipes > 0 && $0.powerFailures > 0 && $0.compactions > 10 })
+    }
+
+    @Test("each rule of the log is needed", arguments: DurableLog.Flaw.allCases)
+    func flaws(flaw: DurableLog.Flaw) {
+        #expect(
+            (1...2000).contains { ReunionRun(seed: $0, isDurable: true, flaw: flaw).tally.violation != nil })
     }
 }

@@ -170,6 +170,8 @@ WAITING = Group(
         Entry("group-members", "System/test_group_members.py", "groups"),
         Entry("watches", "System/watch_guarantees.py", "etcd"),
         Entry("zookeeper-histories", "System/zookeeper_histories.py", "zookeeper"),
+        Entry("group-package", "System/test_group_package.py", "groups"),
+        Entry("group-recovery", "System/test_group_recovery.py", "groups"),
         Entry("group-replacement", "System/test_group_replacement.py", "groups"),
         Entry("store-comparison", "System/test_store_comparison.py", "storage cluster"),
         Entry("lost-routes", "System/lost_routes.py", "cluster"),

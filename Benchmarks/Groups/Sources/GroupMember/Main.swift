@@ -10,7 +10,7 @@ enum Main {
             exit(2)
         }
         var settings = HostSettings(cluster: "group", listening: options.listen)
-        settings.name = options.name
+        (settings.name, settings.stateDirectory) = (options.name, options.stateDirectory)
         let group = try await Group.join(
             settings, seeds: options.seeds,
             member: .init(

@@ -66,7 +66,8 @@ final class Measurement: Sendable {
             case .delivered(let id, let payload):
                 delivered.add(1, ordering: .relaxed)
                 if options.rate > 0 { note(payload, isOwn: id.sender == me) }
-            case .excluded, .stateWanted, .state, .waits: break
+            case .stateWanted(let question): question.answer(Payload([]))
+            case .excluded, .state, .waits: break
             }
         }
     }

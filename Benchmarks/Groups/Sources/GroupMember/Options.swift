@@ -5,7 +5,7 @@ struct Options {
         usage: group-member --listen HOST:PORT --seeds HOST:PORT,… [--name NAME]
                [--order fifo|causal|sequencer|agreed] [--uniform] [--window N]
                [--members N] [--rate N] [--size BYTES] [--warm-up SECONDS] [--seconds N]
-               [--record FILE [--state]] [--until TIME]
+               [--state-dir DIRECTORY] [--record FILE [--state]] [--until TIME]
         """
 
     var name = ""
@@ -29,6 +29,7 @@ struct Options {
     var window = 1024
     /// Where it writes down what it sees; it is measured where this is empty.
     var record = ""
+    var stateDirectory: String?
 
     init?(_ arguments: [String]) {
         var rest = arguments[...]
@@ -54,6 +55,7 @@ struct Options {
             case "--seconds": duration = Double(value) ?? 0
             case "--until": until = Double(value)
             case "--window": window = Int(value) ?? 1024
+            case "--state-dir": (stateDirectory, hasState) = (value, true)
             case "--record": record = value
             default: return nil
             }

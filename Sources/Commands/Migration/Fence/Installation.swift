@@ -37,8 +37,10 @@ struct Installation {
         let sockets: [ListeningSocket] = ListeningSocket.all()
         let known: [String] = String(decoding: server.agent.installation, as: UTF8.self)
             .split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
+        // Behind NAT only the port matches. But a fenced server does not listen, so that would be another one's.
+        let mayMatchByPort: Bool = isNamed && server.agent.fencedAttempt == 0
         if let socket: ListeningSocket = sockets.first(where: { $0.accepts(address) })
-            ?? sockets.first(where: { isNamed && $0.address.port == address.port })
+            ?? sockets.first(where: { mayMatchByPort && $0.address.port == address.port })
         {
             guard
                 let process = LocalProcess.all().first(where: {

@@ -14,6 +14,9 @@ struct GoOnCommand: ParsableCommand {
             Of the members that respond, the one with the latest state re-creates the group. Use this only \
             if the others are down. If they are running behind a network partition, there are then two \
             groups, and one loses its state when the partition heals.
+
+            With state directories, more than half of the seeds must be running, with empty directories where \
+            theirs are lost. The group loses the multicasts that only the absent members have.
             """)
 
     @Argument(help: "Name of the group or program.") var group: String

@@ -4,6 +4,7 @@ import FileAccess
 import Glibc
 import GroupService
 import Hosting
+import HostingTLS
 import NIOPosix
 import Runtime
 
@@ -16,6 +17,7 @@ struct GroupCommand: ParsableCommand {
             synod group [<options>]
             synod group status [<group>] [--at <at>]
             synod group go-on <group> [--at <at>]
+            synod group snapshot <path> [--full]
             """,
         discussion: """
             Programs in any language call the sidecar to join a group, multicast and take snapshots. The API \
@@ -23,8 +25,9 @@ struct GroupCommand: ParsableCommand {
             and no authentication, so use it only for programs on the same machine.
 
             SUBCOMMANDS:
-              status  Show the members of a group, and which of them holds it up.
-              go-on   Make a blocked group continue without its unreachable members.
+              status    Show the members of a group, and which of them holds it up.
+              go-on     Make a blocked group continue without its unreachable members.
+              snapshot  Print the process and channel states of a program's snapshot.
             """)
 
     /// Members cut off whoever sends them much more.
@@ -47,7 +50,24 @@ struct GroupCommand: ParsableCommand {
     @Flag(help: "Shut down gracefully when standard input ends. Use this with a pipe from a parent process.")
     var exitOnEof = false
 
+    @Option(
+        help: """
+            Directory in which groups keep their state, and programs their snapshots. Each gets a subdirectory. \
+            By default, nothing is stored.
+            """)
+    var dataDir: String?
+
+    @Option(help: "Certificate (PEM) for mutual TLS between members.") var peerCertFile: String?
+    @Option(help: "Private key (PEM) of that certificate.") var peerKeyFile: String?
+    @Option(help: "Certificate (PEM) of the CA that has signed the certificates of all members.")
+    var peerTrustedCaFile: String?
+
     func validate() throws {
+        guard [0, 3].contains([peerCertFile, peerKeyFile, peerTrustedCaFile].count { $0 != nil }) else {
+            throw ValidationError(
+                "--peer-cert-file, --peer-key-file and --peer-trusted-ca-file must be given together.")
+        }
+        guard dataDir != "" else { throw ValidationError("--data-dir must not be empty.") }
         guard Self.messageLimits.contains(maxMessageBytes) else {
             let (low, high) = (Self.messageLimits.lowerBound, Self.messageLimits.upperBound)
             throw ValidationError("--max-message-bytes must be from \(low) to \(high).")
@@ -60,7 +80,15 @@ struct GroupCommand: ParsableCommand {
         signal(SIGPIPE, SIG_IGN)
         StandardStreams.useQueues()
         var options = GroupServer.Options()
-        options.maxMessageBytes = maxMessageBytes
+        (options.maxMessageBytes, options.dataDirectory) = (maxMessageBytes, dataDir)
+        if let peerCertFile, let peerKeyFile, let peerTrustedCaFile {
+            options.encryption = .mutual(
+                certificate: peerCertFile, key: peerKeyFile, authority: peerTrustedCaFile)
+            do { try options.encryption?.check() } catch {
+                writeAll("synod group: \(error)\n", to: 2)
+                throw ExitCode(1)
+            }
+        }
         options.notice = { writeAll("synod group: \(GroupStatus.printable($0))\n", to: 2) }
         let loop = MultiThreadedEventLoopGroup.singleton.any()
         let server: GroupServer

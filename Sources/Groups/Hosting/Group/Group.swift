@@ -55,14 +55,18 @@ public final class Group: Sendable {
     }
 
     /// The same with everything that can be chosen.
+    ///
+    /// With `HostSettings.stateDirectory`, it returns without waiting for a quorum. The first view then follows the state
+    /// and the multicasts that the directory holds.
     public static func join(
         _ settings: HostSettings, seeds: [HostAddress], member: GroupMember.Settings = .init(),
         monitoring: MonitoredGroupMember.Monitoring = .init(), hasState: Bool = false,
         on group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) async throws -> Group {
         let loop = group.next()
+        let stored = try await openDirectory(settings, seeds: seeds, hasState: hasState, on: loop)
         let made = try await loop.submit {
-            Group(try GroupCore(settings, member, monitoring, hasState: hasState, on: loop))
+            Group(try GroupCore(settings, member, monitoring, hasState: hasState, stored: stored, on: loop))
         }.get()
         do {
             try await withTaskCancellationHandler {
@@ -75,6 +79,30 @@ public final class Group: Sendable {
             throw error
         }
         return made
+    }
+
+    private static func openDirectory(
+        _ settings: HostSettings, seeds: [HostAddress], hasState: Bool, on loop: any EventLoop
+    ) async throws -> (file: LogFile, log: StoredLog)? {
+        guard let path = settings.stateDirectory else {
+            try settings.checkHasNoDirectorySettings()
+            return nil
+        }
+        guard hasState else {
+            throw GroupError(.invalidSettings, "a state directory needs a group that has a state")
+        }
+        guard settings.snapshots == nil, settings.creationRule == .majority, settings.mergeRule == .older,
+            settings.precedence == 0
+        else {
+            throw GroupError(
+                .invalidSettings,
+                "a group with a state directory has no snapshot schedule, creation rule, merge rule or precedence"
+            )
+        }
+        _ = try settings.memberCount(seeds: seeds)
+        return try await NIOThreadPool.singleton.runIfActive(eventLoop: loop) {
+            try LogFile.open(in: path, group: settings.cluster)
+        }.get()
     }
 
     private func on<Answer: Sendable>(
@@ -131,6 +159,9 @@ public final class Group: Sendable {
         return number
     }
 
+    /// As `multicast`, for a caller that limits what it has outstanding.
+    func enqueue(_ payload: Payload) throws { _ = try outgoing.add(payload) }
+
     /// Sends it to one member, which hears it once as `GroupNews.message`, behind what was sent to it before
     /// and in no order with multicasts. Returns when it has arrived there. Throws `GroupError`, and
     /// `HostError` as `multicast` does.
@@ -168,7 +199,18 @@ public final class Group: Sendable {
     ///
     /// Call it only if the others are gone. If they are only cut off there are two groups then, of which one
     /// yields later.
-    public func goOn() async throws { try await on { $0.member.goOn() } }
+    ///
+    /// With state directories, more than half of the seeds must be running. The group continues with the longest log among
+    /// them, and loses what only the absent members have. Throws `GroupError` after half a minute.
+    public func goOn() async throws { try await on { $0.goOn() } }
+
+    /// With `HostSettings.awaitsLoading`: the application has read the last state.
+    package func confirmState() { loop.execute { [core] in core.value.confirmState() } }
+
+    /// With `HostSettings.awaitsLoading`: identifies the application's state at a recent view.
+    package func history(at view: View) async -> KeptState? {
+        try? await ask { $0.histories.last { $0.view == view.number } }
+    }
 
     /// Leaves the group in order: what this process has multicast is delivered. Where that takes more than ten seconds, as when
     /// most others are away, it ends as by `close`.

@@ -30,10 +30,16 @@ final class GroupCore {
     private var handOver: (since: Instant, done: EventLoopPromise<Void>)?
     /// False once the application can no longer provide its state.
     var hasApplication = true
+    /// Nil without a state directory.
+    private var log: LogHost?
+    /// For `Group.history`: the last views that the application was told.
+    private(set) var histories: [KeptState] = []
 
     init(
         _ settings: HostSettings, _ member: GroupMember.Settings,
-        _ monitoring: MonitoredGroupMember.Monitoring, hasState: Bool, on loop: any EventLoop
+        _ monitoring: MonitoredGroupMember.Monitoring, hasState: Bool,
+        stored: (file: LogFile, log: StoredLog)?,
+        on loop: any EventLoop
     ) throws {
         try settings.checkAbout()
         let limits = TimeSpan.seconds(1) ... .seconds(86_400)
@@ -44,6 +50,7 @@ final class GroupCore {
         self.loop = loop
         let terms =
             "\(member.order) order, \(member.guarantee) multicast and \(hasState ? "a" : "no") state"
+            + (stored == nil ? "" : " in state directories")
         let host = SocketHost(
             settings, protocolVersion: LastingMember.protocolVersion, terms: terms + settings.mergeTerms,
             on: loop)
@@ -51,7 +58,7 @@ final class GroupCore {
         host.neededHeartbeat = monitoring.neededHeartbeat
         stalls = StallReporter(host)
         backoff = RejoinBackoff(progressTimeout: monitoring.progressTimeout)
-        self.member = HostedMember(host)
+        self.member = HostedMember(host, isDurable: stored != nil)
         let myself = NIOLoopBoundBox<GroupCore?>(self, eventLoop: loop)
         self.myself = myself
         events = EventQueue { loop.execute { myself.value?.onDrained() } }
@@ -61,9 +68,31 @@ final class GroupCore {
         (self.process, post) = (process, PostDesk(process))
         self.member.resident = self
         let life = LifeID(.random(in: .min ... .max))
-        process.start(
-            LastingMember(life, as: host.me, settings: member, monitoring: monitoring, hasState: hasState))
+        var lasting = LastingMember(
+            life, as: host.me, settings: member, monitoring: monitoring, hasState: hasState && stored == nil)
+        if let stored {
+            lasting.keep(
+                DurableLog(life, stored: stored.log, role: SeedRole(name: "", isSeed: false, seedCount: 1)))
+            log = LogHost(stored.file, process) { [weak self] in self?.fail($0) }
+        } else {
+            lasting.awaitsLoading = settings.awaitsLoading
+            if let kept = settings.inheritedHistory { lasting.inherit(kept) }
+        }
+        process.start(lasting)
     }
+
+    private func fail(_ error: HostError) {
+        guard !member.isOver else { return }
+        member.host.settings.notice("this process stops: \(error)")
+        member.host.settings.onFailure(error)
+        onReplaced()
+    }
+
+    func goOn() -> EventLoopFuture<Void> {
+        member.takesRequests ? log?.goOn() ?? member.goOn() : member.goOn()
+    }
+
+    func confirmState() { process.step(.requested(.loadedState)) }
 
     private func onMessage(_ message: LastingMessage, from sender: ProcessID) {
         if case .member(.group(let request)) = message, case .join = request,
@@ -156,8 +185,19 @@ final class GroupCore {
             counts.yields += 1
             tell(
                 .yielded(GroupMerge(state: state, outgoing: outgoing)),
-                "has yielded to another group of the same name, whose state replaces its own")
-        case .lost(let numbers): tell(lost: numbers, "were lost in a merge with another group")
+                log == nil
+                    ? "has yielded to another group of the same name, whose state replaces its own"
+                    : "takes the state of a forced recovery, which may lack what it has delivered")
+        case .lost(let numbers):
+            tell(
+                lost: numbers,
+                "were lost in \(log == nil ? "a merge with another group" : "a forced recovery")")
+        case .history(let kept): histories = histories.suffix(255) + [kept]
+        case .write(let write): log?.write(write)
+        case .rejected: log?.onRejected()
+        case .blocked(let missing):
+            log?.onBlocked(missing)
+            tell(waits: true)
         case .lacksState: tell(.lacksState, "has requested the state from every member, but none provided it")
         case .received(let letter, let sender): onLetter(letter, from: sender)
         case .arrived(let ticket): post.end(ticket, .success(Payload([])))
@@ -168,15 +208,20 @@ final class GroupCore {
         let isBack = !member.host.isIn
         counts.views += 1
         if !isBack { counts.departures += UInt64(member.members.count { !view.contains($0) }) }
-        journal?.installed(view)
+        if log == nil { journal?.installed(view) }
         member.onInstalled(view)
         post.keepOnly(view.members)
-        if isBack { tell(waits: false) }
+        if isBack, log == nil { tell(waits: false) }
     }
 
     private func onEvent(_ event: MemberEvent) {
         switch event {
-        case .installed(let view): tell(.installed(view, as: member.host.me))
+        case .installed(let view):
+            if log != nil { journal?.installed(view) }
+            tell(.installed(view, as: member.host.me))
+            guard let log, process.process?.log?.isRunning == true else { return }
+            log.onRunning()
+            tell(waits: false)
         case .delivered(let first, let payloads):
             let deliveries = GroupDeliveries(first: first, payloads)
             if let journal { for delivery in deliveries { journal.told(delivery) } }
@@ -188,14 +233,16 @@ final class GroupCore {
             } extend: { [later] in
                 later(.writesState(for: receiver))
             }
-            member.host.settings.log("member \(member.host.label(of: receiver)) requests the state")
+            if log == nil {
+                member.host.settings.log("member \(member.host.label(of: receiver)) requests the state")
+            }
             tell(.stateWanted(question))
         case .state(let state):
             member.host.settings.log("this process received a state of \(state.count) bytes")
             tell(.state(state))
         case .waits(let waits):
             member.onWaits(waits)
-            tell(waits: waits)
+            if waits || log?.waitingReason == nil { tell(waits: waits) }
         }
     }
 
@@ -261,6 +308,9 @@ final class GroupCore {
         guard let lasting = process.process else { return numbers }
         (numbers.settled, numbers.keptBytes) = (lasting.progress.settled, lasting.progress.bytes)
         numbers.held = lasting.heldCount
+        if lasting.log?.isRunning == false {
+            (numbers.isWaiting, numbers.waitingReason) = (true, log?.waitingReason)
+        }
         (numbers.view, numbers.hasState) = (lasting.view?.number ?? 0, lasting.hasState)
         (numbers.sentStateBytes, numbers.receivedStateBytes) = (
             lasting.stateBytes.sent, lasting.stateBytes.received
@@ -293,7 +343,8 @@ final class GroupCore {
         process.stop()
         checkHandOver()
         let written = journal?.end() ?? loop.makeSucceededVoidFuture()
-        return member.close().flatMap { written }
+        let released = log?.close() ?? loop.makeSucceededVoidFuture()
+        return member.close().flatMap { written }.flatMap { released }
     }
 }
 
@@ -336,6 +387,7 @@ extension GroupCore: Resident {
         _ = close()
     }
 
+    func onSeedRole(_ role: SeedRole) { if log != nil { process.step(.requested(.log(.role(role)))) } }
     var mayJoin: Bool { hasRoom && backoff.earliest <= member.host.now }
     func askToLeave() { process.step(.requested(.leave)) }
     func onWaiting() { tell(waits: true) }

@@ -24,6 +24,8 @@ public struct GroupNumbers: Hashable, Sendable {
     public internal(set) var members = 0
     /// Whether it is no member of a group that goes on.
     public internal(set) var isWaiting = false
+    /// With a state directory: whom it waits for.
+    public internal(set) var waitingReason: String?
     public internal(set) var views: UInt64 = 0
     /// How often the others went on without it, and how many members its views have lost.
     public internal(set) var exclusions: UInt64 = 0

@@ -29,6 +29,7 @@ final class ProgramJournal {
         case .waits(let waits):
             journal.note(waits ? "\(me) waits for the others" : "\(me) need not wait any more", isStep: true)
         case .excluded: journal.note("\(me) was excluded, and joins again")
+        case .finalStateWanted: break
         }
     }
 

@@ -20,6 +20,8 @@ protocol Resident: AnyObject {
     func onObserved(_ observation: HostObservation)
     /// The process cannot become a member again, and must close.
     func onReplaced()
+    /// Called before the process joins or creates a group, and whenever its role changes.
+    func onSeedRole(_ role: SeedRole)
 }
 
 /// Brings a process among the others of its name, and back whenever it is parted from them: asks who is
@@ -59,15 +61,19 @@ final class HostedMember {
     private var isGivenUp = false
     /// When a member last responded. One round in which a busy member is late does not end a join.
     private var memberSeen: Instant?
+    private var role: SeedRole?
     private var staleSeeds: Set<HostAddress> = []
     /// The members of the last installed view.
     private(set) var members: [ProcessID] = []
 
-    init(_ host: SocketHost) {
+    /// - Parameter isDurable: whether a `DurableLog` decides which group may deliver, so that any may form.
+    init(_ host: SocketHost, isDurable: Bool = false) {
         self.host = host
         host.takeName()
         let name = host.ownEntry.givenName
-        reunion = Reunion(host.me, name: name, rule: host.settings.mergeRule, at: host.now)
+        reunion = Reunion(
+            host.me, name: name, rule: isDurable ? .larger : host.settings.mergeRule, at: host.now)
+        reunion.creation = isDurable ? .always : host.settings.creationRule
         inquiries = Inquiries(host)
         host.onInquiry = { [weak self] in self?.onInquiry(by: $0) }
         inquiries.onHearsay = { [weak self] in
@@ -94,6 +100,7 @@ final class HostedMember {
             switch result {
             case .failure(let error): failJoining(error)
             case .success:
+                if seeds.isEmpty { noteRole(isSeed: true, seedCount: 1) }
                 if seeds.isEmpty { carryOut(reunion.founding(today: Self.today)) } else { ask(after: .zero) }
                 forgetStrangers([])
                 scheduleObservation()
@@ -163,10 +170,16 @@ final class HostedMember {
             if let refusal = round.fatalRefusal(group: host.settings.cluster, isFirstRound: apart == nil) {
                 return failJoining(refusal)
             }
+        }
+        if joined != nil && reunion.own.stage == .seeking || reunion.creation == .always {
             for (address, reason) in round.refusals where staleSeeds.insert(address).inserted {
                 host.settings.notice("this process ignores the seed \(address): \(reason)")
             }
         }
+        let addresses: Set<HostAddress> = Set(round.seeds.joined())
+        noteRole(
+            isSeed: round.findings.contains { $0.result == .itself && addresses.contains($0.address) },
+            seedCount: addresses.count + round.unresolved.count)
         refresh()
         carryOut(reunion.consider(round.findings, seeds: round.seeds, at: host.now, today: Self.today))
         guard !isGoing, !isOver else { return }
@@ -194,6 +207,17 @@ final class HostedMember {
         failJoining(HostError.notTakenIn)
     }
 
+    /// A running member does not ask its own address again, so it stays a seed.
+    private func noteRole(isSeed: Bool, seedCount: Int) {
+        let expected: Int? = host.settings.expectedMembers
+        let next = SeedRole(
+            name: host.ownEntry.label, isSeed: isSeed || expected != nil || role?.isSeed == true,
+            seedCount: UInt64(max(1, seedCount, expected ?? 0)))
+        guard next != role else { return }
+        role = next
+        resident?.onSeedRole(next)
+    }
+
     private func carryOut(_ step: Reunion<HostAddress>.Step) {
         let wasMember = [.going, .waiting].contains(reunion.own.stage)
         switch step {
@@ -213,7 +237,9 @@ final class HostedMember {
             reunion.joins(contacts, lineage, as: host.me, at: host.now)
             resident?.join(contacts, lineage)
         case .found(let lineage, let view):
-            if reunion.own.kept != nil {
+            if reunion.creation == .always {
+                host.settings.log("this process has found no running group, and waits for other members")
+            } else if reunion.own.kept != nil {
                 host.settings.notice("this process is re-creating the group from its own state")
             } else {
                 host.settings.log("this process is creating a new group")

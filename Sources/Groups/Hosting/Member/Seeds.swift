@@ -90,5 +90,5 @@ final class Seeds {
 }
 
 extension HostAddress {
-    fileprivate var isNumeric: Bool { (try? SocketAddress(ipAddress: host, port: port)) != nil }
+    var isNumeric: Bool { (try? SocketAddress(ipAddress: host, port: port)) != nil }
 }

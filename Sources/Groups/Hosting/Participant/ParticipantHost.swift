@@ -52,6 +52,11 @@ public final class ParticipantHost<Process: Participant>: Sendable {
         on group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton,
         process: @escaping @Sendable (Place) -> Process
     ) async throws -> ParticipantHost {
+        guard settings.stateDirectory == nil else {
+            throw GroupError(
+                .invalidSettings, "a participant has no state directory; name its file in keepingIn")
+        }
+        try settings.checkHasNoDirectorySettings()
         let loop = group.next()
         let core = try await loop.submit {
             NIOLoopBound(ParticipantCore<Process>(settings, on: loop), eventLoop: loop)

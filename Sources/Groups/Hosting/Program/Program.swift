@@ -35,20 +35,24 @@ public final class Program: Sendable {
     }
 
     public let events: ProgramEvents
-    private let core: NIOLoopBound<ProgramCore>
+    private let handle: ProgramHandle
     private let port: ProgramPort
     private let settings: HostSettings
-    private let loop: any EventLoop
+    /// Nil without a state directory.
+    private let service: SnapshotService?
 
-    private init(_ core: ProgramCore) {
-        loop = core.loop
-        port = core.port
-        settings = core.member.host.settings
-        let core = NIOLoopBound(core, eventLoop: core.loop)
-        self.core = core
-        let tenancy = Tenancy { [loop] in loop.execute { _ = core.value.close() } }
-        events = ProgramEvents(source: core.value.news, port: core.value.port, tenancy) { [loop] process in
-            let name = try? await loop.flatSubmit { core.value.member.findName(of: process) }.get()
+    private init(_ core: ProgramCore, _ opened: SnapshotService.Opened?) {
+        let handle = ProgramHandle(core: NIOLoopBound(core, eventLoop: core.loop), loop: core.loop)
+        (self.handle, port, settings) = (handle, core.port, core.member.host.settings)
+        service = opened.map { SnapshotService($0, core.member.host.settings, handle, port: core.port) }
+        if let service {
+            let duties = Task { await service.run() }
+            core.onClose = { duties.cancel() }
+        }
+        let tenancy = Tenancy { handle.loop.execute { _ = handle.core.value.close() } }
+        events = ProgramEvents(source: core.news, port: core.port, resumable: service?.port, tenancy) {
+            process in
+            let name = try? await handle.on { $0.member.findName(of: process) }
             return Peer(id: process, name: name ?? "\(process)")
         }
     }
@@ -65,18 +69,25 @@ public final class Program: Sendable {
     }
 
     /// The same with everything that can be chosen.
+    ///
+    /// With `HostSettings.stateDirectory`, the program is recorded periodically and recovers by itself. The application then
+    /// gets `.wentBack` before its first `.installed`, and no message is lost except by a rollback.
     public static func join(
         _ settings: HostSettings, seeds: [HostAddress], process: RecoverableProcess.Settings = .init(),
         on group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) async throws -> Program {
         let loop = group.next()
-        let made = try await loop.submit { Program(try ProgramCore(settings, process, on: loop)) }.get()
+        let opened = try await SnapshotService.open(settings, seeds: seeds)
+        let made = try await loop.submit {
+            Program(try ProgramCore(settings, process, size: opened?.size, on: loop), opened)
+        }.get()
         do {
             try await withTaskCancellationHandler {
                 try await made.on { $0.member.join(through: seeds) }
             } onCancel: {
-                loop.execute { made.core.value.member.giveUpJoining() }
+                loop.execute { made.handle.core.value.member.giveUpJoining() }
             }
+            try await made.service?.activate()
         } catch {
             await made.close()
             throw error
@@ -87,8 +98,7 @@ public final class Program: Sendable {
     private func on<Answer: Sendable>(
         _ body: @escaping @Sendable (ProgramCore) -> EventLoopFuture<Answer>
     ) async throws -> Answer {
-        let core = core
-        return try await loop.flatSubmit { body(core.value) }.get()
+        try await handle.on(body)
     }
 
     /// Where other processes reach this one: a seed for them.
@@ -101,38 +111,44 @@ public final class Program: Sendable {
     /// Sends through the channel to another process, of which `.installed` has told. Returns when there is room for more. What
     /// is meant for one that is gone is lost. Throws `HostError`: `.hasStopped` after `leave` and `close`, `.tooLarge` for more than
     /// `HostSettings.payloadLimit`.
+    ///
+    /// With a state directory, a message waits for a process that is gone. Throws `GroupError.busy`, and sends nothing, while
+    /// 64 MiB are waiting for it.
     public func send(
         _ payload: Payload, to peer: Peer, isolation: isolated (any Actor)? = #isolation
     ) async throws {
-        try settings.check(payload)
-        port.act(.send(payload, to: peer.id))
-        try await port.waitForRoom(to: peer.id)
+        try await waitForRoom(to: try enqueue(payload, to: peer))
     }
+
+    /// The first half of `send`. Returns the process for which to wait.
+    package func enqueue(_ payload: Payload, to peer: Peer) throws -> ProcessID {
+        try settings.check(payload)
+        if let service, peer.name != settings.name {
+            return try service.port.send(payload, to: peer.name) ?? peer.id
+        }
+        port.act(.send(payload, to: peer.id))
+        return peer.id
+    }
+
+    package func waitForRoom(to process: ProcessID) async throws { try await port.waitForRoom(to: process) }
 
     // MARK: Snapshots
 
     /// The state of all processes and what is on its way between them, as of one consistent cut. Throws `SnapshotAbortion`
     /// where somebody comes or goes meanwhile, or does not answer; the next one can succeed.
     public func snapshot() async throws -> ProgramSnapshot {
-        let (snapshot, names) = try await on { $0.snapshot() }
-        return try ProgramSnapshot(snapshot, names)
+        if let service { try await service.snapshot().snapshot } else { try await handle.snapshot() }
     }
 
     /// Takes the program back: every process is told `.wentBack` with its state, and then receives what was on its way to it.
     /// What was sent since is lost. Returns when that is agreed. Throws `ProgramError` where the processes are not those of the
     /// snapshot, by their names, or somebody comes or goes meanwhile.
     public func goBack(to snapshot: ProgramSnapshot) async throws {
-        let core = core
-        let members = try await loop.submit { core.value.members }.get()
-        var peers: [Peer] = []
-        for member in members {
-            guard let name = try? await on({ $0.member.findName(of: member) }) else {
-                throw ProgramError(.viewChanged)
-            }
-            peers.append(Peer(id: member, name: name))
+        if let service {
+            try await service.goBack(to: snapshot)
+        } else {
+            try await handle.goBack(to: snapshot)
         }
-        let recorded = try snapshot.recorded(of: peers)
-        try await on { $0.goBack(to: recorded) }
     }
 
     /// What came of the last snapshots that were asked for here, the latest last.
@@ -147,15 +163,23 @@ public final class Program: Sendable {
 
     /// Ends in order: what this process has sent arrives. Where that takes more than ten seconds, as when most others are away, it
     /// ends as by `close`.
+    ///
+    /// With a state directory, it first asks for the state with `.stateWanted`, so keep reading events. The process then
+    /// resumes from that state when it restarts, and no other process rolls back.
     public func leave() async {
+        await service?.saveForRestart()
         try? await on { $0.member.leave() }
         await close()
     }
+
+    /// The application has ended, so `leave` does not wait for its final state.
+    package func applicationEnded() { service?.port.applicationEnded() }
 
     /// Ends at once, as a crash would: the others notice that this process is gone.
     public func close() async {
         guard events.tenancy.end() else { return }
         try? await on { $0.close() }
+        service?.close()
     }
 }
 

@@ -9,11 +9,13 @@ enum ProgramNews: QueuedEvent {
     case event(ProgramEvent, incarnation: Int)
     case waits(Bool)
     case excluded
+    /// The process is leaving, and has a state directory.
+    case finalStateWanted
 
     var bytes: Int {
         switch self {
         case .event(.received(let payload, _), _), .event(.wentBack(let payload), _): payload.count
-        case .event, .waits, .excluded: 0
+        case .event, .waits, .excluded, .finalStateWanted: 0
         }
     }
 }
@@ -44,8 +46,12 @@ final class ProgramCore {
     /// that it waits.
     private var isIn = false
     private var isWaiting = false
+    var onClose: () -> Void = {}
 
-    init(_ settings: HostSettings, _ process: RecoverableProcess.Settings, on loop: any EventLoop) throws {
+    /// - Parameter size: with a state directory, the number of processes.
+    init(_ settings: HostSettings, _ process: RecoverableProcess.Settings, size: Int?, on loop: any EventLoop)
+        throws
+    {
         try settings.checkAbout()
         (self.loop, self.settings) = (loop, process)
         let myself = NIOLoopBoundBox<ProgramCore?>(self, eventLoop: loop)
@@ -53,7 +59,8 @@ final class ProgramCore {
         port = ProgramPort(on: loop) { myself.value?.onActs() }
         let host = SocketHost(
             settings, protocolVersion: RecoverableProcess.protocolVersion,
-            terms: "channels" + settings.mergeTerms, on: loop)
+            terms: "channels" + (size.map { " and state directories for \($0) processes" } ?? "")
+                + settings.mergeTerms, on: loop)
         let hosted = HostedProcess<RecoverableProcess>(on: host) { [weak self] in self?.onReport($0) }
         journal = try ProgramJournal(of: host)
         host.neededHeartbeat = process.monitoring.neededHeartbeat
@@ -156,7 +163,7 @@ final class ProgramCore {
         tell(.waits(waits))
     }
 
-    private func tell(_ event: ProgramNews) {
+    func tell(_ event: ProgramNews) {
         journal?.tells(event)
         news.add(event, wakingAfterTurnOf: loop)
     }
@@ -170,6 +177,7 @@ final class ProgramCore {
     func close() -> EventLoopFuture<Void> {
         guard !member.isOver else { return loop.makeSucceededVoidFuture() }
         giveUp(.hasStopped)
+        onClose()
         news.end()
         port.end()
         myself.value = nil
@@ -201,5 +209,6 @@ extension ProgramCore: Resident {
     var holding: (kept: KeptState?, isCurrent: Bool) { (kept, isIn) }
     var mayJoin: Bool { true }
     func onObserved(_ observation: HostObservation) { process.update { $0.observe(observation) } }
+    func onSeedRole(_ role: SeedRole) {}
     func onReplaced() { _ = close() }
 }

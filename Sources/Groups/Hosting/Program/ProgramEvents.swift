@@ -23,15 +23,18 @@ public struct ProgramEvents: AsyncSequence, Sendable {
 
     let source: EventQueue<ProgramNews>
     let port: ProgramPort
+    /// Nil without a state directory.
+    let resumable: ResumablePort?
     let tenancy: Tenancy
     let peer: @Sendable (ProcessID) async -> Program.Peer
 
     init(
-        source: EventQueue<ProgramNews>, port: ProgramPort, _ tenancy: Tenancy,
+        source: EventQueue<ProgramNews>, port: ProgramPort, resumable: ResumablePort?, _ tenancy: Tenancy,
         peer: @escaping @Sendable (ProcessID) async -> Program.Peer
     ) {
         self.source = source
         self.port = port
+        self.resumable = resumable
         self.tenancy = tenancy
         self.peer = peer
     }
@@ -40,6 +43,7 @@ public struct ProgramEvents: AsyncSequence, Sendable {
         private let events: ProgramEvents
         private let news: EventReader<ProgramNews>
         private var peers: [Program.Peer] = []
+        private var view: UInt64 = 0
 
         fileprivate init(events: ProgramEvents) {
             self.events = events
@@ -49,14 +53,23 @@ public struct ProgramEvents: AsyncSequence, Sendable {
         /// On the actor that reads the events, which so does nothing between taking one and handling it: what it sends is sent from
         /// the state that it goes back to, or before the program goes back.
         public mutating func next(isolation actor: isolated (any Actor)?) async -> Element? {
-            events.port.goesOn()
-            guard let news = await news.next() else { return nil }
-            switch news {
-            case .excluded: return .excluded
-            case .waits(let waits): return .waits(waits)
-            case .event(let event, let incarnation):
-                events.port.took(event, of: incarnation)
-                return await element(event, actor)
+            while true {
+                if let element = events.resumable?.nextEvent() { return element }
+                events.port.goesOn()
+                guard let news = await news.next() else { return nil }
+                let next: Element
+                switch news {
+                case .excluded: next = .excluded
+                case .waits(let waits): next = .waits(waits)
+                case .event(let event, let incarnation):
+                    events.port.took(event, of: incarnation)
+                    next = await element(event, actor)
+                case .finalStateWanted:
+                    events.resumable?.askForFinalState()
+                    continue
+                }
+                guard let resumable = events.resumable else { return next }
+                resumable.handle(next, view: view)
             }
         }
 
@@ -66,11 +79,13 @@ public struct ProgramEvents: AsyncSequence, Sendable {
             case .installed(let view):
                 var known: [Program.Peer] = []
                 for member in view.members { known.append(await peer(member, actor)) }
-                peers = known
+                (peers, self.view) = (known, view.number)
                 return .installed(known)
             case .received(let payload, let sender):
                 return .received(payload, from: await peer(sender, actor))
-            case .stateWanted(let id): return .stateWanted(StateQuestion(snapshot: id, port: events.port))
+            case .stateWanted(let id):
+                return .stateWanted(
+                    StateQuestion(snapshot: id) { [port = events.port] in port.act(.recorded(id, $0)) })
             case .wentBack(let state): return .wentBack(state)
             }
         }
@@ -88,9 +103,9 @@ public struct ProgramEvents: AsyncSequence, Sendable {
 public struct StateQuestion: Sendable {
     /// Which snapshot wants it.
     public let snapshot: SnapshotID
-    let port: ProgramPort
+    let give: @Sendable (Payload) -> Void
 
     /// The state as it is now: with everything that was taken before, and without what is sent from now on. Once the next event
     /// was asked for it comes too late, and counts for nothing.
-    public func answer(_ state: Payload) { port.act(.recorded(snapshot, state)) }
+    public func answer(_ state: Payload) { give(state) }
 }

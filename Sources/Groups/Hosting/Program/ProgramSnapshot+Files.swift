@@ -22,7 +22,7 @@ extension ProgramSnapshot {
         Self.remove(new)
         guard mkdir(new, 0o755) == 0 else { throw Self.failure("create", new) }
         for process in processes {
-            guard !process.name.isEmpty, !process.name.contains("/"), !process.name.hasPrefix(".") else {
+            guard Self.isFileName(process.name) else {
                 throw ProgramError(
                     .unreadable, "the process name \"\(process.name)\" is not a valid file name")
             }
@@ -77,6 +77,15 @@ extension ProgramSnapshot {
 
     // MARK: Files
 
+    static func isFileName(_ name: String) -> Bool {
+        !name.isEmpty && name.utf8.count <= 255 - messagesEnding.count && !name.hasPrefix(".")
+            && !name.utf8.contains { $0 == 0 || $0 == UInt8(ascii: "/") }
+    }
+
+    static func setAside(_ directory: String) throws(ProgramError) {
+        guard rename(directory, directory + ".damaged") == 0 else { throw failure("rename", directory) }
+    }
+
     /// Other names stand beside it, and not in it.
     private static func named(_ directory: String) -> String {
         var name = directory[...]
@@ -92,7 +101,7 @@ extension ProgramSnapshot {
         ProgramError(FileFailure(call, path))
     }
 
-    private static func names(in directory: String) throws(ProgramError) -> [String] {
+    static func names(in directory: String) throws(ProgramError) -> [String] {
         guard let open = opendir(directory) else { throw failure("open", directory) }
         defer { closedir(open) }
         var names: [String] = []
@@ -105,7 +114,7 @@ extension ProgramSnapshot {
         return names.filter { $0 != "." && $0 != ".." }
     }
 
-    private static func remove(_ directory: String) {
+    static func remove(_ directory: String) {
         for name in (try? names(in: directory)) ?? [] where isOurs(name) { unlink("\(directory)/\(name)") }
         rmdir(directory)
     }

@@ -49,6 +49,7 @@ extension LastingMember {
         outputs.append(.report(.installed(view)))
         (check.receipts, check.stall, check.suspectsNetwork) = (ReceiptTable(view), nil, false)
         superviseTransfers(at: now, &outputs)
+        if log != nil { installInLog(view, &outputs) }
     }
 
     private mutating func onEvent(_ event: MemberEvent, at now: Instant, _ outputs: inout [Output]) {
@@ -60,6 +61,8 @@ extension LastingMember {
         case .installed(let view):
             holding?.view = view.number
             opening = table
+            guard log == nil else { return }
+            if awaitsLoading, let kept { outputs.append(.report(.history(kept))) }
             outputs.append(.report(.event(event)))
         case .delivered(let id, let packed): deliver(packed, from: id.sender, &outputs)
         case .stateWanted(let receiver, let since):
@@ -109,7 +112,7 @@ extension LastingMember {
         else {
             return abandon(&outputs)
         }
-        if let holding, holding.lineage != lineage {
+        if let holding, holding.lineage != lineage, log == nil {
             outputs.append(.report(.yielded(givesState ? state : nil)))
         }
         reportIfStateIsLost(state, &outputs)
@@ -117,6 +120,12 @@ extension LastingMember {
         take(table, &outputs)
         // The application gets a second for each MiB.
         transfer.loadingDeadline = now + min(monitoring.stateTimeout, .seconds(UInt64(state.count >> 20)))
+        if awaitsLoading, givesState { isLoading = true } else { confirmState(&outputs) }
+    }
+
+    mutating func confirmState(_ outputs: inout [Output]) {
+        guard hasState else { return }
+        isLoading = false
         for peer in peers { outputs.append(.send(.delivered(0), to: peer.process)) }
     }
 
@@ -156,7 +165,7 @@ extension LastingMember {
         outputs.append(.report(.event(.delivered(first, parcel.payloads))))
         guard let place = peers.firstIndex(where: { $0.process == sender }) else { return }
         peers[place].untold += packed.whole.count
-        guard peers[place].untold >= Self.untoldLimit else { return }
+        guard peers[place].untold >= Self.untoldLimit, !isLoading else { return }
         peers[place].untold = 0
         outputs.append(.send(.delivered(parcel.last), to: sender))
     }

@@ -115,6 +115,10 @@ extension LastingMember {
         if let (giver, bytes) = member.incomingState {
             return waiting(.stateTransfer, for: [giver], at: [UInt64(bytes)])
         }
+        // The host reads no entries while the queue is full, and the next view would wait for this member.
+        if log != nil {
+            return observation.isQueueFull && !observation.hasRead ? Stall(cause: .application) : nil
+        }
         guard check.receipts.isBehind(process) else { return nil }
         if member.holdsBack { return member.hasAskedAll ? Stall(cause: .stateTransfer) : nil }
         if observation.isQueueFull {

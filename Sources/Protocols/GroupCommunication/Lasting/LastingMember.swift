@@ -42,6 +42,10 @@ package struct LastingMember: Participant, Hashable {
         /// The application has written more of the state for that process, so `stateTimeout` starts again.
         case writesState(for: ProcessID)
         case observed(HostObservation)
+        /// With `awaitsLoading`: the application has read the last state.
+        case loadedState
+        /// With a state directory: `.written`, `.role` or `.force`.
+        case log(DurableLog.Input)
     }
 
     package enum Report: Hashable, Sendable {
@@ -74,6 +78,12 @@ package struct LastingMember: Participant, Hashable {
         /// The group that this process was joining ended before its state arrived. The process continues with
         /// the state of a new group, or creates that group with no state.
         case stateLost(replacement: Payload?)
+        /// Identifies the state that the application has at the view that is reported next.
+        case history(KeptState)
+        /// These three are as in `DurableLog.Output`.
+        case write(LogWrite)
+        case blocked(MissingQuorum)
+        case rejected
     }
 
     /// Another member's progress with this process's multicasts, and this process's with its.
@@ -104,8 +114,8 @@ package struct LastingMember: Participant, Hashable {
     package static func isUrgent(_ message: LastingMessage) -> Bool {
         switch message {
         case .member(let message): StatefulMember.isUrgent(message)
-        case .letter: false
-        case .asks, .delivered, .arrived: true
+        case .letter, .log(_, .data): false
+        case .asks, .delivered, .arrived, .log(_, .acknowledged): true
         }
     }
 
@@ -122,6 +132,11 @@ package struct LastingMember: Participant, Hashable {
     /// The lineage and the view of the application's state.
     var holding: KeptState?
     var transfer = TransferStatus()
+    /// Whether the others hear that this member has the state only after `.loadedState`. An application in another
+    /// process can outlive this one without having read it.
+    package var awaitsLoading = false
+    /// Nil without a state directory.
+    package internal(set) var log: DurableLog?
 
     // These start over with each name.
     package private(set) var process: ProcessID
@@ -138,6 +153,8 @@ package struct LastingMember: Participant, Hashable {
     var promises: [Promise] = []
     var letters = Correspondence()
     var hasToldOfLack = false
+    var isLoading = false
+    var logChannels = LogChannels()
     var check = ProgressCheck()
     /// Empty between steps: what the member below wants, and what it is to be asked.
     var room: [StatefulMember.Output] = []
@@ -156,15 +173,26 @@ package struct LastingMember: Participant, Hashable {
         (self.process, member, lineage, hasState) = (process, nil, nil, false)
         (isFresh, isRefused, hasToldOfLack) = (isFresh && outbox.accepted == 0, false, false)
         (peers, promises, letters, requests) = ([], [], Correspondence(), [])
-        check = ProgressCheck()
+        (check, isLoading, logChannels) = (ProgressCheck(), false, LogChannels())
+        // Outside a view, the log has no outputs.
+        var none: [DurableLog.Output] = []
+        log?.step(.installed(nil, as: process), into: &none)
+    }
+
+    /// Before `.start`: the application has kept this state from a process that has ended.
+    package mutating func inherit(_ kept: KeptState) {
+        holding = kept
+        table.note(kept.multicasts, of: LifeID(0), in: kept.view)
     }
 
     package var view: View? { member?.member.member.view }
     package var membership: GroupMember? { member?.member.member }
     var hasQuorum: Bool { member?.member.member.hasQuorum == true }
-    package var hasRoom: Bool { outbox.hasRoom }
+    package var hasRoom: Bool { log?.outbox.hasRoom ?? outbox.hasRoom }
     /// Whether all that was accepted has gone out under this name.
-    package var hasSentAll: Bool { outbox.isEmpty || maySend && outbox.unsent == nil }
+    package var hasSentAll: Bool {
+        log?.outbox.isEmpty ?? (outbox.isEmpty || maySend && outbox.unsent == nil)
+    }
     var maySend: Bool { view != nil && (hasState || isFresh) }
 
     package var kept: KeptState? {
@@ -173,7 +201,8 @@ package struct LastingMember: Participant, Hashable {
 
     /// Multicasts of this life: how many were accepted, and up to which every member has delivered them.
     package var progress: (accepted: UInt64, settled: UInt64, bytes: Int) {
-        (outbox.accepted, outbox.settled, outbox.bytes)
+        let outbox: Outbox = log?.outbox ?? outbox
+        return (outbox.accepted, outbox.settled, outbox.bytes)
     }
 
     /// By other member, how many multicasts of this life it is not known to have delivered.
@@ -185,7 +214,7 @@ package struct LastingMember: Participant, Hashable {
     package var letterBytes: Int { letters.bytes }
 
     package mutating func step(_ input: Input, at now: Instant, into outputs: inout [Output]) {
-        let hadRoom = hasRoom && hasSentAll
+        let (hadRoom, hadSentAll) = (hasRoom, hasSentAll)
         switch input {
         case .start: outputs.append(.setTimer(.tick, after: Self.interval))
         case .requested(let request): onRequest(request, at: now, &outputs)
@@ -196,10 +225,15 @@ package struct LastingMember: Participant, Hashable {
             askWhoLags(&outputs)
             superviseTransfers(at: now, &outputs)
             letters.onTick(&outputs)
+            if log != nil {
+                logChannels.onTick(&outputs)
+                drive(.tick, &outputs)
+            }
         }
         while !requests.isEmpty { pass(.requested(requests.removeFirst()), at: now, &outputs) }
         send(at: now, &outputs)
-        if !hadRoom, hasRoom, hasSentAll { outputs.append(.report(.ready)) }
+        let isReady: Bool = !(hadRoom && hadSentAll) && hasRoom && hasSentAll
+        if isReady || log != nil && !hadRoom && hasRoom { outputs.append(.report(.ready)) }
     }
 
     private mutating func onRequest(_ request: Request, at now: Instant, _ outputs: inout [Output]) {
@@ -216,6 +250,11 @@ package struct LastingMember: Participant, Hashable {
                 GroupMember(process: process, contacts: contacts, settings: settings, speaksAtOnce: false),
                 in: lineage)
             pass(.start, at: now, &outputs)
+        case .multicast(let payloads) where log != nil: drive(.multicast(payloads), &outputs)
+        case .gave(let state, _, let question) where log != nil:
+            drive(.gave(state, question: question), &outputs)
+        case .log(let input): drive(input, &outputs)
+        case .loadedState: confirmState(&outputs)
         case .multicast(let payloads): outbox.append(payloads)
         case .leave:
             if member == nil { outputs.append(.report(.stopped(.left))) } else { requests.append(.leave) }
@@ -244,16 +283,19 @@ package struct LastingMember: Participant, Hashable {
             }
             return pass(.received(message, from: sender), at: now, &outputs)
         }
+        if case .log(let view, let frame) = message {
+            return onLogFrame(frame, in: view, from: sender, &outputs)
+        }
         // A sender that is not in this process's view yet will repeat its message.
         guard view?.contains(sender) == true else { return }
         switch message {
         case .asks(let life):
-            if hasState { outputs.append(.send(.delivered(table.last(of: life)), to: sender)) }
+            if hasState, !isLoading { outputs.append(.send(.delivered(table.last(of: life)), to: sender)) }
         case .delivered(let number): onDelivered(number, by: sender)
         case .letter(let number, let letter):
             if hasState { letters.onLetter(number, letter, from: sender, &outputs) }
         case .arrived(let number): letters.onArrived(number, at: sender, &outputs)
-        case .member: break
+        case .member, .log: break
         }
     }
 }

@@ -1,4 +1,5 @@
 import Automata
+import Multicast
 
 /// The messages between `LastingMember`s.
 package enum LastingMessage: Hashable, Sendable {
@@ -11,12 +12,14 @@ package enum LastingMessage: Hashable, Sendable {
     case letter(UInt64, Letter)
     /// All letters up to this one.
     case arrived(UInt64)
+    /// Only in groups with state directories, which members of earlier releases cannot join.
+    case log(view: UInt64, ChannelFrame<LogMessage>)
 }
 
 extension LastingMessage: WireForm {
     private enum Tag: UInt8 {
         case member = 1
-        case asks, delivered, letter, arrived
+        case asks, delivered, letter, arrived, logData, logAcknowledged
     }
 
     package func append(to form: inout ByteForm) {
@@ -36,6 +39,13 @@ extension LastingMessage: WireForm {
             form.append(letter.ticket)
             form.append(letter.payload)
         case .arrived(let number): begin(.arrived, number)
+        case .log(let view, .data(let number, let message)):
+            begin(.logData, view)
+            form.append(number)
+            message.append(to: &form)
+        case .log(let view, .acknowledged(let number)):
+            begin(.logAcknowledged, view)
+            form.append(number)
         }
     }
 
@@ -49,6 +59,9 @@ extension LastingMessage: WireForm {
             guard let kind = Letter.Kind(rawValue: try reader.byte()) else { throw ByteFormError.malformed }
             self = .letter(number, Letter(kind, ticket: try reader.word(), try reader.payload()))
         case .arrived: self = .arrived(try reader.word())
+        case .logData:
+            self = .log(view: try reader.word(), .data(try reader.word(), try LogMessage(from: &reader)))
+        case .logAcknowledged: self = .log(view: try reader.word(), .acknowledged(try reader.word()))
         case nil: throw ByteFormError.malformed
         }
     }

@@ -11,6 +11,7 @@ public struct MergeRule: Hashable, Sendable, CustomStringConvertible {
     /// Whether the group of the one stays where it meets that of the other.
     func prefers(_ one: Standing, to other: Standing) -> Bool {
         guard let ours = one.lineage, let theirs = other.lineage else { return false }
+        if one.hasHistory != other.hasHistory { return one.hasHistory }
         if one.precedence != other.precedence { return one.precedence > other.precedence }
         // A founder that has always been alone gives way to a group that has had members.
         let areLone = (one.view?.number == 1, other.view?.number == 1)

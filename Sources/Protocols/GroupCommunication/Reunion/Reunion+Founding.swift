@@ -27,15 +27,18 @@ extension Reunion {
         }
         let isTold = own.isImpatient || round.others.contains(where: \.isImpatient)
         let isDue = own.view == nil ? mayBegin(round, at: now) : hasEnded(round, at: now)
-        return isTold || isDue ? founding(today: today) : .stay
+        let isOverdue: Bool = creation == .always && now.since(since) >= Self.firstPatience
+        return isTold || isDue || isOverdue ? founding(today: today) : .stay
     }
 
     /// Where a survivor meets a group that was founded later, in ignorance of it, and has less in its state:
-    /// it founds its own again, and the other yields to that.
+    /// it founds its own again, and the other yields to that. Silent members are no reason to wait, because the
+    /// new group only takes the place of one that exists.
     func outweigh(_ round: Round<Address>, _ other: Standing?, at now: Instant, today: UInt64) -> Step? {
         guard own.stage != .going, let other, let kept = own.kept, let theirs = other.kept,
-            kept.lineage.origin < theirs.lineage.origin, kept.multicasts > theirs.multicasts,
-            !round.others.contains(where: { Self.foundsSooner($0, than: own) }), hasEnded(round, at: now),
+            kept.lineage.origin < theirs.lineage.origin || !other.hasHistory,
+            kept.multicasts > theirs.multicasts,
+            !round.others.contains(where: { Self.foundsSooner($0, than: own) }),
             case .found(let lineage, let number) = founding(today: today)
         else { return nil }
         var anew = own
@@ -51,13 +54,14 @@ extension Reunion {
         return .found(lineage, view: (own.view?.number ?? 0) + 1)
     }
 
-    /// The latest state of the oldest group first; then who has been a member, the first of the seeds, and
+    /// The latest state of the oldest group that has a history first; then who has been a member, the first of the seeds, and
     /// the lesser name.
     private static func foundsSooner(_ one: Standing, than other: Standing) -> Bool {
         func rank(_ standing: Standing) -> [UInt64] {
             let state = standing.kept.map {
                 [
-                    1, ~$0.lineage.origin, $0.lineage.generation, ~$0.lineage.founder.rawValue, $0.view,
+                    $0.multicasts > 0 ? 2 : 1, ~$0.lineage.origin, $0.lineage.generation,
+                    ~$0.lineage.founder.rawValue, $0.view,
                     $0.multicasts,
                 ]
             }
@@ -72,11 +76,10 @@ extension Reunion {
         let waited = now.since(since)
         let there = round.ofSeeds.count { $0 != .nobody && $0 != .silent }
         if there == round.ofSeeds.count { return own.listing == .first || waited >= Self.othersPatience }
+        let isSafe: Bool = 2 * there > round.ofSeeds.count || !round.ofSeeds.contains(.silent)
         switch own.listing {
-        case .first: return waited >= Self.firstPatience
-        case .listed:
-            let isSafe = 2 * there > round.ofSeeds.count || !round.ofSeeds.contains(.silent)
-            return isSafe && waited >= Self.othersPatience
+        case .first: return (isSafe || creation == .firstSeed) && waited >= Self.firstPatience
+        case .listed: return isSafe && waited >= Self.othersPatience
         case .unlisted: return false
         }
     }

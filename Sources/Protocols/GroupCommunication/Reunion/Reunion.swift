@@ -40,6 +40,7 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
     /// Why the last round founded no group: these are to answer first, or to found it themselves.
     package internal(set) var awaited: [Address] = []
     let rule: MergeRule
+    package var creation = CreationRule.majority
     /// Since when it seeks or waits; while it joins, when its contacts last went on.
     var since: Instant
     private var book = AddressBook<Address>()

@@ -64,6 +64,8 @@ package struct Standing: Hashable, Sendable {
 
     /// Whether who asks it is taken in, and given the state.
     package var isOpen: Bool { stage == .going && hasState }
+    /// Whether any multicast went into its state.
+    var hasHistory: Bool { kept?.multicasts ?? 0 > 0 }
 }
 
 extension Lineage: WireForm {
@@ -75,6 +77,18 @@ extension Lineage: WireForm {
 
     package init(from reader: inout ByteFormReader) throws {
         self.init(origin: try reader.word(), generation: try reader.word(), founder: try reader.process())
+    }
+}
+
+extension KeptState: WireForm {
+    package func append(to form: inout ByteForm) {
+        lineage.append(to: &form)
+        form.append(view)
+        form.append(multicasts)
+    }
+
+    package init(from reader: inout ByteFormReader) throws {
+        self.init(try Lineage(from: &reader), view: try reader.word(), multicasts: try reader.word())
     }
 }
 
@@ -92,11 +106,7 @@ extension Standing: WireForm {
             form.append(view.number)
             form.append(view.members) { $0.append($1) }
         }
-        form.append([kept].compactMap { $0 }) { form, kept in
-            kept.lineage.append(to: &form)
-            form.append(kept.view)
-            form.append(kept.multicasts)
-        }
+        form.append([kept].compactMap { $0 })
     }
 
     package init(from reader: inout ByteFormReader) throws {
@@ -110,8 +120,6 @@ extension Standing: WireForm {
         lineage = try reader.list { try Lineage(from: &$0) }.first
         view = try reader.list { View(number: try $0.word(), members: try $0.list { try $0.process() }) }
             .first
-        kept = try reader.list {
-            KeptState(try Lineage(from: &$0), view: try $0.word(), multicasts: try $0.word())
-        }.first
+        kept = try reader.list { try KeptState(from: &$0) }.first
     }
 }

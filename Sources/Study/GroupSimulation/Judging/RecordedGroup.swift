@@ -31,6 +31,9 @@ package struct RecordedGroup {
         let process: ProcessID?
         let view: UInt64
         let delivered: Int
+        /// The `sends` lines of one file are those of one application, in its order.
+        let file: Int
+        let line: Int
     }
 
     private(set) var histories: [GroupHistory] = []
@@ -40,6 +43,9 @@ package struct RecordedGroup {
     private var sent: [Substring: Moment] = [:]
     /// Names a text that no member delivered, although its sender lived to the end and was told of no loss.
     private var silentLoss: String?
+    /// For each process under each of its names: the texts that it delivers, with their senders.
+    private var deliveredTexts: [[Sending]] = []
+    private var filesRead: Int = 0
 
     package var processCount: Int { histories.flatMap(\.processes).count }
     package var viewCount: Int { Set(histories.flatMap(\.processes).flatMap { $0.log.map(\.view) }).count }
@@ -67,10 +73,30 @@ package struct RecordedGroup {
 
     /// Nil when every promise was kept, and those who are there in the end are one group.
     package var violation: String? {
-        if let broken = histories.lazy.compactMap(\.violation).first ?? silentLoss { return broken }
+        if let broken = histories.lazy.compactMap(\.violation).first ?? silentLoss ?? reordering {
+            return broken
+        }
         let living = histories.filter { $0.processes.contains(where: \.isMember) }
         guard living.count < 2 else { return "there are \(living.count) groups in the end" }
         return living.first?.unfinished(lonely: nil)
+    }
+
+    /// FIFO order by the order of the sends. The numbers of deliveries cannot show it, as the group assigns them.
+    private var reordering: String? {
+        for texts in deliveredTexts {
+            // A sender that rejoins sends some of its texts again, under its new name.
+            var last: [[UInt64]: (text: Substring, line: Int)] = [:]
+            for sending in texts {
+                guard let moment = sent[sending.text] else { continue }
+                let stream: [UInt64] = [UInt64(moment.file), sending.sender.rawValue]
+                if let before = last.updateValue((sending.text, moment.line), forKey: stream),
+                    before.line > moment.line
+                {
+                    return "\(sending.text) was sent before \(before.text), but is delivered after it"
+                }
+            }
+        }
+        return nil
     }
 
     /// Processes that have been in views together, directly or by way of others.
@@ -99,6 +125,7 @@ package struct RecordedGroup {
             process = nil
         }
         let lines = file.text.split(separator: "\n")
+        filesRead += 1
         for (number, line) in lines.enumerated() {
             let words = line.split(separator: " ")
             let numbers = words.dropFirst().compactMap { UInt64($0) }
@@ -106,6 +133,7 @@ package struct RecordedGroup {
             case ("is", 1):
                 end(isCrashed: true)
                 process = .init(name: ProcessID(numbers[0]))
+                deliveredTexts.append([])
             case ("view", 2...) where process != nil:
                 let members = numbers.dropFirst().map { ProcessID($0) }
                 process?.log.append((View(number: numbers[0], members: members), []))
@@ -114,6 +142,7 @@ package struct RecordedGroup {
                 let last = (process?.log.count ?? 1) - 1
                 process?.log[last].delivered.append(id)
                 deliveries += 1
+                deliveredTexts[deliveredTexts.count - 1].append(Sending(text: words[3], sender: id.sender))
                 let name = GroupHistory.Name(view: process?.log[last].view.number ?? 0, id: id)
                 guard
                     names.updateValue(name, forKey: Sending(text: words[3], sender: id.sender)) ?? name
@@ -125,7 +154,7 @@ package struct RecordedGroup {
                 texts.append(words[1])
                 sent[words[1]] = Moment(
                     process: process?.name, view: process?.log.last?.view.number ?? 0,
-                    delivered: process?.log.last?.delivered.count ?? 0)
+                    delivered: process?.log.last?.delivered.count ?? 0, file: filesRead, line: number)
             case ("excluded", 0): end(as: .excluded)
             case ("yields", 0): break
             case ("lost", 2): lost.append((numbers[0], numbers[1]))

@@ -15,6 +15,7 @@ extension ReunionRun {
         defer { hosts[index] = host }
         if let request = host.request { ask(request, at: index) }
         host.request = nil
+        if finishWrite(at: index) { ask(.log(.written), at: index) }
         if host.nextObservation <= now {
             host.nextObservation = now + HostObservation.interval
             var observation = HostObservation()
@@ -71,7 +72,11 @@ extension ReunionRun {
                 fail("message \(letter.ticket) of \(sender) comes twice or late")
             }
         case .arrived(let ticket): hosts[index]?.application.unanswered.removeAll { $0.ticket == ticket }
-        case .sends, .ready, .holdsBack, .lacksState, .timedOut, .stateOverdue, .stateLost: break
+        case .write(let write): begin(write, at: index)
+        case .rejected: fail("the directory of machine \(index + 1) belongs to a second group")
+        case .sends, .ready, .holdsBack, .lacksState, .timedOut, .stateOverdue, .stateLost, .history,
+            .blocked:
+            break
         }
     }
 
@@ -81,14 +86,18 @@ extension ReunionRun {
         case .installed(let view): hosts[index]?.application.view = view
         case .delivered(_, let payloads):
             let entries = ListKeeper.entries(payloads)
+            let start: Int = hosts[index]?.application.list.count ?? 0
             hosts[index]?.application.list += entries
+            checkList(at: index, from: start)
             if !hasState, let lineage = hosts[index]?.reunion.own.lineage {
                 delivered[lineage, default: []].formUnion(entries)
             }
         case .stateWanted(let other, let since):
             let state = random.chance(20_000) ? nil : hosts[index]?.application.state
             ask(.gave(state, to: other, since: since), at: index)
-        case .state(let state): hosts[index]?.application.take(state)
+        case .state(let state):
+            hosts[index]?.application.take(state)
+            checkList(at: index, from: 0)
         case .waits(let waits): hosts[index]?.reunion.waits(waits, at: now)
         }
     }

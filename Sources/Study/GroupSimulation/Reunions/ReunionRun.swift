@@ -11,6 +11,9 @@ import Simulation
 /// and no process stood still, two groups never go on at once, and a state that a process has held all the
 /// time is never replaced by none.
 ///
+/// With state directories, all members deliver prefixes of one sequence at all times, and none of it is lost, also
+/// when all members crash and a minority lose their disks.
+///
 /// Multicasts go over the simulated network. The rounds of `Reunion` are played by the run: it looks at each
 /// address at a moment of the round, and lets the answer be lost where the network is cut.
 struct ReunionRun {
@@ -73,14 +76,18 @@ struct ReunionRun {
     var lives: UInt64 = 0
     /// Without a state: everything that any member has delivered in each lineage.
     var delivered: [Lineage: Set<ListKeeper.Entry>] = [:]
+    var directories: SimulatedDirectories?
     private var starts: [Instant?]
     private var healing: Instant?
 
-    init(seed: UInt64, keepsTrace: Bool = false, neglect: Neglect? = nil) {
+    init(
+        seed: UInt64, keepsTrace: Bool = false, neglect: Neglect? = nil, isDurable: Bool = false,
+        flaw: DurableLog.Flaw? = nil
+    ) {
         var random = SeededRandom(seed: seed)
         let machines = (1...random.number(in: 2...5)).map { ProcessID(UInt64($0)) }
         var mix = FaultMix()
-        isGentle = random.chance(300_000)
+        isGentle = random.chance(300_000) && !isDurable
         if !isGentle {
             mix = FaultMix.drawnWithoutCrashes(processes: machines.count, from: &random)
             (mix.partitions, mix.failedStartsPPM) = (nil, 0)
@@ -88,9 +95,10 @@ struct ReunionRun {
         settings = GroupMember.Settings(
             order: random.element(MulticastOrder.allCases), guarantee: random.coin() ? .uniform : .reliable,
             window: random.element([4, 64]))
-        (hasState, rule) = (random.chance(750_000), random.coin() ? .older : .larger)
+        hasState = random.chance(750_000) || isDurable
+        rule = random.coin() && !isDurable ? .older : .larger
         let all = Array(machines.indices)
-        let namesNeighbours = !isGentle && random.chance(200_000)
+        let namesNeighbours = !isGentle && !isDurable && random.chance(200_000)
         seeds = all.map { namesNeighbours ? [($0 + 1) % all.count] : all }
         starts = all.map { _ in .zero + random.span(in: .zero ... .seconds(1)) }
         if !isGentle, random.chance(200_000) { starts[0] = .zero + .seconds(11) }
@@ -103,6 +111,9 @@ struct ReunionRun {
             }
             return Hosted(member, named: member.process, disk: disk)
         }
+        if isDurable {
+            directories = SimulatedDirectories(machines: machines.count, flaw: flaw, random: &random)
+        }
         (self.machines, self.random, self.neglect) = (machines, random, neglect)
         run()
         tally.messages = cluster.counts.delivered
@@ -113,6 +124,12 @@ struct ReunionRun {
 
     private mutating func run() {
         cluster.keepPeace()
+        // With directories, faults may also come before the group is created.
+        if directories == nil || random.coin() { createGroup() }
+        strikeAndSettle()
+    }
+
+    private mutating func createGroup() {
         pass(until: .zero + .seconds(2), striking: false)
         while now < .zero + .seconds(10), tally.violation == nil, goingLineages.isEmpty {
             pass(until: now + .seconds(1), striking: false)
@@ -120,6 +137,9 @@ struct ReunionRun {
         if hosts.count(where: { $0 != nil }) > 1, goingLineages.isEmpty {
             fail("after 10 s nobody has founded a group")
         }
+    }
+
+    private mutating func strikeAndSettle() {
         cluster.startFaults()
         pass(until: now + random.span(in: .seconds(5) ... .seconds(25)), striking: true)
         isFaulty = false
@@ -145,7 +165,13 @@ struct ReunionRun {
             }
             if striking { strike() }
             for index in machines.indices {
-                if let start = starts[index], start <= now { self.start(index) }
+                if let start = starts[index], start <= now {
+                    self.start(index)
+                    // The machine's network comes up after its program.
+                    if striking, !isGentle, healing == nil, random.chance(200_000) {
+                        partition(machines.indices.map { $0 == index ? 1 : 0 })
+                    }
+                }
                 guard hosts[index] != nil, !cluster.isPaused(machines[index]) else { continue }
                 act(index)
                 takeReports()
@@ -166,11 +192,17 @@ struct ReunionRun {
             for index in victims where hosts[index] != nil && !(isGentle && index == 0) {
                 tally.crashes += 1
                 cluster.stop(machines[index])
+                crashDisk(at: index)
                 (hosts[index], starts[index]) = (nil, now + random.span(in: .zero ... .seconds(3)))
             }
+            if victims.count == machines.count { directories?.counts.powerFailures += 1 }
         }
         guard !isGentle, healing == nil, random.chance(4_000) else { return }
-        sides = machines.map { _ in random.index(3) }
+        partition(machines.map { _ in random.index(3) })
+    }
+
+    private mutating func partition(_ sides: [Int]) {
+        self.sides = sides
         for one in machines.indices {
             for other in machines.indices where sides[one] != sides[other] {
                 cluster.cut(machines[one], machines[other])
@@ -217,6 +249,10 @@ struct ReunionRun {
         // The last multicasts of a crashed process may reach the last member a moment later.
         pass(until: now + .seconds(1), striking: false)
         let applications = hosts.compactMap { $0?.application }
+        if let sequence = directories?.sequence, applications.contains(where: { $0.list != sequence }) {
+            fail(
+                "\(sequence.count) multicasts were delivered, and \(applications.map(\.list.count)) are left")
+        }
         let isTotal = settings.order == .agreed || settings.order == .sequencer
         let lists = applications.map { isTotal ? $0.list : $0.list.sorted() }
         if hasState, lists.contains(where: { $0 != lists[0] }) {
@@ -230,7 +266,9 @@ struct ReunionRun {
             if let number = application.untold(in: all) {
                 fail("multicast \(number) of life \(application.life) is lost, and nobody was told")
             }
-            if isGentle, !application.lost.isEmpty { fail("\(application.lost) are lost without a cut") }
+            if isGentle || directories != nil, !application.lost.isEmpty {
+                fail("\(application.lost) are lost without a cut")
+            }
         }
     }
 
@@ -240,10 +278,13 @@ struct ReunionRun {
         lives += 1
         let name = nextName(index)
         members.next[index] = LastingMember(
-            LifeID(lives), as: name, settings: settings, monitoring: .init(), hasState: hasState)
+            LifeID(lives), as: name, settings: settings, monitoring: .init(),
+            hasState: hasState && directories == nil)
+        if let log = log(of: index) { members.next[index]?.keep(log) }
         hosts[index] = Host(
             application: ListKeeper(life: lives), reunion: Reunion(name, name: "", rule: rule, at: now),
             name: name, nextRound: now)
+        if directories != nil { hosts[index]?.reunion.creation = .always }
         starts[index] = nil
         cluster.start(machines[index])
     }

@@ -45,7 +45,8 @@ package struct MulticastSoak {
             }
         case .views(let kind): self = soak(views: kind.settings(window: window))
         // What they hear is that of an agreed order.
-        case .states, .reunions, .bottlenecks: self = soak(views: .init(order: .agreed, window: window))
+        case .states, .reunions, .durable, .bottlenecks:
+            self = soak(views: .init(order: .agreed, window: window))
         case .groups:
             self = Soaking(names, .multicast(payload, to: [0]), held: \.heldCount) {
                 SkeenMulticast(process: $0, groups: [names, names, names], window: window)
