@@ -65,9 +65,9 @@ class Group(Membership):
         self._pieces: list[bytes] = []
         self._must_merge = False
         self._was_interrupted_before_state = False
-        self._is_blocked = self._has_rejoined = False
+        self._group_is_blocked = self._has_rejoined = False
         # The last view's `history`, and the deliveries since.
-        self._view_history, self._deliveries = b"", 0
+        self._view_history, self._deliveries_since_view = b"", 0
 
     def on_view(self, view: View) -> Handled[None]:
         """The membership has changed."""
@@ -137,25 +137,27 @@ class Group(Membership):
         match kind:
             case "joined":
                 joined = event.message(number)
-                self._is_durable = bool(joined.integer(3))
+                self._sidecar_is_durable = bool(joined.integer(3))
                 self._must_merge = self._has_rejoined = self.view is not None
-                self._must_merge &= not self._is_durable
+                self._must_merge &= not self._sidecar_is_durable
                 self._was_interrupted_before_state = self._has_state and bool(self._membership) and self.view is None
-                self._membership, self._pieces, self._is_blocked = joined.text(1), [], False
+                self._membership, self._pieces, self._group_is_blocked = joined.text(1), [], False
             case "view":
                 await self._install(event.message(number))
             case "delivered":
-                await self._deliver(event.message(number))
+                await self._dispatch_delivery(event.message(number))
             case "state_wanted":
                 await self._provide_state(event.message(number).integer(1))
             case "state_piece":
                 self._pieces.append(event.data(number))
             case "state":
-                await self._take_state(b"".join([*self._pieces, event.data(number)]))
+                await self._dispatch_state(b"".join([*self._pieces, event.data(number)]))
             case "waits":
-                self._is_blocked = bool(event.integer(number))
-                self._on_progress(may_have_lost=False)
-                await invoke(self.on_blocked, self._is_blocked)
+                self._group_is_blocked = bool(event.integer(number))
+                self._on_group_progress(may_have_lost=False)
+                if self._group_is_blocked and self._sidecar_is_durable and self.view is None:
+                    log.warning("waiting for a quorum; `synod group status` and `go-on` take --at %s", self.sidecar_address)
+                await invoke(self.on_blocked, self._group_is_blocked)
             case "excluded":
                 await invoke(self.on_excluded)
             case "yielded":
@@ -166,7 +168,7 @@ class Group(Membership):
                     await invoke(self.on_state_lost)
             case "lost":
                 lost = event.message(number)
-                self._on_progress(may_have_lost=True)
+                self._on_group_progress(may_have_lost=True)
                 await invoke(self.on_lost, range(lost.integer(1), lost.integer(2) + 1))
             case "message":
                 message = event.message(number)
@@ -174,17 +176,17 @@ class Group(Membership):
             case "call":
                 await self._answer(event.message(number))
 
-    def _on_progress(self, may_have_lost: bool) -> None:
+    def _on_group_progress(self, may_have_lost: bool) -> None:
         """The member may be able to multicast again."""
 
-    def _history(self) -> bytes:
-        return encode((20, self._view_history), (21, self._deliveries))
+    def _rejoin_fields(self) -> bytes:
+        return encode((20, self._view_history), (21, self._deliveries_since_view))
 
     def _sender(self, message: Message) -> Member:
         return self._members.get(message.integer(1)) or Member(message.integer(1), "")
 
-    async def _deliver(self, delivery: Message) -> None:
-        self._deliveries += 1
+    async def _dispatch_delivery(self, delivery: Message) -> None:
+        self._deliveries_since_view += 1
         try:
             await invoke(self.on_deliver, delivery.data(3), self._sender(delivery))
         except Exception as error:
@@ -194,15 +196,15 @@ class Group(Membership):
         if self._was_interrupted_before_state:
             await invoke(self.on_state_lost)
         self._must_merge = self._was_interrupted_before_state = False
-        self._view_history, self._deliveries = view.data(4), 0
+        self._view_history, self._deliveries_since_view = view.data(4), 0
         self._members = {member.process: member for member in map(decode_member, view.messages(2))}
         self.view = View(view.integer(1), tuple(self._members.values()), self._members[view.integer(3)])
         await invoke(self.on_view, self.view)
         self._ready.set()
-        self._on_progress(may_have_lost=self._has_rejoined)
+        self._on_group_progress(may_have_lost=self._has_rejoined)
         self._has_rejoined = False
 
-    async def _take_state(self, state: bytes) -> None:
+    async def _dispatch_state(self, state: bytes) -> None:
         self._pieces, self._was_interrupted_before_state = [], False
         if self._must_merge:
             await invoke(self.on_merge, state)

@@ -4,7 +4,7 @@ import asyncio
 import inspect
 import logging
 import time
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
+from collections.abc import Callable, Coroutine, Iterable, Mapping
 from contextlib import aclosing
 from dataclasses import dataclass, field
 from typing import Any, Self, TypeVar
@@ -20,7 +20,7 @@ _ADDRESS_WAIT_SECONDS = 12
 
 _Result = TypeVar("_Result")
 # The result of a handler, which may be a plain method or a coroutine.
-Handled = _Result | Awaitable[_Result]
+Handled = _Result | Coroutine[Any, Any, _Result]
 
 
 @dataclass(frozen=True)
@@ -53,7 +53,7 @@ def count(value: int | None, what: str) -> int:
 
 async def invoke(handler: Callable[..., Any], *arguments: object) -> Any:
     result = handler(*arguments)
-    return await result if result is not None and inspect.isawaitable(result) else result
+    return await result if result is not None and inspect.iscoroutine(result) else result
 
 
 def identity(group: str, address: str, seeds: Iterable[str], name: str) -> list[Field]:
@@ -70,7 +70,7 @@ class Membership:
 
     def __init__(self, service: str, join_request: bytes, sidecar: Sidecar) -> None:
         self._service, self._join_request, self._sidecar = service, join_request, sidecar
-        self._is_durable = False
+        self._sidecar_is_durable = False
         self._membership = ""
         self._ready = asyncio.Event()
         self._is_active = False
@@ -142,7 +142,7 @@ class Membership:
         while self._is_active:
             try:
                 await self._sidecar.connect()
-                async with aclosing(self._sidecar.stream(f"{self._service}/Join", self._join_request + self._history())) as events:
+                async with aclosing(self._sidecar.stream(f"{self._service}/Join", self._join_request + self._rejoin_fields())) as events:
                     async for event in events:
                         await self._dispatch(event)
                 return
@@ -159,7 +159,7 @@ class Membership:
                 await invoke(self.on_excluded)
             await asyncio.sleep(RETRY_SECONDS)
 
-    async def _wait_until_ready(self) -> None:
+    async def _wait_until_joined(self) -> None:
         """Waits while the sidecar restarts. A handler would wait for itself."""
         if self._is_active and asyncio.current_task() is not self._reader:
             await self._ready.wait()
@@ -167,13 +167,13 @@ class Membership:
             raise GroupError("FAILED_PRECONDITION", "this process is a member only inside `async with`")
 
     async def _call(self, method: str, *fields: Field) -> bytes:
-        await self._wait_until_ready()
+        await self._wait_until_joined()
         return await self._call_as(self._membership, method, *fields)
 
     async def _call_as(self, membership: str, method: str, *fields: Field) -> bytes:
         return await self._sidecar.call(f"{self._service}/{method}", encode((1, membership), *fields))
 
-    async def _upload(self, membership: str, method: str, data: bytes, fields: Callable[[bytes, int, bool], list[Field]]) -> None:
+    async def _call_in_pieces(self, membership: str, method: str, data: bytes, fields: Callable[[bytes, int, bool], list[Field]]) -> None:
         """Sends data of any size. `fields` makes a request from a piece, its offset, and whether more follow."""
         offset, (smallest, size) = 0, self._piece_sizes
         while offset < max(1, len(data)):
@@ -189,11 +189,11 @@ class Membership:
 
     async def _give_state(self, membership: str, question: int, state: bytes) -> None:
         try:
-            await self._upload(membership, "GiveState", state, lambda piece, _, more: [(2, question), (3, piece), (4, more)])
+            await self._call_in_pieces(membership, "GiveState", state, lambda piece, _, more: [(2, question), (3, piece), (4, more)])
         except GroupError as error:
             log.warning("cannot provide the state: %s", error)
 
-    def _history(self) -> bytes:
+    def _rejoin_fields(self) -> bytes:
         """Fields of the join request that describe the state that this program holds."""
         return b""
 

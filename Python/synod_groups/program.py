@@ -71,7 +71,7 @@ class Program(Membership):
         super().__init__("Program", request, Sidecar(sidecar, tls, state_dir))
         self.lock = asyncio.Lock()
         self._last_event = 0
-        self._pieces: list[bytes] = []
+        self._state_pieces: list[bytes] = []
         self._rollback_lock = asyncio.Lock()
 
     def on_processes(self, processes: list[Member]) -> Handled[None]:
@@ -100,7 +100,8 @@ class Program(Membership):
         # Waiting for a rejoin would deadlock, because the caller holds the lock that events need.
         if not self._ready.is_set() and task is not self._reader:
             raise GroupError("UNAVAILABLE", "this process has not joined the program")
-        if not self._is_active:
+        # Handlers still run while the process leaves.
+        if not self._is_active and task is not self._reader:
             raise GroupError("FAILED_PRECONDITION", "this process is a member only inside `async with`")
         requests_before = task.cancelling()
         call = asyncio.create_task(self._call_as(self._membership, "Send", (2, self._last_event), (3, to.process), (4, payload)))
@@ -113,7 +114,7 @@ class Program(Membership):
 
     async def snapshot(self) -> Snapshot:
         """Records all processes and channels. Do not hold `lock`."""
-        await self._wait_until_ready()
+        await self._wait_until_joined()
         try:
             async with aclosing(self._sidecar.stream("Program/StreamSnapshot", encode((1, self._membership)))) as pieces:
                 return Snapshot(b"".join([piece.data(1) async for piece in pieces]))
@@ -131,7 +132,7 @@ class Program(Membership):
             if error.code != "RESOURCE_EXHAUSTED":
                 raise
             async with self._rollback_lock:
-                await self._upload(self._membership, "GoBack", bytes(snapshot), lambda *piece: list(zip((3, 4, 5), piece, strict=True)))
+                await self._call_in_pieces(self._membership, "GoBack", bytes(snapshot), lambda *piece: list(zip((3, 4, 5), piece, strict=True)))
 
     async def _dispatch(self, event: Message) -> None:
         number, kind = event.which(_EVENTS)
@@ -140,7 +141,7 @@ class Program(Membership):
             match kind:
                 case "joined":
                     joined = event.message(number)
-                    self._membership, self._is_durable, self._pieces = joined.text(1), bool(joined.integer(3)), []
+                    self._membership, self._sidecar_is_durable, self._state_pieces = joined.text(1), bool(joined.integer(3)), []
                 case "processes":
                     await invoke(self.on_processes, [decode_member(process) for process in event.message(number).messages(1)])
                     self._ready.set()
@@ -151,9 +152,9 @@ class Program(Membership):
                     state = checked_bytes(await invoke(self.get_state), "the result of get_state")
                     await self._give_state(self._membership, event.message(number).integer(1), state)
                 case "state_piece":
-                    self._pieces.append(event.data(number))
+                    self._state_pieces.append(event.data(number))
                 case "went_back":
-                    state, self._pieces = b"".join([*self._pieces, event.data(number)]), []
+                    state, self._state_pieces = b"".join([*self._state_pieces, event.data(number)]), []
                     await invoke(self.set_state, state)
                 case "waits":
                     await invoke(self.on_blocked, bool(event.integer(number)))
@@ -162,6 +163,6 @@ class Program(Membership):
 
     async def _leave(self, has_failed: bool) -> None:
         """Saves the state for a restart, unless an exception may have left it half updated."""
-        if self._is_durable and not has_failed:
+        if self._sidecar_is_durable and not has_failed:
             with suppress(GroupError):
                 await self._call_as(self._membership, "Leave")

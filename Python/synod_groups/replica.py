@@ -123,7 +123,7 @@ class Replica(Group):
                 await self._wake.wait()
                 self._wake.clear()
                 # Operations wait here while the group is blocked, so that they can still fail with a known outcome.
-                while self._unsent and self._is_active and self._ready.is_set() and not self._is_blocked:
+                while self._unsent and self._is_active and self._ready.is_set() and not self._group_is_blocked:
                     await self._send(self._take_batch())
             await asyncio.Future()
         finally:
@@ -163,7 +163,7 @@ class Replica(Group):
         self._unsent = deque(self._operations)
         self._wake.set()
 
-    def _on_progress(self, may_have_lost: bool) -> None:
+    def _on_group_progress(self, may_have_lost: bool) -> None:
         if may_have_lost:
             self._resend()
         self._wake.set()

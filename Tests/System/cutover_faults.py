@@ -56,10 +56,10 @@ def strike(chance, table, sides):
 
 def wait_for_phase(site, phase, cutover):
     while cutover.poll() is None:
-        with contextlib.suppress(*FAILURES):
+        with contextlib.suppress(*FAILURES, TypeError):
             if call(site.target[0].host, ADMIN_PORT, "GET", "/admin/v1/migration")[1]["migration"]["phase"] in (phase, "finished"):
                 return
-        time.sleep(0.01)
+        time.sleep(0.02)
 
 
 def attempt(chance, site, sides, flags, is_faulty):
@@ -88,7 +88,7 @@ def recover(site, sides, old, text):
             server["fence"] != "fenced" for server in found["servers"])
 
     until(PATIENCE, has_ended, f"the cutover does not end: {text}")
-    if site.status()["phase"] == "finished":
+    if site.status().get("phase") == "finished":
         return
     tally["failed attempts"] += 1
     count = len(old.acknowledged)
@@ -123,6 +123,9 @@ def run(kind, seed):
                 assert time.monotonic() < deadline, text
                 text = attempt(chance, site, sides, flags, is_faulty=faulty < FAULTY_ATTEMPTS)
                 faulty += "verifying" in text or "fencing" in text or "accepts writes" in text
+                if "--dead: the source has no server" in text:
+                    # Consul's Autopilot has removed it.
+                    flags = flags[:1]
                 recover(site, sides, old, text)
             new.goes_on()
             for agent in agents:

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import signal
+import socket
 import subprocess
 import time
 
@@ -115,6 +116,28 @@ def test_the_check_names_what_would_break_and_a_refused_cutover_stops_nothing():
         for number in range(40):
             call(servers[0].host, 8500, "PUT", f"/v1/kv/bulk/{number}", "x" * 400_000)
         assert "error (quota)" in site.migrate("check", code=1)
+
+
+def test_a_server_that_has_lost_its_disk_does_not_count_and_a_wrong_forwarding_address_is_refused():
+    with Site(1) as site:
+        servers = site.start_source("zookeeper")
+        site.follow("zookeeper", servers)
+        refusal = site.migrate("fence", f"--server={servers[0].name}", f"--forward-to={site.target[0].host}:1", code=None)
+        assert "no address in --forward-to accepts connections" in refusal
+        wiped, other = [each for each in servers if "Mode: follower" in zookeeper_status(each)]
+        site.fence([wiped, other])
+        wiped.kill()
+        with open(f"{wiped.directory}/version-2/currentEpoch", "w") as file:
+            file.write("0")
+        command = [*site.command("cutover", "--yes", "--timeout=10", "--accept=client-addresses")[:-1], f"--endpoint={site.target[0].host}:2383"]
+        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE)
+        assert done.returncode == 1 and "has never synchronized" in done.stdout + done.stderr
+
+
+def zookeeper_status(server):
+    with socket.create_connection((server.host, 2181), PATIENCE) as connection:
+        connection.sendall(b"srvr")
+        return connection.makefile().read()
 
 
 def test_a_fence_outlasts_the_cutover_command_and_is_lifted_when_the_cutover_fails():

@@ -165,6 +165,36 @@ async def main():
         assert anna.balance < 1000 and sum(int(each.state) + len(each.messages) for each in processes) == 2000""")
 
 
+def test_processes_that_forward_from_their_handlers_restart_without_a_rollback(run):
+    done = run("""
+class Relay(Branch):
+    def on_processes(self, processes):
+        self.processes = [each for each in processes if each.name != self.name] or self.processes
+    async def on_receive(self, payload, sender):
+        self.balance += 1
+        await self.send(self.processes[0], payload)
+
+def relay(place):
+    made = Relay(place, state_dir=f"m{place}")
+    made.name = f"m{place}"
+    return made
+
+async def main():
+    async with Members() as members:
+        anna = relay(0)
+        starting = asyncio.create_task(members.start(anna))
+        for life in range(3):
+            async with relay(1) as bob:
+                await starting
+                if life == 0:
+                    async with bob.lock:
+                        await bob.send(bob.processes[0], b"ball")
+                before = bob.balance
+                await until(lambda: bob.balance > before + 20)
+                assert abs(anna.balance - bob.balance) <= 1""")
+    assert "rolled the program back" not in done.stderr
+
+
 def test_snapshots_have_no_limit_of_32_mib(run):
     run("""
 async def main():

@@ -168,7 +168,7 @@ def test_the_counter_is_linearizable_and_loses_nothing(machines, tmp_path):
     print(f"{faults}: {len(added)} additions and {len(known) - len(added)} reads; {unknown} unknown, of which {final - len(added)} applied")
 
 
-@pytest.mark.parametrize("machines", [("bank.py", "total:", 211)], indirect=True)
+@pytest.mark.parametrize("machines", [("branch.py", "total:", 211)], indirect=True)
 def test_the_bank_keeps_its_money(machines, tmp_path):
     machines.start_all()
     machines.progress()

@@ -68,6 +68,8 @@ private final class FollowerRun {
     private var failures: Int = 0
     private var warnings = Interval(.seconds(30))
     private var lastWarning: String = ""
+    /// Stays in the status until the target makes progress, because a new connection may fail only after a while.
+    private var lastFailure: (reason: String, position: Int64)?
 
     init(_ server: Server, consul: ConsulSettings, log: Reporter) {
         (self.server, self.consul, self.log) = (server, consul, log)
@@ -87,6 +89,7 @@ private final class FollowerRun {
             let cause = String(MigrationFailure(error).description.prefix(Self.maxProblemCharacters))
             let reason: String = cause + (record.source.credentialsRemedy(for: cause).map { ". " + $0 } ?? "")
             (target, source, failures) = (nil, nil, failures + 1)
+            lastFailure = (reason, record.position)
             planner.onOutcome(.failed(reason), of: action, at: now)
             if exchange(&lastWarning, with: reason) != reason && record.phase == .fencing || warnings.isDue()
             {
@@ -109,9 +112,11 @@ private final class FollowerRun {
         case .wait, .claim: break
         case .follow:
             try connection(to: target).follow()
+            let isCaughtUp: Bool = target.takeCaughtUp()
+            if isCaughtUp || target.position != lastFailure?.position { lastFailure = nil }
             // What a cutover waits for stays visible between its tries.
-            try report(record.phase == .verifying ? target.problem : "", to: target)
-            return target.takeCaughtUp() ? .done : .pending("the target does not catch up with the source")
+            try report(record.phase == .verifying ? target.problem : lastFailure?.reason ?? "", to: target)
+            return isCaughtUp ? .done : .pending("the target does not catch up with the source")
         case .verify:
             let result: MigrationResult = try connection(to: target).verify()
             _ = target.takeCaughtUp()

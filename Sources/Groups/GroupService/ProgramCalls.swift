@@ -38,7 +38,11 @@ struct ProgramCalls: Sendable {
     }
 
     func send(_ request: WireSendRequest, _ response: Responses) async throws {
-        let membership: ProgramMembership = try table.find(request.membership)
+        let membership: ProgramMembership = try table.find(request.membership, evenIfLeaving: true)
+        // With a state directory, sends count until the program has given its final state.
+        guard membership.stay.isDurable || !membership.stay.isLeaving else {
+            throw GRPCStatus.ended(request.membership)
+        }
         try JoinPlan.check(request.payload.count)
         try membership.send(
             Payload([UInt8](request.payload)), to: ProcessID(request.to), heard: request.heard)

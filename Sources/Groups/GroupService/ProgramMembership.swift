@@ -147,7 +147,9 @@ final class ProgramMembership: Membership {
         next { told, state in
             switch event {
             case .installed(let peers):
-                state.peers = peers
+                // With a state directory, a message to a process that has left waits for its restart.
+                state.peers =
+                    (stay.isDurable ? state.peers.filter { !peers.contains($0) }.suffix(1024) : []) + peers
                 told.processes.processes = peers.map { WireMember($0.id, $0.name) }
             case .received(let payload, from: let sender):
                 told.received = WireMessage(sender.name, payload)

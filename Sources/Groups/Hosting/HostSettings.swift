@@ -57,7 +57,7 @@ public struct HostSettings: Sendable {
     }
 
     /// Of what processes say to each other: much that is under way may have to go to one that lacks it in one piece.
-    var frameLimit: Int { 64 * payloadLimit }
+    var frameLimit: Int { max(64 * payloadLimit, 1 << 20) }
     /// Of what those say who are not known yet, and of the answer.
     static let greetingLimit = 1 << 20
 

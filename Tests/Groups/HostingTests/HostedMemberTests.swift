@@ -20,6 +20,7 @@ import Testing
         func onWaiting() {}
         func onObserved(_ observation: HostObservation) {}
         func onReplaced() {}
+        func onSeedRole(_ role: SeedRole) {}
         var mayJoin: Bool { true }
         var holding: (kept: KeptState?, isCurrent: Bool) { (nil, false) }
     }

@@ -135,7 +135,8 @@ private struct Tally: ReplicatedState {
         for clock in 1...3 as ClosedRange<UInt64> {
             let process = ProgramSnapshot.Process(name: "a", state: Payload("\(clock)"), messages: [])
             try store.store(
-                ProgramSnapshot(processes: [process]), as: SnapshotNumber(generation: 1, clock: clock))
+                ProgramSnapshot(processes: [process]),
+                as: SnapshotNumber(origin: 7, generation: 1, clock: clock))
         }
         try Data("4".utf8).write(to: URL(filePath: ProgramSnapshot.locate(folder) + "/a.state"))
         #expect(throws: ProgramError.self) { try store.loadLatest() }

@@ -7,11 +7,12 @@ import Testing
     private static let creators = (1...3).map { Voter(disk: $0, since: 0, name: "m\($0)") }
 
     private func member(
-        _ disk: UInt64, name: String? = nil, isSeed: Bool = true, group: UInt64 = 7, epoch: UInt64 = 1,
+        _ disk: UInt64, name: String? = nil, isSeed: Bool = true, seeds: UInt64 = 3, group: UInt64 = 7,
+        epoch: UInt64 = 1,
         voters: [Voter] = creators, last: (epoch: UInt64, index: UInt64) = (1, 5), isForced: Bool = false
     ) -> LogSummary {
         LogSummary(
-            disk: disk, role: SeedRole(name: name ?? "m\(disk)", isSeed: isSeed, seedCount: 3),
+            disk: disk, role: SeedRole(name: name ?? "m\(disk)", isSeed: isSeed, seedCount: seeds),
             promise: EpochPromise(epoch: epoch, group: group, voters: voters),
             last: LogPosition(epoch: last.epoch, index: last.index), isForced: isForced)
     }
@@ -58,6 +59,14 @@ import Testing
         let next = try plan(empty(4, name: "m3"), member(1, isForced: true))
         #expect(next.promise.voters.map(\.disk) == [1, 0, 4] && next.leader == ProcessID(1))
         #expect(next.promise.epoch > EpochPlan.epochsPerGeneration)
+    }
+
+    @Test("a member whose seeds would let it create a second group is left out")
+    func shortSeedLists() throws {
+        #expect(try plan(member(1), member(2, seeds: 1), member(3)).members == [ProcessID(0), ProcessID(2)])
+        let lone = member(1, seeds: 1, group: 0, epoch: 0, voters: [], last: (0, 0))
+        #expect(throws: MissingQuorum.self) { try plan(lone, empty(2), empty(3)) }
+        #expect(try plan(empty(2), member(1, seeds: 1, voters: [Self.creators[0]])).members == [ProcessID(1)])
     }
 
     @Test("a copied directory and one of another group are left out")

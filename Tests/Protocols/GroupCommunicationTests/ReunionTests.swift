@@ -152,6 +152,8 @@ import Testing
                 .silent,
             ]
             #expect(step(&reunion, others, at: 0) == .stay && step(&reunion, others, at: 2) == anew)
+            reunion.joins([ProcessID(2)], Self.lineage, as: ProcessID(1), at: .zero)
+            #expect(step(&reunion, others, at: 1) == anew)
         }
     }
 

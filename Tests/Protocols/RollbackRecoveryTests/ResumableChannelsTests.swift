@@ -9,7 +9,7 @@ private struct Banks {
     static let names = ["a", "b", "c"]
 
     var random: SeededRandom
-    var channels = names.map { ResumableChannels($0, size: 3, latestSnapshot: nil, resumed: nil) }
+    var channels = names.map { ResumableChannels($0, size: 3, latestSnapshot: nil, resumed: nil, nonce: 0) }
     var balances = [100, 100, 100]
     var stored: [(number: SnapshotNumber, balances: [Int], inTransit: [[(String, Payload)]])?] = [
         nil, nil, nil,
@@ -51,6 +51,7 @@ private struct Banks {
         }
         #expect(balances.reduce(0, +) + inTransit.joined().reduce(0) { $0 + Int($1.1.bytes[0]) } == 300)
         let number = SnapshotNumber(
+            origin: 7,
             generation: records[0].generation, clock: records.reduce(0) { $0 + $1.clock })
         stored[index] = (number, balances, inTransit)
         change(index) { $0.setLatestSnapshot(number, &$1) }
@@ -70,6 +71,7 @@ private struct Banks {
             (links, balances, rollbacks) = (links.map { $0.map { _ in [] } }, past.balances, rollbacks + 1)
             for each in 0..<3 {
                 let record = ProcessRecord(
+                    origin: 7,
                     timeline: timeline, state: Payload([]), inTransit: past.inTransit[each])
                 change(each) { $0.wentBack(to: record, &$1) }
             }
@@ -80,7 +82,8 @@ private struct Banks {
         case 98 where channels[index].hasState:
             let record = crashes && random.coin() ? nil : channels[index].record(Payload([]))
             channels[index] = ResumableChannels(
-                Self.names[index], size: 3, latestSnapshot: stored[index]?.number, resumed: record)
+                Self.names[index], size: 3, latestSnapshot: stored[index]?.number, resumed: record,
+                nonce: random.next())
             if record == nil { balances[index] = 100 }
             rejoin(index)
         default: break
@@ -104,10 +107,32 @@ private struct Banks {
         #expect(crashes ? rollbacks > 60 : rollbacks == 30)
     }
 
+    @Test(
+        "a process that resumes twice from one record causes a rollback, and another program's snapshot never does"
+    )
+    func oldDirectories() {
+        var banks = Banks(random: SeededRandom(seed: 1))
+        func restart(from record: ProcessRecord?, snapshot: SnapshotNumber?) {
+            banks.channels[2] = ResumableChannels(
+                "c", size: 3, latestSnapshot: snapshot, resumed: record, nonce: banks.random.next())
+            banks.rejoin(2)
+            for _ in 0..<500 { banks.step(crashes: false, isCalm: true) }
+        }
+        restart(from: nil, snapshot: nil)
+        let copy = banks.channels[2].record(Payload([]))
+        restart(from: copy, snapshot: nil)
+        #expect(banks.rollbacks == 1)
+        restart(from: copy, snapshot: nil)
+        #expect(banks.rollbacks == 2)
+        restart(from: nil, snapshot: SnapshotNumber(origin: 8, generation: 99, clock: 0))
+        #expect(banks.rollbacks == 2 && banks.channels[0].duty == .reportStrangers(["c"]))
+    }
+
     @Test("what waits for an absent process has a limit")
     func limit() {
         var channels = ResumableChannels(
-            "a", size: 2, latestSnapshot: nil, resumed: .init(timeline: 1, state: Payload([])))
+            "a", size: 2, latestSnapshot: nil, resumed: .init(origin: 7, timeline: 1, state: Payload([])),
+            nonce: 0)
         var outputs: [ResumableChannels.Output] = []
         let payload = Payload([UInt8](repeating: 0, count: 1 << 20))
         #expect((0..<100).count { _ in channels.send(payload, to: "b", &outputs) } == 64 && outputs.isEmpty)

@@ -98,6 +98,14 @@ extension MigrationCheck {
             "ZooKeeper has \(counted(sessions, "session"))"
                 + (hosts.isEmpty
                     ? ". Its command cons lists the clients." : ", from \(Self.list(Array(hosts)))."))
+        let unforwarded: [String] = ensemble.servers.filter { !($0.agent.isPresent && $0.agent.forwards) }
+            .map(\.label)
+        if !unforwarded.isEmpty, unforwarded.count < ensemble.servers.count {
+            add(
+                .warning, "client-addresses",
+                "Clients that know only \(Self.list(unforwarded)) will not be forwarded.",
+                remedy: "Run synod migrate fence with --forward-to there too, also for an observer.")
+        }
         guard ensemble.servers.allSatisfy({ !$0.clientAddress.isEmpty }),
             !ensemble.servers.contains(where: { $0.agent.isPresent && $0.agent.forwards })
         else { return }

@@ -29,6 +29,20 @@ final class ClientForwarder: Sendable {
         }
     }
 
+    static func checkReachable(_ targets: [ServerURL]) throws {
+        let bootstrap: ClientBootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .connectTimeout(.seconds(3))
+        for target in targets {
+            guard let channel = try? bootstrap.connect(host: target.host, port: Int(target.port)).wait()
+            else { continue }
+            return channel.close(promise: nil)
+        }
+        guard targets.isEmpty else {
+            throw UsageError(
+                message: "no address in --forward-to accepts connections; name Synod's port for this API")
+        }
+    }
+
     private func connect(_ client: any Channel, from index: Int, tries: Int) -> EventLoopFuture<Void> {
         let target: ServerURL = targets[index % targets.count]
         let connected: EventLoopFuture<any Channel> = ClientBootstrap(group: client.eventLoop).connectTimeout(

@@ -39,7 +39,14 @@ package struct FenceCommand {
     private static func say(_ text: String) { writeAll(printable(text) + "\n", to: 1) }
 
     package func run() throws -> Int32 {
-        let id: UInt64 = try attach()
+        let first: MigrationRecord = try firstRecord()
+        // The server belongs to an earlier migration into this cluster.
+        if let name: String = flags["server"], first.ensemble[name] == nil, flags["forward-from"] != nil {
+            return try forward()
+        }
+        // After the cutover, forwarding must also resume while Synod's members restart.
+        if first.phase != .finished { try ClientForwarder.checkReachable(targets) }
+        let id: UInt64 = try attach(to: first)
         var (record, lastProblem): (MigrationRecord?, String) = (nil, "")
         repeat {
             do {
@@ -71,8 +78,7 @@ package struct FenceCommand {
     }
 
     /// Finds this machine's servers. Returns the migration's ID.
-    private func attach() throws -> UInt64 {
-        let record: MigrationRecord = try firstRecord()
+    private func attach(to record: MigrationRecord) throws -> UInt64 {
         let listed: [SourceServer] = record.ensemble.servers
         guard !listed.isEmpty else {
             throw UsageError(
@@ -101,7 +107,9 @@ package struct FenceCommand {
             throw UsageError(
                 message:
                     "no server of the source runs on this machine. Start it, or name it with --server if its address is "
-                    + "translated. The servers are \(listed.map(\.label).joined(separator: ", "))")
+                    + "translated. The servers are \(listed.map(\.label).joined(separator: ", "))"
+                    + ". To forward for a server of an earlier migration, give its --server and --forward-from"
+            )
         }
         try? session.step(record)
         for each in session.servers where each.mark == nil {

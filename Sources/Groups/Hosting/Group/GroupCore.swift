@@ -194,7 +194,7 @@ final class GroupCore {
                 "were lost in \(log == nil ? "a merge with another group" : "a forced recovery")")
         case .history(let kept): histories = histories.suffix(255) + [kept]
         case .write(let write): log?.write(write)
-        case .rejected: log?.onRejected()
+        case .rejected(let reason): log?.onRejected(reason)
         case .blocked(let missing):
             log?.onBlocked(missing)
             tell(waits: true)
@@ -388,7 +388,9 @@ extension GroupCore: Resident {
     }
 
     func onSeedRole(_ role: SeedRole) { if log != nil { process.step(.requested(.log(.role(role)))) } }
-    var mayJoin: Bool { hasRoom && backoff.earliest <= member.host.now }
+    var mayJoin: Bool {
+        hasRoom && backoff.earliest <= member.host.now && process.process?.log?.isWriting != true
+    }
     func askToLeave() { process.step(.requested(.leave)) }
     func onWaiting() { tell(waits: true) }
     var holding: (kept: KeptState?, isCurrent: Bool) {

@@ -37,10 +37,18 @@ final class LogHost {
             }
     }
 
-    func onRejected() {
+    func onRejected(_ rejection: Rejection) {
         let reason: String =
-            "the state directory \(process.host.settings.stateDirectory ?? "") belongs to another group of the same "
-            + "name, or is a copy of another member's; to join the running group, start with an empty directory"
+            switch rejection {
+            case .otherDirectory:
+                "the state directory \(process.host.settings.stateDirectory ?? "") belongs to another group than the "
+                    + "running one of that name, or is a copy of a member's; keep it until you know which has your data"
+            case .singleVoter:
+                "the running group was created with a single seed, and so takes no other members; "
+                    + "give all members the same list of seeds"
+            case .tooFewSeeds(let voters):
+                "the group has \(voters) voters, and this process lists fewer seeds"
+            }
         loop.assumeIsolated().execute { [weak self] in self?.fail(.unusableFile(reason)) }
     }
 
@@ -49,12 +57,16 @@ final class LogHost {
         let reason: String =
             missing.isCreation
             ? "waits for \(missing.needed) more of the seeds to create the group; present: \(names)"
+                + (process.process?.log?.role.isSeed == false
+                    ? "; its own address is not among its seeds" : "; all must list the same seeds")
             : "waits for \(missing.needed) of these members, with the state directories that they had: \(names)"
         waitingReason = reason
         loop.assumeIsolated().scheduleTask(in: Self.noticeDelay) { [weak self] in
             guard let self, waitingReason == reason, lastNotice != reason else { return }
             lastNotice = reason
-            process.host.settings.notice("this process " + reason)
+            process.host.settings.notice(
+                "this process " + reason
+                    + (missing.isCreation ? "" : "; if those are lost, see synod group go-on"))
         }
     }
 

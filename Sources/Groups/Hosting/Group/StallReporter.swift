@@ -43,6 +43,7 @@ struct StallReporter {
         case .network: "data from \(sources(of: stall)) does not arrive, \(remedy)"
         case .stateTransfer where stall.sources.isEmpty: "no member provides the state"
         case .stateTransfer: "the state from \(sources(of: stall)) does not arrive, \(remedy)"
+        case .disk: "a write to the state directory does not finish"
         case .viewChange: "the decision on the next view does not arrive, \(remedy)"
         }
     }

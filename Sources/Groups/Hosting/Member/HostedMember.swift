@@ -211,7 +211,7 @@ final class HostedMember {
     private func noteRole(isSeed: Bool, seedCount: Int) {
         let expected: Int? = host.settings.expectedMembers
         let next = SeedRole(
-            name: host.ownEntry.label, isSeed: isSeed || expected != nil || role?.isSeed == true,
+            name: host.ownEntry.label, isSeed: isSeed || expected ?? 0 > seedCount || role?.isSeed == true,
             seedCount: UInt64(max(1, seedCount, expected ?? 0)))
         guard next != role else { return }
         role = next

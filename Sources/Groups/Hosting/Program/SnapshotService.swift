@@ -46,7 +46,8 @@ final class SnapshotService: Sendable {
                 path, program: settings.cluster, process: settings.name, retained: schedule.retained)
             let resumed: ProcessRecord? = store.loadRestart()
             let channels = ResumableChannels(
-                settings.name, size: size, latestSnapshot: store.latest, resumed: resumed)
+                settings.name, size: size, latestSnapshot: store.latest, resumed: resumed,
+                nonce: .random(in: .min ... .max))
             return Opened(store: store, size: size, channels: channels, resumed: resumed?.state)
         }
     }
@@ -90,7 +91,8 @@ final class SnapshotService: Sendable {
         let clock: UInt64 = records.reduce(0) { $0 + $1.record.clock }
         return (
             ProgramSnapshot(processes: processes),
-            SnapshotNumber(generation: records[0].record.generation, clock: clock)
+            SnapshotNumber(
+                origin: records[0].record.origin, generation: records[0].record.generation, clock: clock)
         )
     }
 
@@ -100,17 +102,23 @@ final class SnapshotService: Sendable {
         guard snapshot.processes.count == port.inspect(\.rank.of) else {
             throw ProgramError(.otherProcesses, "the snapshot does not have as many processes as the program")
         }
-        let timeline: UInt64 = port.inspect { $0.nextTimeline(nonce: .random(in: .min ... .max)) }
+        let (origin, timeline): (UInt64, UInt64) = port.inspect {
+            ($0.origin, $0.nextTimeline(nonce: .random(in: .min ... .max)))
+        }
+        guard origin != 0 else {
+            throw ProgramError(.underWay, "the program is still taking its first snapshot")
+        }
         let wrapped: [ProgramSnapshot.Process] = snapshot.processes.map { process in
             let sent: [(receiver: String, payload: Payload)] = snapshot.processes.flatMap { receiver in
                 receiver.messages.filter { $0.sender == process.name }.map { (receiver.name, $0.payload) }
             }
             var form = ByteForm()
-            ProcessRecord(timeline: timeline, state: process.state, inTransit: sent).append(to: &form)
+            ProcessRecord(origin: origin, timeline: timeline, state: process.state, inTransit: sent).append(
+                to: &form)
             return ProgramSnapshot.Process(name: process.name, state: Payload(form.bytes), messages: [])
         }
         try await program.goBack(to: ProgramSnapshot(processes: wrapped))
-        try await save(snapshot, as: SnapshotNumber(generation: timeline >> 32, clock: 0))
+        try await save(snapshot, as: SnapshotNumber(origin: origin, generation: timeline >> 32, clock: 0))
     }
 
     private func save(_ snapshot: ProgramSnapshot, as number: SnapshotNumber) async throws {
@@ -147,6 +155,10 @@ final class SnapshotService: Sendable {
                 case .reportCount(let count):
                     text =
                         "\(count) processes are present, and snapshots and recovery need exactly \(rank.of)"
+                case .reportStrangers(let names):
+                    text =
+                        "the state directories of \(names.joined(separator: ", ")) belong to another program of this name, "
+                        + "so there are no snapshots and no recovery"
                 case .reportNoSnapshot:
                     text =
                         "a process has lost its state, and no process has a snapshot; restart all to begin again"
@@ -169,8 +181,9 @@ final class SnapshotService: Sendable {
 
     private func recover(isFirstRun: Bool) async throws {
         if isFirstRun {
-            let (first, number): (ProgramSnapshot, SnapshotNumber) = try await snapshot()
-            try await save(first, as: number)
+            let first: ProgramSnapshot = try await snapshot().snapshot
+            try await save(
+                first, as: SnapshotNumber(origin: .random(in: 1...0xFFFF_FFFF), generation: 0, clock: 0))
             return try await goBack(to: first)
         }
         let latest: ProgramSnapshot
@@ -180,7 +193,8 @@ final class SnapshotService: Sendable {
         }
         try await goBack(to: latest)
         settings.notice(
-            "this process has rolled the program back to its latest snapshot, because a process had crashed")
+            "this process has rolled the program back to its latest snapshot, because a process had no current state"
+        )
     }
 
     // MARK: Leaving

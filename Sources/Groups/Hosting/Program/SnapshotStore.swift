@@ -27,7 +27,7 @@ public struct SnapshotSchedule: Hashable, Sendable {
 /// The state directory of a program's process. All calls block.
 ///
 ///     program                                 the names of the program and the process
-///     snapshot-GENERATION-CLOCK-CHECKSUM/     a `ProgramSnapshot`
+///     snapshot-ORIGIN-GENERATION-CLOCK-CRC/   a `ProgramSnapshot`
 ///     restart                                 after an orderly exit: a `ProcessRecord` and its CRC-32C
 final class SnapshotStore: Sendable {
     private struct Entry {
@@ -65,11 +65,13 @@ final class SnapshotStore: Sendable {
     private static func entries(in directory: String) -> [Entry] {
         ((try? ProgramSnapshot.names(in: directory)) ?? []).compactMap { (name: String) -> Entry? in
             let parts: [Substring] = name.split(separator: "-")
-            guard parts.count == 4, parts[0] == "snapshot", let generation = UInt64(parts[1]),
-                let clock = UInt64(parts[2]), let checksum = UInt32(parts[3], radix: 16)
+            guard parts.count == 5, parts[0] == "snapshot", let origin = UInt64(parts[1], radix: 16),
+                let generation = UInt64(parts[2]),
+                let clock = UInt64(parts[3]), let checksum = UInt32(parts[4], radix: 16)
             else { return nil }
             return Entry(
-                number: SnapshotNumber(generation: generation, clock: clock), checksum: checksum,
+                number: SnapshotNumber(origin: origin, generation: generation, clock: clock),
+                checksum: checksum,
                 path: "\(directory)/\(name)")
         }.sorted { $0.number < $1.number }
     }
@@ -85,7 +87,8 @@ final class SnapshotStore: Sendable {
             ProgramSnapshot.remove("\(directory.path)/\(name)")
         }
         let name: String =
-            "snapshot-\(number.generation)-\(number.clock)-\(String(snapshot.checksum, radix: 16))"
+            "snapshot-\(String(number.origin, radix: 16))-\(number.generation)-\(number.clock)-"
+            + "\(String(snapshot.checksum, radix: 16))"
         try snapshot.write(to: "\(directory.path)/\(name)")
         for entry in Self.entries(in: directory.path).dropLast(retained) {
             ProgramSnapshot.remove(entry.path)

@@ -41,8 +41,7 @@ package struct DurableLog: Hashable, Sendable {
         case event(MemberEvent)
         case sends(PackedPayloads)
         case blocked(MissingQuorum)
-        /// The directory belongs to another group, or is a copy of another member's.
-        case rejected
+        case rejected(Rejection)
         /// After a forced recovery, this state may lack what the member has delivered.
         case yielded(Payload)
         /// A forced recovery has lost these multicasts of this member.
@@ -89,7 +88,7 @@ package struct DurableLog: Hashable, Sendable {
     let life: LifeID
     let limits: Limits
     let flaw: Flaw?
-    var role: SeedRole
+    package private(set) var role: SeedRole
     var isForced = false
     var process = ProcessID(0)
     var round: Round?
@@ -102,6 +101,8 @@ package struct DurableLog: Hashable, Sendable {
     var mustReplace = false
     /// While a write is in progress: the index that it lets this member accept, or zero.
     var writing: UInt64?
+    /// Only for the progress check.
+    private(set) var finishedWrites: UInt64 = 0
     /// Messages to this member itself. Empty between steps.
     private var inbox = FIFO<LogMessage>()
 
@@ -113,6 +114,7 @@ package struct DurableLog: Hashable, Sendable {
 
     /// Whether the member has delivered its current view, so that multicasts go out.
     package var isRunning: Bool { round?.sent != nil }
+    package var isWriting: Bool { writing != nil }
 
     package mutating func step(_ input: Input, into outputs: inout [Output]) {
         switch input {
@@ -124,6 +126,7 @@ package struct DurableLog: Hashable, Sendable {
         case .received(let message, let sender): onMessage(message, from: sender, &outputs)
         case .multicast(let payloads): outbox.append(payloads)
         case .written:
+            finishedWrites += 1
             if let index = writing.take(), index > 0, let leader = round?.plan?.leader {
                 send(.accepted(index), to: leader, &outputs)
             }
@@ -207,7 +210,8 @@ package struct DurableLog: Hashable, Sendable {
     private mutating func onPlan(_ plan: EpochPlan, _ outputs: inout [Output]) {
         guard plan.members.contains(process) else {
             round = nil
-            return outputs.append(.rejected)
+            return outputs.append(
+                .rejected(Rejection(of: role, stored.disk, by: plan.promise) ?? .otherDirectory))
         }
         round?.plan = plan
         isForced = false

@@ -48,6 +48,26 @@ package struct MissingQuorum: Error, Hashable, Sendable {
     package let names: [String]
 }
 
+/// Why a member of the view cannot take part in the log.
+package enum Rejection: Hashable, Sendable {
+    /// Its directory belongs to another group of the same name, or is a copy of another member's.
+    case otherDirectory
+    /// The group's only voter would create a second group if it lost its disk, and the others could not prevent that.
+    case singleVoter
+    /// It could create a second group with fewer members than this one has voters.
+    case tooFewSeeds(voters: Int)
+
+    init?(of role: SeedRole, _ disk: UInt64, by promise: EpochPromise) {
+        if promise.voters.count == 1, promise.voters[0].disk != disk {
+            self = .singleVoter
+        } else if role.isSeed, role.seedCount < promise.voters.count {
+            self = .tooFewSeeds(voters: promise.voters.count)
+        } else {
+            return nil
+        }
+    }
+}
+
 /// How the members of a view continue the log.
 package struct EpochPlan: Hashable, Sendable {
     typealias Candidate = (process: ProcessID, summary: LogSummary)
@@ -57,7 +77,7 @@ package struct EpochPlan: Hashable, Sendable {
 
     let promise: EpochPromise
     let leader: ProcessID
-    /// Lacks the members whose directory belongs to another group, or is a copy of another member's.
+    /// Without those that have a `Rejection`.
     let members: [ProcessID]
 }
 
@@ -83,9 +103,10 @@ extension EpochPlan {
     private static func create(_ members: [Candidate], _ flaw: DurableLog.Flaw?) -> Result<
         EpochPlan, MissingQuorum
     > {
-        let seeds: [LogSummary] = members.map(\.summary).filter(\.role.isSeed)
+        let listed: [LogSummary] = members.map(\.summary).filter(\.role.isSeed)
         let size = Int(
-            clamping: (seeds.isEmpty ? members.map(\.summary) : seeds).map(\.role.seedCount).max() ?? 1)
+            clamping: (listed.isEmpty ? members.map(\.summary) : listed).map(\.role.seedCount).max() ?? 1)
+        let seeds: [LogSummary] = listed.filter { $0.role.seedCount == size }
         let isForced: Bool = members.contains(where: \.summary.isForced) || flaw == .createsWithMajority
         guard seeds.count >= max(1, isForced ? size / 2 + 1 : size) else {
             let needed = UInt64(max(1, size - seeds.count))
@@ -96,15 +117,24 @@ extension EpochPlan {
             + Array(repeating: Voter(disk: 0, since: 0, name: ""), count: max(0, size - seeds.count))
         let promise = EpochPromise(
             epoch: 1, group: seeds.reduce(0) { $0 &+ $1.disk } << 1 | 1, voters: voters)
-        return .success(
-            EpochPlan(promise: promise, leader: members[0].process, members: members.map(\.process)))
+        return .success(EpochPlan(promise, among: members))
+    }
+
+    private init(_ promise: EpochPromise, among candidates: [Candidate]) {
+        let members: [Candidate] = candidates.filter {
+            Rejection(of: $0.summary.role, $0.summary.disk, by: promise) == nil
+        }
+        let leader: Candidate = members.reduce(members[0]) { $1.summary.last > $0.summary.last ? $1 : $0 }
+        self.init(promise: promise, leader: leader.process, members: members.map(\.process))
     }
 
     private static func resume(_ group: UInt64, _ members: [Candidate], _ flaw: DurableLog.Flaw?) -> Result<
         EpochPlan, MissingQuorum
     > {
-        let summaries: [LogSummary] = members.map(\.summary)
-        var voters: [Voter] = latestVoters(summaries)
+        var voters: [Voter] = latestVoters(members.map(\.summary))
+        let summaries: [LogSummary] = members.map(\.summary).filter {
+            Rejection(of: $0.role, $0.disk, by: EpochPromise(voters: voters)) == nil
+        }
         let absent: [Int] = voters.indices.filter { slot in
             !summaries.contains {
                 $0.counts(as: voters[slot], at: slot)
@@ -119,7 +149,8 @@ extension EpochPlan {
             let names: [String] = absent.map { voters[$0].name }.filter { !$0.isEmpty }
             return .failure(MissingQuorum(isCreation: false, needed: UInt64(needed), names: names))
         }
-        let epoch: UInt64 = (summaries.map(\.promise.epoch).max() ?? 0) + (isForced ? epochsPerGeneration : 1)
+        let epoch: UInt64 =
+            (members.map(\.summary.promise.epoch).max() ?? 0) + (isForced ? epochsPerGeneration : 1)
         // A seed takes the vote of its predecessor with the same name before any other.
         var open: [Int] = absent
         for needsSameName in [true, false] {
@@ -138,9 +169,7 @@ extension EpochPlan {
         for slot in open where isForced || summaries.contains(where: { $0.disk == voters[slot].disk }) {
             voters[slot] = Voter(disk: 0, since: epoch, name: voters[slot].name)
         }
-        let leader: Candidate = members.reduce(members[0]) { $1.summary.last > $0.summary.last ? $1 : $0 }
-        let promise = EpochPromise(epoch: epoch, group: group, voters: voters)
-        return .success(EpochPlan(promise: promise, leader: leader.process, members: members.map(\.process)))
+        return .success(EpochPlan(EpochPromise(epoch: epoch, group: group, voters: voters), among: members))
     }
 
     /// For each vote, the latest assignment that any member knows.

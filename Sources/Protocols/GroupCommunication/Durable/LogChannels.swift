@@ -12,6 +12,8 @@ struct LogChannels: Hashable, Sendable {
         var acknowledged: UInt64 = 0
         var idleTicks: Int = 0
         var retransmissions: Int = 0
+        /// Ticks without an acknowledgement, less the time that the oldest frame takes on a slow link.
+        var overdueTicks: Int = 0
     }
 
     struct EarlyFrame: Hashable, Sendable {
@@ -25,11 +27,17 @@ struct LogChannels: Hashable, Sendable {
     /// Ticks before a retransmission, and the bytes for which it waits one tick more.
     private static let patience: (ticks: Int, bytesPerTick: Int) = (3, 256 << 10)
 
+    /// About 100 kB/s.
+    private static let slowLinkBytesPerTick: Int = 12_500
+
     private var view: UInt64 = 0
     private var peers: [Peer] = []
     private var channels = ReliableChannels<LogMessage>(to: [])
     /// From members that have installed a view before this one.
     private var early: [EarlyFrame] = []
+
+    /// The members that have acknowledged nothing for about a second longer than they should need.
+    var stuckPeers: [ProcessID] { peers.filter { $0.overdueTicks >= 8 }.map(\.process) }
 
     /// Returns the frames of that view that have arrived before it.
     mutating func install(_ next: View, as process: ProcessID) -> [EarlyFrame] {
@@ -71,16 +79,19 @@ struct LogChannels: Hashable, Sendable {
             if peer.unacknowledgedFrames > 0 { acknowledge(place, &outputs) }
             let (acknowledged, backlog): (UInt64, Int) = channels.progress(to: peer.process)
             guard backlog > 0, acknowledged == peer.acknowledged else {
-                (peers[place].acknowledged, peers[place].idleTicks, peers[place].retransmissions) = (
-                    acknowledged, 0, 0
-                )
+                peers[place] = Peer(process: peer.process, acknowledged: acknowledged)
                 continue
             }
-            peers[place].idleTicks += 1
             let frames: [Frame] = channels.resend(to: peer.process, atMost: Self.reorderLimit)
-            let bytes: Int = frames.reduce(0) { sum, frame in
-                if case .data(_, let message) = frame { sum + message.contentBytes } else { sum }
+            let sizes: [Int] = frames.map {
+                if case .data(_, let message) = $0 { message.contentBytes } else { 0 }
             }
+            let bytes: Int = sizes.reduce(0, +)
+            if peer.idleTicks == 0, peer.retransmissions == 0 {
+                peers[place].overdueTicks = -sizes[0] / Self.slowLinkBytesPerTick
+            }
+            peers[place].idleTicks += 1
+            peers[place].overdueTicks += 1
             let patience: Int = Self.patience.ticks + bytes / Self.patience.bytesPerTick
             guard peers[place].idleTicks >= patience << min(peer.retransmissions, 2) else { continue }
             (peers[place].idleTicks, peers[place].retransmissions) = (0, peer.retransmissions + 1)

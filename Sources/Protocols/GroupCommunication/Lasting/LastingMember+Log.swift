@@ -16,7 +16,7 @@ extension LastingMember {
             case .event(let event): outputs.append(.report(.event(event)))
             case .sends(let payloads): outputs.append(.report(.sends(payloads)))
             case .blocked(let missing): outputs.append(.report(.blocked(missing)))
-            case .rejected: outputs.append(.report(.rejected))
+            case .rejected(let reason): outputs.append(.report(.rejected(reason)))
             case .yielded(let state): outputs.append(.report(.yielded(state)))
             case .lost(let numbers): outputs.append(.report(.lost(numbers)))
             }

@@ -11,6 +11,8 @@ package struct Stall: Hashable, Sendable {
         case stateTransfer
         /// The decision on the next view does not arrive.
         case viewChange
+        /// A write to the state directory does not finish.
+        case disk
     }
 
     package let cause: Cause
@@ -115,10 +117,7 @@ extension LastingMember {
         if let (giver, bytes) = member.incomingState {
             return waiting(.stateTransfer, for: [giver], at: [UInt64(bytes)])
         }
-        // The host reads no entries while the queue is full, and the next view would wait for this member.
-        if log != nil {
-            return observation.isQueueFull && !observation.hasRead ? Stall(cause: .application) : nil
-        }
+        if let log { return findStall(of: log, observation) }
         guard check.receipts.isBehind(process) else { return nil }
         if member.holdsBack { return member.hasAskedAll ? Stall(cause: .stateTransfer) : nil }
         if observation.isQueueFull {
@@ -128,6 +127,14 @@ extension LastingMember {
         return check.receipts.oldestGap(of: process).flatMap {
             waiting(.network, for: $0.holders, at: $0.position)
         }
+    }
+
+    /// The log runs with a majority, but its next view waits for every member.
+    private func findStall(of log: DurableLog, _ observation: HostObservation) -> Stall? {
+        if observation.isQueueFull, !observation.hasRead { return Stall(cause: .application) }
+        let stuck: [ProcessID] = logChannels.stuckPeers
+        if !stuck.isEmpty { return Stall(cause: .network, sources: stuck) }
+        return log.isWriting ? Stall(cause: .disk, position: [log.finishedWrites]) : nil
     }
 
     private mutating func resolve(_ stall: Stall, at now: Instant, _ outputs: inout [Output]) {

@@ -83,7 +83,7 @@ package struct LastingMember: Participant, Hashable {
         /// These three are as in `DurableLog.Output`.
         case write(LogWrite)
         case blocked(MissingQuorum)
-        case rejected
+        case rejected(Rejection)
     }
 
     /// Another member's progress with this process's multicasts, and this process's with its.

@@ -156,7 +156,9 @@ package struct Reunion<Address: Hashable & Sendable>: Hashable, Sendable {
                 return .stay
             }
             let areGone = !round.others.contains { contacts.contains($0.process) }
-            if let join, areGone, best?.lineage != own.lineage { return join }
+            if let join, areGone, best?.lineage != own.lineage {
+                return outweigh(round, best, at: now, today: today) ?? join
+            }
             return now.since(since) >= Self.joiningPatience * (isCrowded ? 3 : 1) ? .withdraw : .stay
         case .going, .waiting:
             if let join, ofOwn.contains(where: hasGoneOn) { return join }

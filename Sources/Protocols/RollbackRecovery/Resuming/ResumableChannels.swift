@@ -24,9 +24,12 @@ package struct ResumableChannels: Hashable, Sendable {
         case reportCount(Int)
         /// A process has lost its state, and no process has a snapshot.
         case reportNoSnapshot
+        /// These processes have directories of another program of the same name.
+        case reportStrangers([String])
     }
 
     private struct Greeting: Hashable, Sendable {
+        let origin: UInt64
         let timeline: UInt64
         let snapshot: SnapshotNumber?
     }
@@ -60,12 +63,19 @@ package struct ResumableChannels: Hashable, Sendable {
     /// - Parameters:
     ///   - size: the number of the program's processes.
     ///   - resumed: what the process saved when it left.
-    package init(_ name: String, size: Int, latestSnapshot: SnapshotNumber?, resumed: ProcessRecord?) {
+    ///   - nonce: random.
+    package init(
+        _ name: String, size: Int, latestSnapshot: SnapshotNumber?, resumed: ProcessRecord?, nonce: UInt64
+    ) {
         (self.name, self.size, snapshot) = (name, size, latestSnapshot)
-        record = resumed ?? ProcessRecord(timeline: 0, state: Payload([]))
+        record = resumed ?? ProcessRecord(origin: 0, timeline: 0, state: Payload([]))
         record.state = Payload([])
+        record.run = ProcessRecord.Run(count: record.run.count + 1, nonce: nonce)
     }
 
+    private var ownOrigin: UInt64 { record.origin != 0 ? record.origin : snapshot?.origin ?? 0 }
+    /// Zero before the program's first snapshot.
+    package var origin: UInt64 { ([ownOrigin] + peers.compactMap(\.greeting?.origin)).first { $0 != 0 } ?? 0 }
     package var hasState: Bool { record.timeline != 0 }
     package var generation: UInt64 { record.generation }
     /// This process's place among the names, and their number.
@@ -76,6 +86,8 @@ package struct ResumableChannels: Hashable, Sendable {
         guard peers.count + 1 == size else { return .reportCount(peers.count + 1) }
         let greetings: [Greeting] = peers.compactMap(\.greeting)
         guard greetings.count == peers.count else { return .none }
+        let strangers: [String] = peers.filter { ![0, origin].contains($0.greeting?.origin) }.map(\.name)
+        guard strangers.isEmpty else { return .reportStrangers(strangers) }
         let isOneTimeline: Bool = greetings.allSatisfy { $0.timeline == record.timeline }
         if isOneTimeline, hasState { return .takeSnapshots }
         guard let latest = (greetings.compactMap(\.snapshot) + [snapshot].compactMap { $0 }).max() else {
@@ -120,7 +132,7 @@ package struct ResumableChannels: Hashable, Sendable {
         for peer in peers {
             var form: ByteForm = header(
                 .greeting, record.channels.first { $0.name == peer.name }?.received ?? 0)
-            form.append(view ?? 0)
+            for word in [record.run.count, record.run.nonce, view ?? 0, ownOrigin] { form.append(word) }
             form.append([snapshot].compactMap { $0 }) {
                 $0.append($1.generation)
                 $0.append($1.clock)
@@ -145,11 +157,16 @@ package struct ResumableChannels: Hashable, Sendable {
             )
             let wasOpen: Bool = isOpen(peers[peer])
             if tag == .greeting {
+                let run = ProcessRecord.Run(count: try reader.word(), nonce: try reader.word())
+                if hasState, timeline == record.timeline {
+                    check(run, received: number, of: sender, &outputs)
+                }
                 guard try reader.word() == view else { return }
+                let origin: UInt64 = try reader.word()
                 let latest: SnapshotNumber? = try reader.list {
-                    SnapshotNumber(generation: try $0.word(), clock: try $0.word())
+                    SnapshotNumber(origin: origin, generation: try $0.word(), clock: try $0.word())
                 }.first
-                peers[peer].greeting = Greeting(timeline: timeline, snapshot: latest)
+                peers[peer].greeting = Greeting(origin: origin, timeline: timeline, snapshot: latest)
             }
             guard hasState, timeline == record.timeline else { return }
             let place: Int = record.place(of: sender)
@@ -162,6 +179,24 @@ package struct ResumableChannels: Hashable, Sendable {
                     channel.retained[offset], channel.acknowledged + UInt64(offset) + 1, to: sender, &outputs)
             }
         }
+    }
+
+    /// A process that has resumed from an outdated copy of its directory does not fit the others. This one then gives up
+    /// its timeline, which makes the program roll back.
+    private mutating func check(
+        _ run: ProcessRecord.Run, received: UInt64, of sender: String, _ outputs: inout [Output]
+    ) {
+        let place: Int = record.place(of: sender)
+        let channel: ProcessRecord.Channel = record.channels[place]
+        if run == channel.run || run.count > channel.run.count,
+            (channel.acknowledged...channel.sent).contains(received)
+        {
+            record.channels[place].run = run
+            return
+        }
+        record.timeline = 0
+        round += 1
+        greet(&outputs)
     }
 
     private mutating func onData(

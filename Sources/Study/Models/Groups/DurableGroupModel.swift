@@ -5,7 +5,8 @@ import ModelChecking
 /// Three production `DurableLog`s with empty disks, in every order of messages, writes, views and failures.
 ///
 /// Any set of members can form a view at any time, while the others stay in theirs. That covers partitions, and more
-/// than the membership protocol allows.
+/// than the membership protocol allows. A message that makes its receiver write may be delayed or never arrive. The others
+/// arrive at once, as a delayed write has the same effect as their delay.
 struct DurableGroupModel: Model {
     struct Member: Hashable, Sendable {
         var log: DurableLog
@@ -72,7 +73,9 @@ struct DurableGroupModel: Model {
         }
         for (place, member) in state.members.enumerated() {
             if member.pending != nil { actions.append(.finishWrite(place)) }
-            if member.log.isRunning, state.multicasts < multicasts { actions.append(.multicast(place)) }
+            if member.log.isRunning, place != 1, state.multicasts < multicasts {
+                actions.append(.multicast(place))
+            }
             actions += Self.places.filter { !member.inbox[$0].isEmpty }.map { .receive(place, from: $0) }
         }
     }
@@ -108,7 +111,24 @@ struct DurableGroupModel: Model {
             next.members[place] = start(
                 place, with: StoredLog(disk: 3 + next.lostDisks), life: next.powerFailures + next.lostDisks)
         }
+        while let (place, sender) = nextImmediate(in: next) {
+            step(
+                .received(next.members[place].inbox[sender].removeFirst(), from: Self.process(sender)),
+                at: place, &next)
+        }
         return next
+    }
+
+    private func nextImmediate(in state: State) -> (place: Int, sender: Int)? {
+        for place in Self.places {
+            for sender in Self.places {
+                switch state.members[place].inbox[sender].first {
+                case nil, .plan, .append, .part: continue
+                default: return (place, sender)
+                }
+            }
+        }
+        return nil
     }
 
     private static func process(_ place: Int) -> ProcessID { ProcessID(UInt64(place) + 1) }

@@ -1,4 +1,4 @@
-"""python3 bank.py NAME ADDRESS SEED...: a branch that trades with the others, and counts the money of all once a second."""
+"""python3 branch.py NAME ADDRESS SEED...: a branch that trades with the others, and counts the money of all once a second."""
 
 import asyncio
 import random
