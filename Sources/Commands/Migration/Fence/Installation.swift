@@ -81,7 +81,8 @@ struct Installation {
         throws
     {
         func directory(_ name: String, holding files: [String]) -> [String] {
-            let suffixes: [String] = files.map { "/\(name)/\($0)" }
+            // An agent may have crashed after it had renamed the directory, and before it killed the server.
+            let suffixes: [String] = files.flatMap { ["/\(name)/\($0)", "/\(name).fenced/\($0)"] }
             return process.openPaths.compactMap { (path: String) in
                 suffixes.first(where: path.hasSuffix).map { path.dropLast($0.count) + "/" + name }
             }
