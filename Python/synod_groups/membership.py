@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Coroutine, Iterable, Mapping
 from contextlib import aclosing
 from dataclasses import dataclass, field
-from typing import Any, Self, TypeVar
+from typing import Any, Self, TypeAlias, TypeVar
 
 from .errors import GroupError
 from .sidecar import Sidecar
@@ -20,7 +20,7 @@ _ADDRESS_WAIT_SECONDS = 12
 
 _Result = TypeVar("_Result")
 # The result of a handler, which may be a plain method or a coroutine.
-Handled = _Result | Coroutine[Any, Any, _Result]
+Handled: TypeAlias = _Result | Coroutine[Any, Any, _Result]
 
 
 @dataclass(frozen=True)

@@ -415,6 +415,10 @@ def groups() -> list[Limit]:
         Limit("Time without progress (`Monitoring.progressTimeout`)", duration(constant(monitoring, "progressTimeout"))),
         Limit("Time to provide the state (`Monitoring.stateTimeout`)", duration(constant(monitoring, "stateTimeout"))),
         Limit(
+            "Messages that a process with a state directory keeps for an absent one",
+            size(constant("Protocols/RollbackRecovery/Resuming/ResumableChannels.swift", "retentionLimit")),
+        ),
+        Limit(
             "Request to `synod group`",
             size(constant("Groups/GroupService/GroupServer.swift", "maxMessageBytes")),
             "max-message-bytes",

@@ -141,7 +141,8 @@ extension ReplicaThread {
             ? ". If that lasts, members have lost their votes with their data; run synod admin doctor" : ""
         report(
             .warning,
-            "waiting for \(awaited): reached \(names(reached), as: "reached") of \(names(voters), as: "voters")" + advice
+            "waiting for \(awaited): reached \(names(reached), as: "reached") of \(names(voters), as: "voters")"
+                + advice
         )
     }
 
