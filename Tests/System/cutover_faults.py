@@ -94,8 +94,8 @@ def recover(site, sides, old, text):
     count = len(old.acknowledged)
 
     def serves():
-        for server in sides["source"]:
-            server.start()
+        for process in sides["fence"] + sides["source"]:
+            process.start()
         return len(old.acknowledged) > count + 3 or site.status().get("phase") == "finished"
 
     until(PATIENCE, serves, f"neither side serves after: {text}")

@@ -169,6 +169,14 @@ private final class FollowerRun {
                 result.text +=
                     "\nsynod migrate fence now lifts its fences; then start \(stopped.map(\.label).joined(separator: ", "))"
             }
+            let silent: [SourceServer] = record.ensemble.servers.filter {
+                $0.agent.isPresent && $0.agent.fencedAttempt != record.attempt
+            }
+            if action == .conclude, record.phase == .fencing, !silent.isEmpty {
+                result.text +=
+                    "\nif one of \(silent.map(\.name).joined(separator: ", ")) has stopped, "
+                    + "run synod migrate fence there again, and then start it"
+            }
             var command = MigrationCommand(action)
             command.record.result = result
             return try target.propose(command)

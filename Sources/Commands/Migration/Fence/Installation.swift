@@ -38,7 +38,7 @@ struct Installation {
         let known: [String] = String(decoding: server.agent.installation, as: UTF8.self)
             .split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
         // Behind NAT only the port matches. But a fenced server does not listen, so that would be another one's.
-        let mayMatchByPort: Bool = isNamed && server.agent.fencedAttempt == 0
+        let mayMatchByPort: Bool = isNamed && !address.isOfThisMachine && server.agent.fencedAttempt == 0
         if let socket: ListeningSocket = sockets.first(where: { $0.accepts(address) })
             ?? sockets.first(where: { mayMatchByPort && $0.address.port == address.port })
         {
