@@ -24,6 +24,8 @@ from harness.terminal import Terminal
 NAMES = ["anna", "bob", "carol"]
 SECONDS = float(os.environ.get("SYNOD_GROUP_SECONDS", "25"))
 PATIENCE = 120
+# Writes each line at once, so that the sidecar's log cannot split it.
+LINE_BUFFERED = "import runpy, sys; sys.stdout.reconfigure(line_buffering=True); del sys.argv[0]; runpy.run_path(sys.argv[0])"
 
 
 class Machines:
@@ -37,7 +39,7 @@ class Machines:
     def start(self, member):
         terminal = Terminal(
             self.replicas.directory, *self.network.inside(member), "env", f"SYNOD_BINARY={places.synod()}", self.replicas.python,
-            "-u", self.script, NAMES[member], self.seeds[member], *self.seeds)
+            "-c", LINE_BUFFERED, self.script, NAMES[member], self.seeds[member], *self.seeds)
         self.current[member] = self.replicas.keep(NAMES[member], terminal)
         self.lives.append(terminal)
 

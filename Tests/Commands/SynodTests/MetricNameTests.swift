@@ -45,6 +45,7 @@ import Testing
         // The executable adds these. `scripts/reference` checks that a running server reports them.
         let ofExecutable: [String] =
             ["certificate_expiry_days", "read_only", "migration_lag_seconds", "standby_backlog_bytes"]
+            + ["migration_held_leases", "standby_lost"]
             + MetricNames.service.keys.filter { $0.hasPrefix("chubby_") }
         var servers: [Server] = []
         defer { for server in servers { server.stop() } }

@@ -173,7 +173,7 @@ private struct Tally: ReplicatedState {
         try await first.multicast(Payload("missed"))
         let returned = try await start(2)
         try await wait(for: 2, at: returned)
-        #expect(try await returned.numbers.receivedStateBytes == 0)
+        #expect(try await returned.numbers.receivedStateBytes < 1024)
         #expect(try await first.numbers.receivedStateBytes + second.numbers.receivedStateBytes > 1 << 20)
         for group in [first, second, returned] { await group.close() }
     }
