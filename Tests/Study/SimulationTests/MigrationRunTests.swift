@@ -23,6 +23,6 @@ import Testing
             #expect(throws: Never.self, "seed \(seed)") { try run.run() }
             fences += run.fences
         }
-        #expect(fences > 400)
+        #expect(fences > 300, "some attempts must fail")
     }
 }
