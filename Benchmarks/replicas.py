@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A replicated counter in Python: `Replica.apply` beside PySyncObj, each with three processes on this machine.
 
-    replicas.py [--seconds 8] [--in-flight 1,64]
+    replicas.py [--seconds 8] [--warm-up 2] [--in-flight 1,64] [--states memory,disk]
 
 Every member keeps so many increments outstanding, and waits for their results. PySyncObj runs with its defaults for many
 increments, and with `appendEntriesUseBatch=False`, which its manual recommends for latency, for one. On disk, Synod
@@ -27,12 +27,11 @@ from harness import peers, places  # noqa: E402
 from harness.servers import free_port  # noqa: E402
 
 ENVIRONMENT = os.path.join(ROOT, ".build-python", "venv-replicas")
-WARM_UP_SECONDS = 2
 
 
-async def measure(increment: Callable[[], Awaitable[object]], in_flight: int, seconds: float) -> None:
+async def measure(increment: Callable[[], Awaitable[object]], in_flight: int, warm_up: float, seconds: float) -> None:
     await increment()
-    start = time.monotonic() + WARM_UP_SECONDS
+    start = time.monotonic() + warm_up
     latencies: list[float] = []
 
     async def work() -> None:
@@ -47,7 +46,7 @@ async def measure(increment: Callable[[], Awaitable[object]], in_flight: int, se
     await asyncio.to_thread(sys.stdin.read)
 
 
-async def synod(address: str, addresses: list[str], folder: str, in_flight: int, seconds: float) -> None:
+async def synod(address: str, addresses: list[str], folder: str, in_flight: int, warm_up: float, seconds: float) -> None:
     from synod_groups import Replica
 
     class Counter(Replica):
@@ -60,10 +59,10 @@ async def synod(address: str, addresses: list[str], folder: str, in_flight: int,
     async with Counter("counter", address, addresses, state_dir=folder or None, failure_timeout=5) as counter:
         while counter.view is None or len(counter.view.members) < len(addresses):
             await asyncio.sleep(0.01)
-        await measure(lambda: counter.apply(1), in_flight, seconds)
+        await measure(lambda: counter.apply(1), in_flight, warm_up, seconds)
 
 
-async def pysyncobj(address: str, addresses: list[str], folder: str, in_flight: int, seconds: float) -> None:
+async def pysyncobj(address: str, addresses: list[str], folder: str, in_flight: int, warm_up: float, seconds: float) -> None:
     from pysyncobj import SyncObj, SyncObjConf  # type: ignore[import-not-found, import-untyped, unused-ignore]
     from pysyncobj.batteries import ReplCounter  # type: ignore[import-not-found, import-untyped, unused-ignore]
 
@@ -80,16 +79,16 @@ async def pysyncobj(address: str, addresses: list[str], folder: str, in_flight: 
             if not await failure:
                 return
 
-    await measure(increment, in_flight, seconds)
+    await measure(increment, in_flight, warm_up, seconds)
 
 
-def run(system: str, is_durable: bool, in_flight: int, seconds: float) -> str:
+def run(system: str, is_durable: bool, in_flight: int, warm_up: float, seconds: float) -> str:
     addresses = [f"127.0.0.1:{free_port()}" for _ in range(3)]
     with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
         members = [
             subprocess.Popen(
                 [f"{ENVIRONMENT}/bin/python3", __file__, "--member",
-                 json.dumps([system, address, addresses, f"{folder}/{place}" if is_durable else "", in_flight, seconds])],
+                 json.dumps([system, address, addresses, f"{folder}/{place}" if is_durable else "", in_flight, warm_up, seconds])],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env={**os.environ, "SYNOD_BINARY": places.synod()})
             for place, address in enumerate(addresses)]
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -98,13 +97,15 @@ def run(system: str, is_durable: bool, in_flight: int, seconds: float) -> str:
             member.communicate()
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     rate = sum(result["count"] for result in results) / seconds
-    cpu = (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) / (rate * (seconds + WARM_UP_SECONDS))
+    cpu = (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) / (rate * (seconds + warm_up))
     return f"{rate:>10,.0f} {statistics.median(result['median'] for result in results) * 1000:>8.1f} {cpu * 1e6:>8.0f}"
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seconds", type=float, default=8)
+    parser.add_argument("--warm-up", type=float, default=2, help="seconds before each measurement")
+    parser.add_argument("--states", default="memory,disk")
     parser.add_argument("--in-flight", default="1,64", help="increments that each member has outstanding")
     parser.add_argument("--member", type=json.loads, help=argparse.SUPPRESS)
     options = parser.parse_args()
@@ -113,10 +114,10 @@ def main() -> None:
     if not peers.ensure(["grpcio==1.86.1", "pysyncobj"], ENVIRONMENT):
         sys.exit("cannot install grpcio and pysyncobj")
     print(f"{'state':<7} {'in flight':>9} {'system':<10} {'results/s':>10} {'p50 ms':>8} {'µs CPU':>8}")
-    for is_durable in (False, True):
+    for is_durable in ({"memory": False, "disk": True}[state] for state in options.states.split(",")):
         for in_flight in map(int, options.in_flight.split(",")):
             for system in ("synod", "pysyncobj"):
-                row = run(system, is_durable, in_flight, options.seconds)
+                row = run(system, is_durable, in_flight, options.warm_up, options.seconds)
                 print(f"{'disk' if is_durable else 'memory':<7} {in_flight:>9} {system:<10} {row}", flush=True)
 
 

@@ -260,6 +260,13 @@ def test_generators(load, h2load):
             assert min(numbers(rf"^{operation} {in_flight} h2load # # # # #\n ours # # # # #$", output)) > 0
 
 
+@runs("replicas.py")
+def test_replicas():
+    output = script("replicas.py", "--seconds", 1, "--warm-up", 0, "--in-flight", 4, "--states", "disk")
+    for system in ("synod", "pysyncobj"):
+        assert min(numbers(f"^disk 4 {system} # # #$", output)) > 0
+
+
 @runs("groups.py")
 def test_groups(group_programs):
     """The orders run side by side, because members wait for most of their time. `echo` stands in for another system."""
