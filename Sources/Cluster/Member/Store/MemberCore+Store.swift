@@ -147,13 +147,14 @@ extension MemberCore {
         }
     }
 
-    /// A standby that is down must not stop its primary. Its backlog goes shortly before the quota is reached or when the
-    /// disk is low, unless it is too small to help.
+    /// A standby that is down must not stop its primary. Its backlog goes when it takes half of the room below the quota,
+    /// or when the disk is low, unless it is too small to help. Its pages count until a later flush frees them, so writes
+    /// need the other half meanwhile.
     private mutating func dropBacklogIfShort(
         _ backlogBytes: Int, beside countedBytes: Int, _ store: StoreReading
     ) {
         let quota: Int = settings.limits.quotaBytes
-        let isNearQuota: Bool = quota > 0 && countedBytes + backlogBytes > quota / 10 * 9
+        let isNearQuota: Bool = quota > 0 && countedBytes + 2 * backlogBytes > quota / 10 * 9
         guard isNearQuota && backlogBytes > quota / 32 || store.isSpaceLow && backlogBytes > 1 << 20,
             leader != nil, !isStopping, room.alarmIsDue(at: now)
         else { return }

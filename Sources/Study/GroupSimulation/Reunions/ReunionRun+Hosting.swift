@@ -24,11 +24,15 @@ extension ReunionRun {
             }.map(\.process)
             ask(.observed(observation), at: index)
         }
-        let member = cluster.inspect(machines[index]) { ($0.process.hasRoom, $0.process.heldCount) }
-        tally.mostHeld = max(tally.mostHeld, member?.1 ?? 0)
+        let member: (hasRoom: Bool, held: Int)? = cluster.inspect(machines[index]) {
+            // With a log, it is the sender that holds a multicast until it is delivered.
+            let unsettled = Int($0.process.progress.accepted - $0.process.progress.settled)
+            return ($0.process.hasRoom, $0.process.log == nil ? $0.process.heldCount : unsettled)
+        }
+        tally.mostHeld = max(tally.mostHeld, member?.held ?? 0)
         guard isFaulty, host.reunion.own.view != nil else { return }
         if random.chance(100_000) {
-            if member?.0 == true {
+            if member?.hasRoom == true {
                 ask(.multicast(host.application.next(random.number(in: 1...3))), at: index)
             } else {
                 tally.refusals += 1

@@ -242,6 +242,11 @@ struct ReunionRun {
             else { continue }
             return "multicasts of \(member.process) are on their way for good: \(member.lags)"
         }
+        if let count = directories?.sequence.count,
+            hosts.contains(where: { $0.application.list.count < count })
+        {
+            return "a member lacks delivered multicasts for good"
+        }
         return hosts.allSatisfy(\.application.unanswered.isEmpty) ? nil : "a message is on its way for good"
     }
 
