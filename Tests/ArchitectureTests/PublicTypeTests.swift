@@ -22,7 +22,7 @@ import Testing
         "ModelChecking.Prospect", "GroupCommunication.PackedPayloads.Iterator",
         // Made by static functions with the names of their kinds.
         "ModelChecking.Fairness", "ModelChecking.Property", "ModelChecking.SystemProperty",
-        "GroupCommunication.MergeRule",
+        "GroupCommunication.CreationRule", "GroupCommunication.MergeRule",
     ]
 
     @Test("each has a public initializer, or is named as made inside")
