@@ -830,7 +830,7 @@ public nonisolated struct WireMembershipStatus: Sendable {
   /// The member itself comes first.
   public var members: [WireMemberStatus] = []
 
-  /// With a state directory: whom the member waits for.
+  /// With a state directory: which members are missing for a quorum.
   public var waitingReason: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

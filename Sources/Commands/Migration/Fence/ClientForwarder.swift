@@ -13,7 +13,7 @@ final class ClientForwarder: Sendable {
     init(from addresses: [SocketAddress], to targets: [ServerURL]) throws {
         self.targets = targets
         for address in addresses {
-            let bootstrap: ServerBootstrap = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            let bootstrap = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
                 .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
                 .childChannelOption(.autoRead, value: false)
                 .childChannelInitializer { [self] (client: any Channel) in
@@ -30,7 +30,7 @@ final class ClientForwarder: Sendable {
     }
 
     static func checkReachable(_ targets: [ServerURL]) throws {
-        let bootstrap: ClientBootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .connectTimeout(.seconds(3))
         for target in targets {
             guard let channel = try? bootstrap.connect(host: target.host, port: Int(target.port)).wait()

@@ -24,7 +24,7 @@ public struct GroupNumbers: Hashable, Sendable {
     public internal(set) var members = 0
     /// Whether it is no member of a group that goes on.
     public internal(set) var isWaiting = false
-    /// With a state directory: whom it waits for.
+    /// With a state directory: which members are missing for a quorum.
     public internal(set) var waitingReason: String?
     public internal(set) var views: UInt64 = 0
     /// How often the others went on without it, and how many members its views have lost.
