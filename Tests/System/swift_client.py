@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """SynodClient against servers that run as processes: its own tests on a real etcd and over TLS with a user, its watches and locks while
-members are killed, and the program of the README.
+members are killed, and the program of the guide.
 
     swift_client.py [--seconds 600]
 
@@ -122,8 +122,8 @@ def leaders(kind: str) -> str:
 def as_printed() -> str:
     with open(os.path.join(places.ROOT, "Examples", "Leader", "Sources", "Leader", "main.swift"), encoding="utf-8") as file:
         program = file.read()
-    with open(os.path.join(places.ROOT, "README.md"), encoding="utf-8") as file:
-        expect(f"```swift\n{program}```" in file.read(), "the README shows another program")
+    with open(os.path.join(places.ROOT, "docs", "guides", "swift-client.md"), encoding="utf-8") as file:
+        expect(f"```swift\n{program}```" in file.read(), "the guide shows another program")
     return f"{program.count(chr(10))} lines"
 
 
@@ -131,7 +131,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seconds", type=int, default=600)
     options, report = parser.parse_args(), Report("swift client")
-    report.check("the README's program is the example", as_printed)
+    report.check("the guide's program is the example", as_printed)
     for kind in ("synod", "etcd-3.5"):
         report.check(f"its tests over TLS and as a user, on {kind}", with_users, kind)
         report.check(f"the recipes on three members of {kind}", recipes, kind)

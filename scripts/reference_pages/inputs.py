@@ -30,7 +30,6 @@ class Binary:
 @dataclass(frozen=True)
 class Flag:
     default: str
-    meaning: str
 
 
 class Flags:
@@ -43,8 +42,8 @@ class Flags:
             # Such a section has the flags of another command.
             if re.match(r"`?synod (?!serve)", section):
                 continue
-            for name, default, meaning in re.findall(r"(?m)^\| `--([\w-]+)`[^|]*\|([^|]*)\|(.*)\|$", section):
-                self.by_name.setdefault(name, Flag(default.strip().strip("`"), meaning.strip()))
+            for name, default in re.findall(r"(?m)^\| `--([\w-]+)`[^|]*\|([^|]*)\|.*\|$", section):
+                self.by_name.setdefault(name, Flag(default.strip().strip("`")))
 
     def __getitem__(self, name: str) -> Flag:
         if name not in self.by_name:

@@ -447,7 +447,7 @@ def page(flags: Flags) -> str:
         "## ZooKeeper",
         rows(zookeeper(flags)),
         "## Consul",
-        "[Limits on Consul requests](../operations/consul-limits.md) explains the limits on work, queues and "
+        "[Limits on Consul requests](../operations/limits.md#limits-on-consul-requests) explains the limits on work, queues and "
         "request bodies.",
         "### Requests",
         rows(consul_requests(flags)),

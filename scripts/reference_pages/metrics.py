@@ -130,7 +130,7 @@ def group_metrics() -> list[Metric]:
             "synod_group_" + name,
             "counter" if name.endswith("_total") else "gauge",
             "".join(re.findall(r'"([^"]*)"', pieces)),
-            {"group", "member", "peer"} if has_peer else {"group", "member"},
+            {"peer"} if has_peer else set(),
         )
         for name, pieces, has_peer in calls
     ]
@@ -148,14 +148,13 @@ def described(metrics: Iterable[Metric], descriptions: dict[str, str]) -> list[M
 def rows(metrics: Iterable[Metric]) -> str:
     cells = [
         [
-            f"`{metric.name}`",
+            f"`{metric.name}{{{','.join(sorted(metric.labels))}}}`" if metric.labels else f"`{metric.name}`",
             metric.type,
-            ", ".join(f"`{label}`" for label in sorted(metric.labels)),
             metric.help.replace("|", r"\|"),
         ]
         for metric in sorted(metrics, key=lambda metric: metric.name)
     ]
-    return table(["Metric", "Type", "Labels", "Description"], cells)
+    return table(["Metric", "Type", "Description"], cells)
 
 
 def etcd_sections(metrics: Metrics) -> list[str]:
@@ -184,7 +183,7 @@ def page() -> str:
         "metrics",
         "[Monitoring](../operations/monitoring.md) shows how to scrape the metrics, and which ones to alert "
         "on. A histogram has\n"
-        "the series `_bucket`, `_sum` and `_count`. Each member reports its own values.",
+        "the series `_bucket`, `_sum` and `_count`. Labels are shown in braces. Each member reports its own values.",
         table(
             ["Process", "Path", "Listener", "Metrics"],
             [
@@ -233,6 +232,7 @@ def page() -> str:
         "A client agent has these gauges instead:",
         table(["Metric", "Description"], [[f"`{name}`", text] for name, text in metric_descriptions.CLIENT_AGENT.items()]),
         "## Group metrics",
-        "`synod group` reports these for each [group member](../guides/groups.md) that it hosts.",
+        "`synod group` reports these for each [group member](../guides/groups.md) that it hosts. All have the labels\n"
+        "`group` and `member`.",
         rows(group_metrics()),
     )

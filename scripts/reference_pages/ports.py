@@ -162,14 +162,12 @@ def page(binary: Binary, flags: Flags) -> str:
         "[Security](../operations/security.md#listeners) says what an anonymous client can do until then.",
         "## Server",
         "These are the listeners of `synod serve`. The members must reach each other's peer port, and no client needs it.\n"
-        "An API that you leave out of `--apis` opens no port.",
+        "An API that you leave out of `--apis` opens no port. [Flags](flags.md) gives the form of each address.",
         server_table(flags),
         "If you set `--listen-client-http-urls`, then `--listen-client-urls` serves only gRPC. The server also has an abstract\n"
         "Unix socket for [local backups](../operations/security.md#use-the-local-socket). A server that you start from a\n"
         "[`zoo.cfg`](../operations/zookeeper.md) or a [Consul configuration](consul.md#agent-configuration) takes its\n"
         "addresses from there, with the defaults of that system.",
-        "### Listen flags",
-        table(["Flag", "Description"], [[f"`--{each.flag}`", flags[each.flag].meaning] for each in SERVER]),
         "## Consul client agent",
         "These are the listeners of `synod agent`. It connects to the servers' Consul port. A\n"
         "[client agent](../guides/consul-agents.md) that runs from Consul's configuration connects to their peer port, 8300.",
