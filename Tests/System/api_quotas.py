@@ -179,7 +179,7 @@ def deletes_of_an_unsecured_api() -> None:
 
 
 def bad_flags() -> None:
-    for value, message in [("redis=1", "unknown API"), ("etcd=1G", "API=BYTES"), ("etcd=1,etcd=2", "listed twice")]:
+    for value, message in [("redis=1", "unknown API"), ("etcd=1X", "API=BYTES"), ("etcd=1,etcd=2", "listed twice")]:
         done = subprocess.run(
             [places.synod(), "serve", "--data-dir=/dev/null/unused", f"--api-quota-bytes={value}"],
             capture_output=True, text=True, timeout=60)

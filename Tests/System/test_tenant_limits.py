@@ -135,7 +135,7 @@ def test_a_full_zookeeper_cluster_takes_new_sessions_and_clears_its_alarm_by_its
     ("flag", "message"),
     [
         ("--prefix-quota-bytes=/a=1", "expected API:PREFIX=BYTES"),
-        ("--prefix-quota-bytes=etcd:/a=1G", "with a whole number"),
+        ("--prefix-quota-bytes=etcd:/a=1X", "with a size"),
         ("--prefix-quota-bytes=redis:/a=1", "the API must be"),
         ("--prefix-quota-bytes=consul:/a=1", "does not start with a slash"),
         ("--prefix-quota-bytes=chubby:/a=1", "starts with /ls/local/"),

@@ -75,7 +75,7 @@ package struct AdminClient {
             return nil
         }
         if let path: String = flags["password-file"] {
-            return user + ":" + (try ProcessInput.contents(path)).prefix { !$0.isNewline }
+            return user + ":" + (try Secrets.password(inFile: path))
         }
         return user.contains(":")
             ? user : user + ":" + (getpass("Password for \(user): ").map { String(cString: $0) } ?? "")

@@ -2,7 +2,7 @@ import CommandSupport
 
 extension AdminSubcommand {
     private static let timeout: ServerFlag = .option(
-        "timeout", .unsigned,
+        "timeout", .seconds,
         "Seconds after which no further attempt begins. The default is 30, and 300 for a cutover from ZooKeeper or Consul."
     )
 
@@ -106,7 +106,7 @@ extension AdminSubcommand {
             "For a new standby: the name of its first member, whose --data-dir the command creates."),
         .option("initial-advertise-peer-urls", .text, "For a new standby: the peer URLs of that member."),
         .option(
-            "backlog-bytes", .unsigned,
+            "backlog-bytes", .size,
             "For a new standby: how much the primary keeps for it while it is unreachable (default 536870912)."
         ),
     ]

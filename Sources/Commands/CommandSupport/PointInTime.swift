@@ -22,7 +22,7 @@ package enum PointInTime: Equatable, Sendable {
             (text.hasSuffix(" ago") ? text.dropLast(4) : text[...]).trimmingPrefix("-"))
         if let revision = Int64(text), revision > 0 {
             self = .revision(revision)
-        } else if Int64(text) == nil, let span: Int64 = GoDuration.nanoseconds(duration), span >= 0 {
+        } else if Int64(text) == nil, let span: Int64 = SettingDuration.nanoseconds(duration), span >= 0 {
             self = .time(unixMilliseconds: max(0, now - span / 1_000_000))
         } else if let seconds: Int = UTCTime.unixSeconds(compact: text.uppercased()), seconds >= 0 {
             // The names of backups have this form.
@@ -34,7 +34,7 @@ package enum PointInTime: Equatable, Sendable {
         }
     }
 
-    /// `YYYY-MM-DD`, `T` or a space, `HH:MM[:SS[.FRACTION]]`, and optionally `Z`, `UTC` or an offset.
+    /// `YYYY-MM-DD`, `T` or a space, `[H]H:MM[:SS[.FRACTION]]`, and optionally `Z`, `UTC` or an offset.
     private static func unixMilliseconds(_ text: String) -> Int64? {
         var rest: Substring = text[...]
         func skip(_ characters: String) -> Bool {
@@ -50,7 +50,8 @@ package enum PointInTime: Equatable, Sendable {
         }
         guard let year = number(4, upTo: 9999), skip("-"), let month = number(2, upTo: 12), skip("-"),
             let day = number(2, upTo: 31),
-            skip("T "), let hour = number(2, upTo: 23), skip(":"), let minute = number(2, upTo: 59),
+            skip("T "), let hour = number(rest.dropFirst().first == ":" ? 1 : 2, upTo: 23), skip(":"),
+            let minute = number(2, upTo: 59),
             let second = skip(":") ? number(2, upTo: 59) : 0
         else { return nil }
         var milliseconds: Int64 = 0
@@ -66,11 +67,12 @@ package enum PointInTime: Equatable, Sendable {
         var seconds: Int = rest.isEmpty ? mktime(&calendar) : timegm(&calendar)
         // Both functions move a day that does not exist into another month.
         guard calendar.tm_mon == month - 1 else { return nil }
-        if !["", "Z", "UTC"].contains(rest) {
+        if !["", "Z", "UTC", "GMT"].contains(rest) {
             let sign: Int = rest.first == "-" ? -1 : 1
             guard skip("+-"), let hours = number(2, upTo: 23),
                 let minutes = skip(":") || !rest.isEmpty ? number(2, upTo: 59) : 0,
-                rest.isEmpty
+                // Go prints the name of the zone after its offset.
+                rest.isEmpty || skip(" ") && (3...5).contains(rest.count) && rest.allSatisfy(\.isLetter)
             else { return nil }
             seconds -= sign * Int(hours * 60 + minutes) * 60
         }

@@ -34,13 +34,14 @@ extension AgentConfiguration {
                 "acl.tokens.agent_recovery", "acl.tokens.agent_master", "acl_agent_master_token"),
             "config_file_service_registration": nonEmptyText("acl.tokens.config_file_service_registration"),
             "dns": nonEmptyText("acl.tokens.dns"),
-        ].compactMapValues(\.self)
+        ].compactMapValues(\.self).mapValues(Secrets.token)
     }
 
     /// Warns of tokens that only Consul's legacy ACL API could create. It does not show their secrets.
     var tokenNotices: [String] {
         let management: String? = nonEmptyText(
-            "acl.tokens.initial_management", "acl.tokens.master", "acl_master_token")
+            "acl.tokens.initial_management", "acl.tokens.master", "acl_master_token"
+        ).map(Secrets.token)
         return tokens.sorted { $0.key < $1.key }.filter { (name: String, secret: String) in
             usesACLs && name != "agent_recovery" && ![management, "anonymous"].contains(secret)
                 && UniqueID(secret) == nil

@@ -87,7 +87,7 @@ package struct ConsulCaller: Sendable {
         var call = MemberCall(url: url, encryption: encryption)
         call.certifiedName = text("tls-server-name", "CONSUL_TLS_SERVER_NAME")
         self.call = call
-        var token = text("token", "CONSUL_HTTP_TOKEN")
+        var token = text("token", "CONSUL_HTTP_TOKEN").map(Secrets.token)
         // Either flag takes precedence over both environment variables.
         let usesTokenFlag: Bool = line.text("token") ?? "" != "" && line.text("token-file") ?? "" == ""
         if !usesTokenFlag, let file = text("token-file", "CONSUL_HTTP_TOKEN_FILE") {

@@ -59,15 +59,7 @@ extension OptionValue<Int> {
 
     /// A number of bytes, with K, M or G for powers of 1024.
     package static var bytes: Self {
-        Self("BYTES", is: "a number of bytes, such as 512M or 4G") { text in
-            let units: [Character: Int] = ["K": 1 << 10, "M": 1 << 20, "G": 1 << 30]
-            let digits = text.prefix { $0.isNumber }
-            let suffix = text.dropFirst(digits.count).uppercased()
-            let unit = suffix.first.flatMap { units[$0] }
-            let isKnown = suffix.isEmpty || unit != nil && ["", "B", "IB"].contains(suffix.dropFirst())
-            guard isKnown, let number = Int(digits), number <= Int.max / (1 << 30) else { return nil }
-            return number * (unit ?? 1)
-        }
+        Self("BYTES", is: "a number of bytes, such as 512M or 4G") { ByteSize.bytes($0) }
     }
 }
 

@@ -11,14 +11,18 @@ package enum GoSyntax {
     }
 
     /// Reads a command line by the rules of Go's `flag` package: one dash or two, `-flag value`,
-    /// `-flag=value`, `-flag` alone for a truth value, and the last of several wins.
+    /// `-flag=value`, `-flag` alone for a truth value, and the last of several wins, except that limits add up.
     ///
     /// - Returns: the values by the flag's own name (not its alias), and what stands after them.
     package static func parse(_ arguments: [String], flags: [ServerFlag]) throws(UsageError) -> (
         values: [String: String], rest: [String]
     ) {
         let (given, rest) = try parseAll(arguments, flags: flags)
-        return (Dictionary(given.map { ($0.flag, $0.value) }) { $1 }, rest)
+        var values: [String: String] = [:]
+        for (name, value) in given {
+            values[name] = flags.first { $0.name == name }?.merging(values[name], value)
+        }
+        return (values, rest)
     }
 
     /// As `parse`, for flags that may be given several times.

@@ -1,6 +1,5 @@
 import Listening
 import Runtime
-import TextForms
 
 extension ServerFlag.Section {
     package static let limits = ServerFlag.Section(title: "Resource limits")
@@ -13,7 +12,8 @@ extension ResourceLimit {
     package var flag: ServerFlag {
         let isTimeout = self == .requestReadTimeout
         return ServerFlag(
-            name: rawValue, section: .limits, kind: isTimeout ? .duration : .unsigned,
+            name: rawValue, section: .limits,
+            kind: isTimeout ? .duration : self == .bufferedBytes ? .size : .unsigned,
             standard: isTimeout ? "30s" : self == .dnsQueries ? "2048" : "0", help: help)
     }
 
@@ -47,7 +47,7 @@ extension ResourceLimits.Settings {
         self.init()
         func number(_ limit: ResourceLimit, atMost most: Int = Int(Int32.max)) throws(UsageError) -> Int {
             let text = value(limit.rawValue) ?? limit.flag.standard
-            guard let number = Int(text), (0...most).contains(number) else {
+            guard let number = Int(limit.flag.spelled(text)), (0...most).contains(number) else {
                 throw UsageError(message: "--\(limit.rawValue)=\(text): expected a number from 0 to \(most)")
             }
             return number
@@ -60,7 +60,8 @@ extension ResourceLimits.Settings {
         recursorQueries = try number(.recursorQueries)
         let flag = ResourceLimit.requestReadTimeout.flag
         let text = value(flag.name) ?? flag.standard
-        guard let nanoseconds = GoDuration.nanoseconds(text), nanoseconds == 0 || nanoseconds >= 100_000_000
+        guard let nanoseconds = SettingDuration.nanoseconds(text),
+            nanoseconds == 0 || nanoseconds >= 100_000_000
         else {
             throw UsageError(message: "--\(flag.name)=\(text): expected 0 or a duration of at least 100ms")
         }

@@ -12,7 +12,15 @@ package struct ServerFlag: Sendable {
         case bool
         case unsigned
         case integer
-        /// Go's form: `1h30m`, `500ms`; a bare number is refused, except `0`.
+        /// A `ByteSize`.
+        case size
+        /// A `ByteSize`, or a negative number.
+        case signedSize
+        /// A number of seconds, or a `SettingDuration` of whole seconds.
+        case seconds
+        /// See `SettingList.limits`. Repeated flags add up.
+        case limits
+        /// A `SettingDuration`: `1h30m`, `7d`; a bare number is refused, except `0`.
         case duration
         /// URLs with a scheme, a host and a port, separated by commas.
         case urls
@@ -85,7 +93,7 @@ package struct ServerFlag: Sendable {
     ]
 
     private static func complaintAboutGates(_ text: String) -> String? {
-        for piece in text.split(separator: ",") {
+        for piece in SettingList.items(text) {
             let pair = trimmed(piece).split(separator: "=", maxSplits: 1).map(String.init)
             guard pair.count == 2 else { return "missing bool value for \(trimmed(piece))" }
             if GoSyntax.bool(pair[1]) == nil { return "invalid value of \(pair[0])=\(pair[1])" }
@@ -96,22 +104,46 @@ package struct ServerFlag: Sendable {
         return nil
     }
 
-    /// A choice in the letters that the table has, whatever its capitals.
+    /// The value in the one form that its readers expect, such as a size in bytes. An invalid value stays as it is.
     package func spelled(_ value: String) -> String {
-        guard case .choice(let allowed) = kind else { return value }
-        return allowed.first { $0.lowercased() == value.lowercased() } ?? value
+        let text: String = trimmed(value)
+        switch kind {
+        case .choice(let allowed): return allowed.first { $0.lowercased() == text.lowercased() } ?? value
+        case .bool, .unsigned, .integer: return text
+        case .size, .signedSize: return ByteSize.bytes(text).map { "\($0)" } ?? text
+        case .duration: return SettingDuration.inGoSyntax(text) ?? value
+        case .seconds:
+            let second: Int64 = 1_000_000_000
+            return SettingDuration.nanoseconds(text).flatMap {
+                $0.isMultiple(of: second) ? "\($0 / second)" : nil
+            } ?? text
+        case .text, .urls, .gates, .limits: return value
+        }
+    }
+
+    /// The value of a flag that is given again.
+    package func merging(_ earlier: String?, _ later: String) -> String {
+        guard kind == .limits, let earlier else { return later }
+        return SettingList.merging(limits: earlier, later)
     }
 
     /// Says what is wrong with a value, or nil when it has the form that the flag asks for.
     package func complaint(about value: String) -> String? {
         switch kind {
-        case .text: return nil
+        case .text, .limits: return nil
         case .choice(let allowed):
             return allowed.contains(value) ? nil : "expected one of \(allowed.joined(separator: ", "))"
         case .bool: return GoSyntax.bool(value) == nil ? "parse error" : nil
         case .unsigned: return UInt(value) == nil ? "parse error" : nil
         case .integer: return Int(value) == nil ? "parse error" : nil
-        case .duration: return GoDuration.nanoseconds(value) == nil ? "parse error" : nil
+        case .size, .signedSize:
+            let isNumber: Bool = kind == .size ? UInt(value) != nil : Int(value) != nil
+            return isNumber ? nil : "parse error: expected a size such as 4096, 100MB or 2GiB"
+        case .seconds:
+            return UInt(value) == nil ? "parse error: expected whole seconds, such as 90 or 5m" : nil
+        case .duration:
+            return GoDuration.nanoseconds(value) == nil
+                ? "parse error: expected a duration such as 30s, 1h30m or 7d" : nil
         case .gates: return Self.complaintAboutGates(value)
         case .urls:
             do throws(UsageError) {

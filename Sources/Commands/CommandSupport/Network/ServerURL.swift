@@ -65,8 +65,8 @@ package struct ServerURL: Hashable, Sendable {
 
     package static func list(_ text: String) throws(UsageError) -> [ServerURL] {
         var urls: [ServerURL] = []
-        for piece in text.split(separator: ",", omittingEmptySubsequences: true) {
-            urls.append(try ServerURL(trimmed(piece)))
+        for piece in SettingList.items(text) {
+            urls.append(try ServerURL(piece))
         }
         return urls
     }

@@ -1,6 +1,7 @@
 import CommandSupport
 import ConsulCLI
 import ConsulDialect
+import Glibc
 import TLS
 
 /// What the configuration of a Consul's server asks for, as flags of `synod serve`.
@@ -54,6 +55,12 @@ package struct AgentSettings {
         if let directory = configuration.text("data_dir"), !directory.isEmpty {
             // Beside what a Consul may have left there.
             flags["data-dir"] = directory + "/synod"
+            if access(directory + "/raft/peers.json", F_OK) == 0 {
+                notices.append(
+                    "\(directory)/raft/peers.json has no effect; delete it. To recover from a lost quorum, stop all "
+                        + "servers, start the one with the highest revision once with SYNOD_FORCE_NEW_CLUSTER=true, "
+                        + "and start the others with an empty data_dir. See docs/operations/disaster.md")
+            }
         } else if isForTrying {
             flags["data-dir"] = try surroundings.temporaryDirectory()
             flags["unsafe-no-fsync"] = "true"

@@ -84,9 +84,17 @@ extension BackupConnection {
         if ["cacert", "cert", "key"].contains(where: { text($0) != nil }) {
             do { _ = try encryption() } catch { throw UsageError(message: "\(error)") }
         }
+        var password: String? = text("password")
+        if let path: String = text("password-file") {
+            guard text("user")?.contains(":") == false, password == nil else {
+                throw UsageError(
+                    message: "--password-file needs --user=NAME, and no other password", exitCode: 2)
+            }
+            password = try Secrets.password(inFile: path)
+        }
         try self.init(
             text("endpoint") ?? backupFlags[0].standard, encryption: encryption,
-            user: text("user").map { User($0, password: text("password")) })
+            user: text("user").map { User($0, password: password) })
     }
 }
 

@@ -43,6 +43,15 @@ struct BackupLocation {
     var isBucket: Bool { location.hasPrefix("s3://") }
     var isDirectory: Bool { access("\(location)/.", F_OK) == 0 }
 
+    /// This is no error, because scripts such as the Helm chart's pass the same flags for every location.
+    func warnOfUnusedFlags(command: String) {
+        for flag in Self.s3Flags where !isBucket && values.isGiven(flag.name) {
+            writeAll(
+                "synod \(command): --\(flag.name) has no effect, because \(location) is not s3://BUCKET/PREFIX\n",
+                to: 2)
+        }
+    }
+
     /// - Parameter attempts: for each request to S3.
     func open(keys: BackupKeys, attempts: Int) throws(UsageError) -> any BackupDestination {
         guard isBucket else { return EncryptedDestination(DirectoryDestination(location), keys: keys) }

@@ -79,6 +79,9 @@ extension FileCommand {
             throw UsageError(
                 message: "--endpoint and --data-dir cannot be used together", exitCode: 2)
         }
+        guard !(values.isGiven("password-file") && values.isGiven("data-dir")) else {
+            throw UsageError(message: "--password-file has no effect with --data-dir", exitCode: 2)
+        }
         let endSlot = values.isGiven("before-slot") ? UInt64(values["before-slot"]) : nil
         guard !values.isGiven("before-slot") || endSlot != nil && values.isGiven("data-dir") else {
             throw UsageError(

@@ -17,6 +17,7 @@ struct RestoreCommand {
 
     /// - Parameter keepsRevisions: the command's default.
     init(_ file: String, _ given: FlagValues, _ personality: Personality, keepsRevisions: Bool) throws {
+        BackupLocation(file, given).warnOfUnusedFlags(command: "restore")
         var values: FlagValues = given
         var logDirectory: String? = values.given["data-log-dir"]
         if let path: String = values.given["zoo-cfg"] {

@@ -24,6 +24,7 @@ extension FileCommand {
         let (keys, location) = (
             try BackupKeys(path: values[BackupKeys.flagName]), BackupLocation(file, values)
         )
+        location.warnOfUnusedFlags(command: "backup verify")
         if location.isBucket || location.isDirectory {
             let destination: any BackupDestination = try location.open(
                 keys: keys, attempts: BackupLocation.commandAttempts)

@@ -33,6 +33,9 @@ let backupFlags: [ServerFlag] = [
         name: "password", section: .security, kind: .text, standard: "",
         help: "Password for --user."),
     ServerFlag(
+        name: "password-file", section: .security, kind: .text, standard: "",
+        help: "Read the password for --user from this file."),
+    ServerFlag(
         name: "data-dir", section: .member, kind: .text, standard: "",
         help: """
             Back up the running or stopped member that has this data directory on the local machine, instead \

@@ -46,14 +46,16 @@ struct ConfigurationFile {
         guard var value = try text(of: node, name) else { return }
         switch flag.kind {
         case .duration: value = node.integer.map { "\($0)ns" } ?? value
-        case .unsigned, .integer: value = node.integer.map { "\($0)" } ?? value
+        case .unsigned, .integer, .size, .signedSize, .seconds: value = node.integer.map { "\($0)" } ?? value
         case .bool: value = node.truth.map { "\($0)" } ?? value
-        case .text, .choice, .urls, .gates: value = flag.spelled(value)
+        case .text, .choice, .urls, .gates, .limits: break
         }
+        value = flag.merging(values[flag.name], flag.spelled(value))
         if let complaint = flag.complaint(about: value) {
             throw UsageError(message: "\(path): invalid value \"\(value)\" for \(name): \(complaint)")
         }
-        if let earlier = values.updateValue(value, forKey: flag.name), earlier != value {
+        if let earlier = values.updateValue(value, forKey: flag.name), earlier != value, flag.kind != .limits
+        {
             notices.append("\(path): \(name) is set more than once; the last value is used")
         }
     }

@@ -11,7 +11,7 @@ let featureFlags: [ServerFlag] = [
             """,
         aliases: ["experimental-snapshot-catchup-entries", "experimental-snapshot-catch-up-entries"]),
     ServerFlag(
-        name: "max-follower-log-bytes", section: .features, kind: .unsigned, standard: "0",
+        name: "max-follower-log-bytes", section: .features, kind: .size, standard: "0",
         help: """
             Maximum size of the additional log entries that the leader keeps in memory and in its WAL for a follower \
             that is catching up. 0 means an eighth of the available memory, at most 4 GiB. The leader never keeps \

@@ -74,8 +74,14 @@ enum FlagHelp {
             configuration file, all other flags and environment variables are ignored. If one of them is a
             security setting that differs from the file, the server does not start.
 
-            Durations have a unit, as in `500ms`, `30s` or `1h30m`. "Under the name etcd" means that the
-            binary was started through a symlink named `etcd`.
+            | Value | Examples | Notes |
+            |---|---|---|
+            | Duration | `500ms`, `1h30m`, `7d`, `2w` | A day has 24 hours. The maximum is 292 years. |
+            | Size, in a flag that ends in `-bytes` | `4096`, `100MB`, `1.5GiB`, `2g` | K, M, G and T are powers of 1024, however you write them. |
+            | List | `a,b` | Commas or line ends separate the items. A repeated flag replaces the list. |
+            | List of quotas or rate limits | `etcd:a/=1MB etcd:"b, c/"=2MB` | Spaces and semicolons also separate, except in quotes. Repeated flags add up. |
+
+            "Under the name etcd" means that the binary was started through a symlink named `etcd`.
 
             """
         for listing: Listing in listings {

@@ -24,10 +24,10 @@ extension FlagValues {
     /// `HOST:PORT,HOST:PORT`; the host is an IP address.
     func socketAddresses(_ flag: String) throws(UsageError) -> [ServerURL] {
         var urls: [ServerURL] = []
-        for piece in self[flag].split(separator: ",") {
-            let url = try ServerURL("http://" + trimmed(piece))
+        for piece in list(flag) {
+            let url = try ServerURL("http://" + piece)
             guard url.canBeBound else {
-                throw UsageError(message: "--\(flag): expected an IP address (\(trimmed(piece)))")
+                throw UsageError(message: "--\(flag): expected an IP address (\(piece))")
             }
             urls.append(url)
         }
@@ -36,7 +36,7 @@ extension FlagValues {
 
     func number(_ flag: String) throws(UsageError) -> Int {
         guard let number = UInt32(self[flag]) else {
-            throw UsageError(message: "--\(flag)=\(self[flag]) is too large")
+            throw UsageError(message: "--\(flag)=\(self[flag]) is too large; the maximum is \(UInt32.max)")
         }
         return Int(number)
     }
@@ -49,6 +49,6 @@ extension FlagValues {
 
     func isTrue(_ flag: String) -> Bool { GoSyntax.bool(self[flag]) == true }
 
-    /// What stands between commas.
-    func list(_ flag: String) -> [String] { self[flag].split(separator: ",").map(trimmed) }
+    /// What stands between commas or line ends.
+    func list(_ flag: String) -> [String] { SettingList.items(self[flag]) }
 }

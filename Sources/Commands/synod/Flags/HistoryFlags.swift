@@ -14,7 +14,7 @@ let historyFlags: [ServerFlag] = [
             needs. 0 turns the change history off.
             """),
     ServerFlag(
-        name: "history-max-bytes", section: .history, kind: .unsigned, standard: "0",
+        name: "history-max-bytes", section: .history, kind: .size, standard: "0",
         help: """
             Size of the change history beyond which its oldest entries are removed early. It does not count toward the storage quota. \
             0 selects 1/16 of --quota-backend-bytes, or 128 MiB without a quota.

@@ -55,13 +55,13 @@ let memberFlags: [ServerFlag] = [
         help: "Maximum number of WAL files to retain.",
         standing: .accepted(because: "the WAL is trimmed automatically after store flushes")),
     ServerFlag(
-        name: "quota-backend-bytes", section: .member, kind: .integer, standard: "0",
+        name: "quota-backend-bytes", section: .member, kind: .signedSize, standard: "0",
         help: """
             Storage quota in bytes. When the store exceeds it, the NOSPACE alarm stops the writes of every \
             API. 0 means 2 GiB, and a negative value means no quota.
             """),
     ServerFlag(
-        name: "api-quota-bytes", section: .member, kind: .text, standard: "",
+        name: "api-quota-bytes", section: .member, kind: .limits, standard: "",
         help: """
             Storage quotas for individual APIs, as API=BYTES separated by commas. The APIs are etcd, \
             zookeeper, consul and chubby. An API that is not listed, or is listed with 0, has no quota of \

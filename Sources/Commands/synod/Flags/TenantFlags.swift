@@ -1,6 +1,7 @@
 import CommandSupport
 import Coordination
 import Endpoints
+import TextForms
 
 extension ServerFlag.Section {
     static let tenants = Self(title: "Limits per tenant")
@@ -8,13 +9,13 @@ extension ServerFlag.Section {
 
 let tenantFlags: [ServerFlag] = [
     ServerFlag(
-        name: "prefix-quota-bytes", section: .tenants, kind: .text, standard: "",
+        name: "prefix-quota-bytes", section: .tenants, kind: .limits, standard: "",
         help: """
             Storage quotas for the keys below a prefix, as API:PREFIX=BYTES separated by commas. The APIs are etcd, zookeeper, \
-            consul and chubby. Example: etcd:/teams/a/=100000000,consul:apps/=5000000.
+            consul and chubby. Example: etcd:/teams/a/=100MB,consul:apps/=5MB.
             """),
     ServerFlag(
-        name: "client-rate-limits", section: .tenants, kind: .text, standard: "",
+        name: "client-rate-limits", section: .tenants, kind: .limits, standard: "",
         help: """
             Requests per second that this member takes from each client, as address:CIDR=RATE or principal:NAME=RATE separated \
             by commas. A * stands for any address, or for the rest of a name. The first matching limit of each kind applies, and \
@@ -28,7 +29,10 @@ enum TenantLimits {
 
     static func prefixQuotas(_ values: FlagValues) throws(UsageError) -> [PrefixQuota] {
         var quotas: [PrefixQuota] = []
-        for (kind, name, bytes) in try items("prefix-quota-bytes", form: "API:PREFIX=BYTES", values) {
+        for (kind, name, bytes) in try items(
+            "prefix-quota-bytes", form: "API:PREFIX=BYTES with a size such as 4096 or 100MB", values,
+            read: { ByteSize.bytes($0) })
+        {
             func wrong(_ reason: String) -> UsageError {
                 UsageError(message: "--prefix-quota-bytes: \(kind):\(name): \(reason)")
             }
@@ -64,10 +68,12 @@ enum TenantLimits {
         return quotas
     }
 
-    static func rateLimits(_ values: FlagValues) throws(UsageError) -> [RateLimit] {
+    static func rateLimits(_ values: FlagValues, notices: inout [String]) throws(UsageError) -> [RateLimit] {
         var limits: [RateLimit] = []
+        var blocks: [AddressBlock] = []
         for (kind, name, rate) in try items(
-            "client-rate-limits", form: "address:CIDR=RATE or principal:NAME=RATE", values)
+            "client-rate-limits", form: "address:CIDR=RATE or principal:NAME=RATE with a whole number",
+            values, read: { Int($0) })
         {
             func wrong(_ reason: String) -> UsageError {
                 UsageError(message: "--client-rate-limits: \(kind):\(name): \(reason)")
@@ -81,6 +87,13 @@ enum TenantLimits {
                     throw wrong("expected an IP address, a CIDR block or *")
                 }
                 subject = .addresses(block)
+                // Release 0.4 accepts this order, so it must not stop the start.
+                if blocks.contains(where: { $0.contains(block) }) {
+                    notices.append(
+                        wrong("this item has no effect, because an earlier block contains it; put it first")
+                            .message)
+                }
+                blocks.append(block)
             case "principal" where !name.isEmpty:
                 subject =
                     name.hasSuffix("*")
@@ -96,22 +109,23 @@ enum TenantLimits {
         return limits
     }
 
-    /// A name may contain colons and equals signs, but no comma.
-    private static func items(_ flag: String, form: String, _ values: FlagValues) throws(UsageError) -> [(
-        kind: String, name: String, number: Int
-    )] {
+    /// A name may contain colons and equals signs, and in quotes also separators.
+    private static func items(_ flag: String, form: String, _ values: FlagValues, read: (String) -> Int?)
+        throws(UsageError) -> [(
+            kind: String, name: String, number: Int
+        )]
+    {
         var found: [(kind: String, name: String, number: Int)] = []
-        for item in values[flag].split(separator: ",").map(trimmed) where !item.isEmpty {
+        for item in SettingList.limits(values[flag]) {
             guard let colon: String.Index = item.firstIndex(of: ":"),
                 let equals: String.Index = item.lastIndex(of: "="), colon < equals,
-                let number = Int(trimmed(item[item.index(after: equals)...])), number >= 0
+                let number: Int = read(trimmed(item[item.index(after: equals)...])), number >= 0,
+                let name: String = SettingList.unquoted(trimmed(item[item.index(after: colon)..<equals]))
             else {
                 throw UsageError(
-                    message: "--\(flag): expected \(form) with a whole number, found \"\(item)\"")
+                    message: "--\(flag): expected \(form), found \"\(item)\"")
             }
-            let (kind, name): (String, String) = (
-                item[..<colon].lowercased(), trimmed(item[item.index(after: colon)..<equals])
-            )
+            let kind: String = item[..<colon].lowercased()
             guard !found.contains(where: { $0.kind == kind && $0.name == name }) else {
                 throw UsageError(message: "--\(flag): \(kind):\(name) is listed twice")
             }

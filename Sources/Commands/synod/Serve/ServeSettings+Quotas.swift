@@ -1,17 +1,18 @@
 import CommandSupport
 import Coordination
 import Runtime
+import TextForms
 
 extension ServeSettings {
     /// Reads `--api-quota-bytes=zookeeper=1000000,consul=0`.
     mutating func takeAPIQuotas(_ values: FlagValues) throws(UsageError) {
         let accounts = StorageUsage.accounts(of: server.families)
-        for item in values["api-quota-bytes"].split(separator: ",").map(trimmed) {
+        for item in SettingList.limits(values["api-quota-bytes"]) {
             let parts = item.split(separator: "=", omittingEmptySubsequences: false).map(trimmed)
-            guard parts.count == 2, let bytes = Int(parts[1]), bytes >= 0 else {
+            guard parts.count == 2, let bytes: Int = ByteSize.bytes(parts[1]) else {
                 throw UsageError(
                     message:
-                        "--api-quota-bytes: expected API=BYTES with a whole number of bytes, found \"\(item)\""
+                        "--api-quota-bytes: expected API=BYTES with a size such as 4096 or 100MB, found \"\(item)\""
                 )
             }
             guard let account = accounts.first(where: { StorageUsage.apiName(of: $0) == parts[0] }) else {

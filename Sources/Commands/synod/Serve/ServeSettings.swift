@@ -61,7 +61,7 @@ struct ServeSettings: Sendable {
         server.clusterState = values["initial-cluster-state"] == "new" ? .new : .existing
         server.clusterToken = values["initial-cluster-token"]
         server.synchronises = !values.isTrue("unsafe-no-fsync")
-        logOutputs = values["log-outputs"].split(separator: ",").map(trimmed)
+        logOutputs = values.list("log-outputs")
         if logOutputs.isEmpty { logOutputs = ["default"] }
         if logOutputs.count > 1, logOutputs.contains("default") {
             throw UsageError(message: "--log-outputs: multiple outputs with \"default\" are not supported")
@@ -102,7 +102,7 @@ struct ServeSettings: Sendable {
         history = try HistorySettings(values, quotaBytes: server.limits.quotaBytes)
         server.historyRetention = history.retention
         server.prefixQuotas = try TenantLimits.prefixQuotas(values)
-        rateLimits = try TenantLimits.rateLimits(values)
+        rateLimits = try TenantLimits.rateLimits(values, notices: &notices)
         // Only etcd's operators know the alarm, and expect to disarm it themselves.
         if !values.isGiven("auto-disarm-nospace") {
             server.disarmsNoSpace = !heard.contains { $0 is EtcdFrontend && $0.isWanted }
@@ -152,7 +152,7 @@ struct ServeSettings: Sendable {
         // `etcdctl member add` prints those without a name that were added and have not started.
         var members = try Self.members(
             initialCluster, mayBeNameless: server.clusterState == .existing || isRestart)
-        for name in values["initial-cluster-learners"].split(separator: ",").map(trimmed) {
+        for name in values.list("initial-cluster-learners") {
             guard let index = members.firstIndex(where: { $0.name == name }) else {
                 throw UsageError(
                     message: "--initial-cluster-learners: --initial-cluster has no member named \"\(name)\"")
@@ -194,8 +194,7 @@ struct ServeSettings: Sendable {
         _ text: String, mayBeNameless: Bool
     ) throws(UsageError) -> [ServerOptions.InitialMember] {
         var members: [ServerOptions.InitialMember] = []
-        for piece in text.split(separator: ",") {
-            let pair = trimmed(piece)
+        for pair in SettingList.items(text) {
             guard let equals = pair.firstIndex(of: "="), equals != pair.startIndex || mayBeNameless else {
                 throw UsageError(message: "--initial-cluster: empty name in \"\(pair)\" (expected name=url)")
             }
@@ -284,7 +283,7 @@ struct ServeSettings: Sendable {
             if let hours = Int64(retention) {
                 (0...100_000).contains(hours) ? hours * 3_600_000_000_000 : nil
             } else {
-                GoDuration.nanoseconds(retention)
+                SettingDuration.nanoseconds(retention)
             }
         guard let nanoseconds, nanoseconds >= 0 else {
             throw UsageError(

@@ -36,7 +36,7 @@ let chubbyFlags: [ServerFlag] = [
         name: "chubby-quota-nodes", section: .chubby, kind: .unsigned, standard: "100000",
         help: "Maximum number of Chubby files and directories created by one principal. 0 means no limit."),
     ServerFlag(
-        name: "chubby-quota-bytes", section: .chubby, kind: .unsigned, standard: "268435456",
+        name: "chubby-quota-bytes", section: .chubby, kind: .size, standard: "268435456",
         help: "Maximum total size in bytes of the Chubby files created by one principal. 0 means no limit."),
     ServerFlag(
         name: "chubby-administrator", section: .chubby, kind: .text, standard: "",

@@ -82,7 +82,7 @@ let consulFlags: [ServerFlag] = [
             "Serve the web console below /ui/ on Consul's HTTP and HTTPS ports, like Consul's ui_config.enabled."
     ),
     ServerFlag(
-        name: "consul-max-body-bytes", section: .consul, kind: .unsigned, standard: "524288",
+        name: "consul-max-body-bytes", section: .consul, kind: .size, standard: "524288",
         help:
             "Maximum size of a Consul request body, such as a KV value or a transaction, from 4096 to 8388608 bytes. "
             + "Use the same value on every member."),

@@ -59,7 +59,7 @@ struct ConsulFrontend: Frontend {
         server.access.isOn = values["consul-acl"] != "off"
         server.access.allowsByDefault = values["consul-acl"] != "deny"
         server.access.listsNeedRight = values.isTrue("consul-acl-key-lists")
-        server.access.managementToken = values["consul-acl-token"]
+        server.access.managementToken = Secrets.token(values["consul-acl-token"])
         guard server.access.isOn || server.access.managementToken.isEmpty else {
             throw UsageError(message: "--consul-acl-token needs --consul-acl=allow or --consul-acl=deny")
         }
@@ -69,7 +69,7 @@ struct ConsulFrontend: Frontend {
             case "local": .fromFiles
             default: .none
             }
-        for text in values["consul-recursors"].split(separator: ",").map(trimmed) where !text.isEmpty {
+        for text in values.list("consul-recursors") where !text.isEmpty {
             server.nameServers.append(try Self.nameServer(text))
         }
         server.maxBodyBytes = try values.number("consul-max-body-bytes")

@@ -13,7 +13,7 @@ extension RequestLimits {
                     bytes of stored data, or 64 steps of a filter.
                     """),
             ServerFlag(
-                name: "consul-max-response-bytes", section: .consul, kind: .unsigned,
+                name: "consul-max-response-bytes", section: .consul, kind: .size,
                 standard: "\(defaults.maxResponseBytes)",
                 help: """
                     Maximum number of bytes that one Consul request may load from the store or return. \

@@ -24,7 +24,7 @@ let etcdFlags: [ServerFlag] = [
         name: "max-txn-ops", section: .member, kind: .unsigned, standard: "128",
         help: "Maximum number of operations in an etcd transaction."),
     ServerFlag(
-        name: "max-request-bytes", section: .member, kind: .unsigned, standard: "1572864",
+        name: "max-request-bytes", section: .member, kind: .size, standard: "1572864",
         help: "Maximum size of an etcd request, in bytes."),
     ServerFlag(
         name: "max-concurrent-streams", section: .member, kind: .unsigned, standard: "4294967295",

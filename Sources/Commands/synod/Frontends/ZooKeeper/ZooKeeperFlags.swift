@@ -33,10 +33,10 @@ let zooKeeperFlags: [ServerFlag] = [
             --max-connections-per-address applies.
             """),
     ServerFlag(
-        name: "zookeeper-max-request-bytes", section: .zooKeeper, kind: .unsigned, standard: "1048575",
+        name: "zookeeper-max-request-bytes", section: .zooKeeper, kind: .size, standard: "1048575",
         help: "Maximum size of a ZooKeeper request in bytes (jute.maxbuffer)."),
     ServerFlag(
-        name: "zookeeper-max-answer-bytes", section: .zooKeeper, kind: .unsigned, standard: "0",
+        name: "zookeeper-max-answer-bytes", section: .zooKeeper, kind: .size, standard: "0",
         help: """
             Maximum size of a ZooKeeper response in bytes. A larger response, such as a long list of \
             children, is replaced by an error. This keeps Java clients from disconnecting and retrying when \

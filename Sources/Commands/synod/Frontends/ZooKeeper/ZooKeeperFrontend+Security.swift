@@ -57,7 +57,7 @@ extension ZooKeeperFrontend {
     /// value, which is often the password itself.
     private static func superDigest(_ values: FlagValues) throws(UsageError) -> [UInt8]? {
         let flag = "zookeeper-super-digest"
-        guard let digest = given(flag, in: values).map({ Array($0.utf8) }) else { return nil }
+        guard let digest = given(flag, in: values).map({ Array(Secrets.token($0).utf8) }) else { return nil }
         let parts = digest.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
         // A login is compared with the encoded form, so only the canonical encoding can match.
         guard parts.count == 2, !parts[0].isEmpty,
