@@ -30,7 +30,7 @@ function members(status) {
     status.members.map((/** @type {any} */ member) => [
       [h('strong', {}, text(member.name || member.id)), member.name === status.member && h('span', {class: 'muted'}, ' (this one)')],
       member.role === 'leader' && member.reachable ? badge('accent', 'leader') : member.reachable ? member.role : '–',
-      member.reachable ? badge('passing', 'up') : badge('critical', 'unreachable'),
+      !member.reachable ? badge('critical', 'unreachable') : member.error ? badge('warning', 'no report') : badge('passing', 'up'),
       member.lag === null ? '–' : plural(member.lag, 'entry', 'entries'),
       size(member.storeBytesInUse) + (member.quotaBytes ? ` of ${size(member.quotaBytes)}` : ''),
       member.lastBackupUnixSeconds ? duration(Date.now() / 1000 - member.lastBackupUnixSeconds) + ' ago' : member.reachable ? 'none' : '–',

@@ -45,7 +45,9 @@ def test_status_and_doctor_follow_a_frozen_member_and_a_lost_quorum():
         second.signal(signal.SIGSTOP)
         status = admin(first, "status")
         assert (status["health"], status["failureTolerance"]) == ("degraded", 0)
-        assert f"synod admin member remove {second.name}" in run("doctor", f"--data-dir={first.directory}", code=1).stdout
+        # The leader may notice the silence later than this member.
+        advice = f"synod admin member remove {second.name}"
+        until(30, lambda: advice in run("doctor", f"--data-dir={first.directory}", code=1).stdout, "no removal is suggested")
         results = admin(first, "defrag", code=1)["members"]
         assert [each["member"] for each in results if "error" in each] == [second.name]
 

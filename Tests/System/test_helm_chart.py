@@ -13,11 +13,12 @@ import shutil
 import signal
 import socket
 import subprocess
+import textwrap
 import threading
 from pathlib import Path
 
 import pytest
-from harness import control_plane, places, programs, s3
+from harness import alerts, control_plane, places, programs, s3
 from harness.certificates import Authority
 from harness.gateway import Gateway, decode
 from harness.helm_release import CHART, Release, Writer
@@ -77,6 +78,7 @@ def test_chart_passes_lint_and_names_this_release(helm):
     ({"replicas": "three"}, "/replicas"),
     ({"apis": ["etcd", "zookeper"]}, "/apis/1"),
     ({"apis": []}, "/apis"),
+    ({"prometheusRule": {"enabled": True}}, "needs serviceMonitor.enabled"),
     ({"tls": {"peer": {"enabled": True}}}, "'peer' not allowed"),
     ({"tls": {"clients": {"enable": True}}}, "'enable' not allowed"),
     ({"backup": {"s3": {"bucket": "b"}}}, "'bucket' not allowed"),
@@ -100,6 +102,18 @@ def test_chart_passes_lint_and_names_this_release(helm):
 def test_a_mistaken_value_is_an_error(helm, values, message):
     done = helm("template", CHART, values=values)
     assert done.returncode != 0 and message in done.stderr, done.stderr
+
+
+@pytest.mark.skipif(not shutil.which("promtool"), reason="promtool is not on this machine")
+def test_the_alert_rules_fire_only_for_their_own_release(helm, tmp_path):
+    done = helm("template", "synod", CHART, "--namespace=ours", "--show-only=templates/prometheusrule.yaml",
+                values={"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}})
+    assert done.returncode == 0, done.stderr
+    rules = tmp_path / "rules.yaml"
+    rules.write_text(textwrap.dedent(done.stdout.partition("\nspec:\n")[2]))
+    before, after = [{"up": 1, "etcd_server_has_leader": 1}] * 2, [{"up": 0}, {"up": 1, "synod_alarm_active": 1}]
+    assert alerts.firing(before, after, rules, "ours/synod") == {"SynodLosesQuorum", "SynodAlarmIsRaised"}
+    assert alerts.firing(before, after, rules, "theirs/synod") == set()
 
 
 def test_lists_may_be_commented_out_and_a_large_revision_stays_exact(helm):

@@ -102,6 +102,12 @@ serviceMonitor:
   # The labels by which your Prometheus selects ServiceMonitors.
   labels: {}
 
+# Installs the alert rules for this release. It needs serviceMonitor.enabled.
+prometheusRule:
+  enabled: false
+  # The labels by which your Prometheus selects PrometheusRules.
+  labels: {}
+
 # How much of etcd's change history to keep. "0" keeps all of it.
 autoCompactionRetention: 1h
 logLevel: info

@@ -204,7 +204,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
             peers: KnownPeers(directory, own: identity.memberID),
             board: board, host: inbox,
             deletions: DeletionMonitor(logDirectory: logDirectory) { folders.requiredPaths },
-            metrics: integrityMetrics, report: report)
+            metrics: integrityMetrics, health: instruments.health,
+            directories: (directory.path, logDirectory), report: report)
         network.exporter = exporter
         network.admission = MemberAdmission(
             options, identity: identity, secondCluster: secondCluster, board: board, report: report)
@@ -300,6 +301,12 @@ public final class Server: CoordinationService, @unchecked Sendable {
 
     /// The release that another member reported when it last connected.
     package func release(of member: ProcessID) -> Release? { network.release(of: member) }
+
+    /// Whether a heartbeat arrives from a connected member within two election timeouts, or at most 5 s.
+    package func awaitHeartbeat(of member: ProcessID) async -> Bool {
+        await network.link(to: member)?.awaitHeartbeat(within: min(network.times.silence, .seconds(5)))
+            == true
+    }
 
     /// Tells this member's address to the server at a peer URL, which joins if it is still looking for a cluster.
     /// Returns whether that server is a member already. Throws if it does not answer. Not for event loops.
@@ -432,7 +439,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         status.membersWithoutVote = network.membersWithoutVote(
             in: state.configuration, own: identity.memberID)
         // Its votes no longer survive a restart, so the cluster must not count on them.
-        if integrityMetrics.areFilesMissing.load(ordering: .relaxed), !state.isLearner,
+        if instruments.health.areFilesMissing, !state.isLearner,
             !status.membersWithoutVote.contains(status.memberID)
         {
             status.membersWithoutVote.append(status.memberID)

@@ -28,7 +28,7 @@ extension AdminInvocation {
                 status.members.map { (member: AdminStatus.Member) -> [String] in
                     [
                         member.label, member.role,
-                        member.reachable ? "up" : "unreachable",
+                        member.reachable ? (member.error == nil ? "up" : "up, no report") : "unreachable",
                         member.lag.cell, member.release.cell, member.storeBytesInUse.map(byteSize).cell,
                         member.storeBytes.map(byteSize).cell, member.quotaBytes.map(byteSize).cell,
                         Self.age(of: member.lastBackupUnixSeconds ?? 0),
@@ -47,15 +47,18 @@ extension AdminInvocation {
 
     func doctor() throws -> Int32 {
         let response: AdminResponse<AdminFindings> = try client.request(.GET, "doctor")
-        let findings: [Finding] = response.findings
-        show(response.json) {
-            if findings.isEmpty { print("no problems found") }
+        let isForUpgrade: Bool = isSet("upgrade")
+        let findings: [Finding] =
+            isForUpgrade
+            ? UpgradeCheck.obstacles(try client.status().body, response.findings) : response.findings
+        show(isForUpgrade ? ["findings": findings] : response.json) {
+            if findings.isEmpty { print(isForUpgrade ? "ready for a rolling upgrade" : "no problems found") }
             for finding in findings {
                 print(
                     "\(finding.severity.rawValue): \(printable(finding.problem))\n  \(printable(finding.remedy))"
                 )
             }
-            for note in response.notes ?? [] { print("note: \(printable(note))") }
+            for note in response.notes ?? [] where !isForUpgrade { print("note: \(printable(note))") }
         }
         return findings.contains { $0.severity == .error } ? 1 : 0
     }

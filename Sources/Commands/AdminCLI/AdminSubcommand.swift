@@ -46,7 +46,12 @@ struct AdminSubcommand: Sendable {
         },
         AdminSubcommand(
             name: "doctor",
-            abstract: "List what is wrong or risky, with remedies. Exits with 1 if it finds an error."
+            abstract: "List what is wrong or risky, with remedies. Exits with 1 if it finds an error.",
+            flags: [
+                .option(
+                    "upgrade", .bool,
+                    "List only what makes it unsafe to restart the next member in a rolling upgrade.")
+            ]
         ) {
             try $0.doctor()
         },
@@ -67,7 +72,7 @@ struct AdminSubcommand: Sendable {
             name: "top",
             abstract: "Count the requests of all members, and show the busiest clients and keys.",
             flags: [
-                .option("seconds", .unsigned, "How long to count, from 1 to 300 (default 5)."),
+                .option("seconds", .seconds, "How long to count, from 1 to 300 (default 5)."),
                 .option("limit", .unsigned, "Maximum number of clients and of keys, up to 2048."),
             ]
         ) { try $0.top() },

@@ -8,6 +8,8 @@ package protocol AdminHost: Sendable {
     var servedAPIs: [String] { get }
     /// Sends a request to `AdminServer.serveRelayed` on another member, and returns the response.
     func relay(_ request: [UInt8], to member: UInt64, timeoutSeconds: Int64) async throws -> [UInt8]
+    /// Whether another member still sends heartbeats on its established peer connection. It waits for the next one.
+    func awaitHeartbeat(of member: UInt64) async -> Bool
     /// The release that another member reported when it last connected.
     func release(of member: UInt64) -> String?
     /// Empty unless this member is the Chubby master.

@@ -32,7 +32,8 @@ extension PeerNetwork {
     func relay(_ request: [UInt8], to member: ProcessID, within time: TimeAmount) async throws -> [UInt8] {
         guard let link: PeerLink = link(to: member), link.isConnected, let route: PeerRoute = link.route
         else {
-            throw ServerError(.failed, "there is no peer connection to it")
+            let cause: String = self.link(to: member)?.failure.map { " (\($0))" } ?? ""
+            throw ServerError(.failed, "there is no peer connection to it" + cause)
         }
         guard link.welcome?.version ?? 0 >= 5 else {
             throw ServerError(.failed, "it runs a release before 0.4")

@@ -13,6 +13,10 @@ import Synchronization
 /// While there is no connection, and past what it can carry, frames are dropped: the replicated protocol tolerates
 /// loss, and what is late is worth less than what is new.
 final class PeerConnection: @unchecked Sendable {
+    /// The number of `alive` frames from the peer, and what the latest one said.
+    let heartbeats = Counter()
+    let peerDisclaimsVote = Atomic(false)
+
     /// What is handed to the socket at once; the rest waits here, where its size is known.
     private static let sliceBytes = 256 << 10
     /// Fewer bytes are not counted while nothing else waits, and otherwise count as carried when they are written: to

@@ -1,6 +1,7 @@
 import Coordination
 import NIOCore
 import PeerLinks
+import Synchronization
 
 /// Greets, hears the verdict, then says and hears at every tick that both sides are there.
 final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
@@ -61,7 +62,10 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
             }
             isWelcome = true
             welcome = answer
-        case (.alive, true): break
+            connection.peerDisclaimsVote.store(false, ordering: .relaxed)
+        case (.alive, true):
+            connection.peerDisclaimsVote.store(body.first == 1, ordering: .relaxed)
+            connection.heartbeats.add(1)
         case (.callBack, _):
             connection.onAskedToCallBack(route, because: String(decoding: body, as: UTF8.self))
         default: throw PeerProtocolError("an unexpected frame")

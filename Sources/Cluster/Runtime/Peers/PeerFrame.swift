@@ -21,7 +21,7 @@ enum PeerFrameKind: UInt8, Sendable {
     case checkpointRows = 7
     case checkpointEnd = 8
     case checkpointAnswer = 9
-    /// Says that its sender is there; without a body.
+    /// Says that its sender is there. The body is empty, except in `PeerFrame.aliveWithoutVote`.
     case alive = 10
     /// Without a body: the sender has led and stops, and wants to know when nothing more comes to it to be
     /// proposed; and that this is so.
@@ -56,6 +56,8 @@ enum PeerFrame {
     static let headerBytes = 9
 
     static let alive = encoded(.alive) { _ in }
+    /// Tells the member that has dialed of `MemberHealth.disclaimsVote`. Releases before 0.5 ignore the body.
+    static let aliveWithoutVote: [UInt8] = encoded(.alive) { $0.append(1) }
 
     /// Replaces `frame` by a frame of this kind whose body `write` appends.
     @inline(__always)

@@ -267,6 +267,8 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             giveUp(incoming, "no data received from the sender for \(network.times.silence)", channel)
         case (.checkpoint(let incoming), .stalled) where incoming.awaitsMore:
             giveUp(incoming, "the transfer made no progress for \(network.times.stall)", channel)
+        case (.messages, _) where network.instruments.health.disclaimsVote(at: MonotonicClock.now()):
+            channel.writeAndFlush(ByteBuffer(bytes: PeerFrame.aliveWithoutVote), promise: nil)
         case (.messages, _), (.checkpoint, _):
             channel.writeAndFlush(ByteBuffer(bytes: PeerFrame.alive), promise: nil)
         default: break

@@ -16,6 +16,7 @@ final class PeerLink: @unchecked Sendable {
     let peer: ProcessID
     private let urgent: PeerConnection
     private let bulk: PeerConnection
+    private let standing: Standing
     /// As the system measures them, once a second.
     let roundTrips = Histogram(from: 0.0001, doublings: 15)
 
@@ -37,6 +38,8 @@ final class PeerLink: @unchecked Sendable {
             self.instruments = instruments
             self.report = report
         }
+
+        var failure: String? { state.withLock { $0.reasons.min { $0.key < $1.key }?.value } }
 
         /// Of the urgent connection; the other one shares its fate, and has nothing to add but how it ended.
         func onChanged(_ isConnected: Bool, _ address: String, _ reason: String) {
@@ -73,6 +76,7 @@ final class PeerLink: @unchecked Sendable {
         self.peer = peer
         let (host, report) = (network.host, network.report)
         let standing = Standing(peer, network.instruments, report)
+        self.standing = standing
         func connection(
             _ purpose: PeerGreeting.Purpose, foundAbsent: @escaping @Sendable () -> Void = {},
             _ changed: @escaping PeerConnection.Changed
@@ -119,6 +123,22 @@ final class PeerLink: @unchecked Sendable {
 
     /// How the peer was last reached; nil before. Any thread.
     var route: PeerRoute? { urgent.route }
+
+    /// Why the latest attempt to connect has failed; nil while the peer is connected. Any thread.
+    var failure: String? { standing.failure }
+
+    /// See `MemberHealth.disclaimsVote`. Any thread.
+    var disclaimsVote: Bool { urgent.peerDisclaimsVote.load(ordering: .relaxed) }
+
+    /// A connection outlasts a frozen peer for a while, so only a new heartbeat shows that the peer runs.
+    func awaitHeartbeat(within limit: TimeSpan) async -> Bool {
+        let (before, deadline): (Int, Instant) = (urgent.heartbeats.value, MonotonicClock.now() + limit)
+        while isConnected, MonotonicClock.now() < deadline {
+            if urgent.heartbeats.value != before { return true }
+            do { try await Task.sleep(for: .milliseconds(20)) } catch { break }
+        }
+        return false
+    }
 
     func measureRoundTrip() { urgent.measureRoundTrip(roundTrips) }
 

@@ -14,8 +14,6 @@ final class IntegrityMetrics: Sendable {
     let lastScrub: Mutex<Instant> = Mutex(MonotonicClock.now())
     /// Zero while the scrub is off.
     let scrubInterval: Mutex<TimeSpan> = Mutex(.zero)
-    /// The latest result of the `DeletionMonitor`.
-    let areFilesMissing: Atomic<Bool> = Atomic(false)
 
     var readings: [ServiceMetric] {
         [

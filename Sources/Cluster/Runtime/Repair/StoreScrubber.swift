@@ -5,7 +5,7 @@ import LayeredStore
 
 /// The thread that reads the whole store from the disk once per `ServerOptions.scrubInterval`, so that damage is
 /// found in data that no client reads. It also stops the server if a background job has met damage, keeps
-/// `KnownPeers` current, and runs the `DeletionMonitor`.
+/// `KnownPeers` current, runs the `DeletionMonitor` and measures the free disk space.
 final class StoreScrubber: @unchecked Sendable {
     private static let tick: TimeSpan = .milliseconds(500)
     /// A scrub is spread over its interval, within these rates. The fastest leaves the disk to the WAL.
@@ -17,6 +17,8 @@ final class StoreScrubber: @unchecked Sendable {
     private let board: StatusBoard
     private let host: Mailbox<HostInput>
     private let metrics: IntegrityMetrics
+    private let health: MemberHealth
+    private let directories: (store: String, log: String)
     private let report: Reporter
 
     // Only the thread uses these.
@@ -30,7 +32,8 @@ final class StoreScrubber: @unchecked Sendable {
     init(
         store: CurrentStore, interval: TimeSpan?, peers: KnownPeers, board: StatusBoard,
         host: Mailbox<HostInput>, deletions: DeletionMonitor,
-        metrics: IntegrityMetrics, report: Reporter
+        metrics: IntegrityMetrics, health: MemberHealth, directories: (store: String, log: String),
+        report: Reporter
     ) {
         self.store = store
         self.interval = interval
@@ -39,7 +42,10 @@ final class StoreScrubber: @unchecked Sendable {
         self.board = board
         self.host = host
         self.metrics = metrics
+        self.health = health
+        self.directories = directories
         self.report = report
+        health.measureDisks(store: directories.store, log: directories.log)
         metrics.scrubInterval.withLock { $0 = interval ?? .zero }
     }
 
@@ -50,7 +56,7 @@ final class StoreScrubber: @unchecked Sendable {
         var stops: [Bool] = []
         while stops.isEmpty {
             peers.update(board.current.members)
-            checkDeletions()
+            checkDirectories()
             if let interval, nextStep <= MonotonicClock.now() { step(interval) }
             if let damage = store.checksumDamage { return host.note(failedReading: damage) }
             let nextTick: Instant = MonotonicClock.now() + Self.tick
@@ -59,11 +65,12 @@ final class StoreScrubber: @unchecked Sendable {
         peers.update(board.current.members)
     }
 
-    private func checkDeletions() {
+    private func checkDirectories() {
         let now: Instant = MonotonicClock.now()
         guard now >= nextDeletionCheck else { return }
         nextDeletionCheck = now + Self.tick
-        metrics.areFilesMissing.store(deletions.check(at: now, report), ordering: .relaxed)
+        health.areFilesMissing = deletions.check(at: now, report)
+        health.measureDisks(store: directories.store, log: directories.log)
     }
 
     private func step(_ interval: TimeSpan) {

@@ -239,6 +239,7 @@ final class ReplicaThread {
         watch(.timerFired)
         watch(.beat)
         measureLinks()
+        instruments.health.record(member, at: now)
         storeVotes()
         instruments.logRepair.update(
             isRepairing: member.replica.isRepairingLog, hasLeader: member.replica.leader != nil, at: now,

@@ -12,6 +12,7 @@ final class Instruments: Sendable {
     let walBytes = Counter()
     let logRepair: LogRepairMonitor = LogRepairMonitor()
     let comparisons: ComparisonMetrics = ComparisonMetrics()
+    let health = MemberHealth()
     let tallies: TallyCounter
     let storage: StorageMeter
     let compactedKeys = Counter()
@@ -95,7 +96,7 @@ final class Instruments: Sendable {
     }
 
     var otherReadings: [ServiceMetric] {
-        let measured = tallies.readings + storage.readings + logRepair.readings
+        let measured = tallies.readings + storage.readings + logRepair.readings + health.readings
         return measured + operations.sorted { $0.key < $1.key }.map(counter) + [
             counter("wal_written_bytes_total", walBytes),
             ServiceMetric(name: "defragment_seconds", value: defragment.value),

@@ -1,4 +1,3 @@
-import Glibc
 import Member
 
 extension SpaceShortage {
@@ -14,9 +13,8 @@ extension SpaceShortage {
 
     private static func text(ofDisk user: String, at path: String) -> LogLine {
         let line: LogLine = "the \(user)'s disk is full or nearly full"
-        var disk: statvfs = statvfs()
-        guard statvfs(path, &disk) == 0 else { return line }
-        let (free, total): (UInt, UInt) = (disk.f_bavail * disk.f_frsize, disk.f_blocks * disk.f_frsize)
+        guard let disk = DiskSpace(at: path) else { return line }
+        let (free, total): (Int, Int) = (disk.freeBytes, disk.totalBytes)
         return line
             + " (\(free, as: "\(user.lowercased())-free-bytes") of \(total) bytes are free in \(path))"
     }

@@ -26,10 +26,7 @@ struct ServerAdminHost: AdminHost {
         var configuration = MemberConfiguration()
         configuration.release = Versions.synod
         configuration.dataDirectory = Self.absolute(options.dataDirectory)
-        var disk: statvfs = statvfs()
-        if statvfs(options.dataDirectory, &disk) == 0 {
-            configuration.freeDiskBytes = Int(clamping: disk.f_bavail &* disk.f_frsize)
-        }
+        configuration.freeDiskBytes = DiskSpace(at: options.dataDirectory)?.freeBytes
         configuration.usesFsync = options.synchronises
         if case .off = options.autoCompaction {} else { configuration.compactsAutomatically = true }
         configuration.openListeners = listeners().filter { $0.name != "metrics" && $0.isExposed }.map {
@@ -58,6 +55,10 @@ struct ServerAdminHost: AdminHost {
 
     func relay(_ request: [UInt8], to member: UInt64, timeoutSeconds: Int64) async throws -> [UInt8] {
         try await server.relay(request, to: ProcessID(member), within: .seconds(timeoutSeconds))
+    }
+
+    func awaitHeartbeat(of member: UInt64) async -> Bool {
+        await server.awaitHeartbeat(of: ProcessID(member))
     }
 
     func release(of member: UInt64) -> String? { server.release(of: ProcessID(member))?.description }

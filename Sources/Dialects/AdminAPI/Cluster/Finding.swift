@@ -15,6 +15,17 @@ package struct Finding: Equatable, AdminMessage {
     package init(_ severity: Severity, _ check: String, _ problem: String, remedy: String) {
         (self.severity, self.check, self.problem, self.remedy) = (severity, check, problem, remedy)
     }
+
+    /// Members of all releases end the problem of an expired certificate with these words.
+    static let expired: String = "has expired."
+
+    var isExpiredCertificate: Bool { check == "certificate" && problem.hasSuffix(Self.expired) }
+
+    /// The checks whose errors stop writes or cost a voter. A cause comes before its consequences.
+    static let availabilityChecks: [String] = [
+        "files-missing", "disk-full", "store-quota", "alarm", "copied-directory", "wal-repair", "lost-vote",
+        "partition", "member-down", "quorum",
+    ]
 }
 
 /// A size for people, such as `1.5 MiB`.

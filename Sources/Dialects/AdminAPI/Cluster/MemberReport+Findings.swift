@@ -3,7 +3,7 @@ import Coordination
 // The checks of `synod admin doctor` that each member runs on itself. docs/operations/admin.md lists their thresholds.
 extension MemberReport {
     var findings: [Finding] {
-        space + history + disk + certificates + listeners + backups + archive + backupLocation
+        storageFaults + space + history + disk + certificates + listeners + backups + archive + backupLocation
             + recoveryFindings
     }
 
@@ -108,7 +108,7 @@ extension MemberReport {
             Finding(
                 days < 7 ? .error : .warning, "certificate",
                 "The certificate \(file) on \(name) "
-                    + (days < 0 ? "has expired." : "expires within \(Int(days) + 1) days."),
+                    + (days < 0 ? Finding.expired : "expires within \(Int(days) + 1) days."),
                 remedy: "Replace the file. The server reloads it without a restart.")
         }
     }

@@ -19,7 +19,8 @@ struct MemberReport: Sendable {
             dataDirectory: configuration.dataDirectory,
             backupIntervalSeconds: number("backup_interval_seconds"),
             lastBackupUnixSeconds: number("backup_last_success_timestamp_seconds"), findings: findings,
-            notes: notes)
+            notes: notes, connectedMembers: status.reachedMembers.map { String($0, radix: 16) },
+            lacksVote: status.membersWithoutVote.contains(status.memberID))
     }
 
     func readings(_ name: String) -> [(label: String, value: Double)] {

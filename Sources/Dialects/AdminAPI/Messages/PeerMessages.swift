@@ -9,6 +9,10 @@ struct MemberSummary: AdminMessage {
     let backupIntervalSeconds, lastBackupUnixSeconds: Int
     let findings: [Finding]
     var notes: [String]?
+    /// The hexadecimal IDs of the members to which this one is connected.
+    var connectedMembers: [String]?
+    /// Whether this member counts itself as a voter without a vote.
+    var lacksVote: Bool?
 }
 
 /// The response to `MemberRequest.cellWaits`.

@@ -37,7 +37,7 @@ struct AdminRoute: Sendable {
         AdminRoute(.GET, "doctor", .inspection) { server, _ in
             let survey: ClusterSurvey = await server.survey()
             return AdminFindings(
-                findings: survey.findings, notes: survey.members.flatMap { $0.report?.notes ?? [] }
+                findings: survey.findings, notes: survey.notes
             ).json
         },
         AdminRoute(.GET, "usage", .inspection, ["api", "prefix", "depth", "limit"]) {

@@ -135,6 +135,24 @@ enum MetricNames {
             "synod_store_comparison_last_success_timestamp_seconds",
             "Unix time of the last comparison in which all stores were equal; 0 if this process has seen none."
         ),
+        "alarm_active": .init(
+            "synod_alarm_active",
+            "Whether the NOSPACE or CORRUPT alarm is raised for any member (1) or not (0)."),
+        "disk_free_bytes": .init(
+            "synod_disk_free_bytes",
+            "Free space on the file system of the store or the WAL, in bytes."),
+        "disk_size_bytes": .init(
+            "synod_disk_size_bytes",
+            "Size of the file system of the store or the WAL, in bytes."),
+        "disk_full": .init(
+            "synod_disk_full",
+            "Whether the store or the WAL cannot get the disk space that it needs (1) or can (0)."),
+        "files_missing": .init(
+            "synod_files_missing",
+            "Whether this member's files were deleted or moved while it runs (1) or not (0)."),
+        "unconfirmed_copy": .init(
+            "synod_unconfirmed_copy",
+            "1 while this member runs on a copied data directory and waits for other voters, otherwise 0."),
         "voters": .init(
             "synod_voters",
             "Number of configured voters, including those that are down or have lost their vote."),

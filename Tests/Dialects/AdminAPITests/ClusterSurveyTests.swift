@@ -1,0 +1,88 @@
+import Coordination
+import Testing
+
+@testable import AdminAPI
+
+@Suite("The diagnosis of a cluster") struct ClusterSurveyTests {
+    private static let expired = ServiceMetric(name: "certificate_expiry_days", value: .gauge(-1))
+
+    /// Member 1 asks. `failures` has the members that do not report, and whether each still sends heartbeats.
+    private func survey(
+        leader: UInt64 = 1, cut: [Set<UInt64>] = [], failures: [UInt64: (String, Bool)] = [:],
+        _ change: (UInt64, inout MemberReport) -> Void = { _, _ in }
+    ) -> ClusterSurvey {
+        let ids: [UInt64] = [1, 2, 3]
+        var status = ServiceStatus()
+        (status.memberID, status.leaderID) = (1, leader)
+        status.members = ids.map {
+            ServiceMember(id: $0, name: "m\($0)", peerURLs: [], clientURLs: [], isLearner: false)
+        }
+        let members = status.members.map { member -> ClusterSurvey.Member in
+            if let (error, isHeard) = failures[member.id] {
+                return ClusterSurvey.Member(member: member, error: error, isReachable: isHeard)
+            }
+            var report = MemberReport(
+                status: status, metrics: [], quotaBytes: 0, configuration: MemberConfiguration())
+            report.status.memberID = member.id
+            report.status.reachedMembers = ids.filter { $0 != member.id && !cut.contains([$0, member.id]) }
+            change(member.id, &report)
+            return ClusterSurvey.Member(member: member, report: report.summary)
+        }
+        return ClusterSurvey(status: status, members: members)
+    }
+
+    private func verdict(_ survey: ClusterSurvey) throws -> String {
+        let status = try AdminStatus(json: survey.json)
+        let obstacles = UpgradeCheck.obstacles(status, survey.findings)
+        let isDisaster = survey.findings.contains { $0.remedy.hasSuffix("disaster.md.") }
+        return "\(status.health) \(status.healthyVoters) \(obstacles.first?.check ?? "ready")"
+            + (isDisaster ? " disaster" : "")
+    }
+
+    @Test("a healthy cluster is ready for an upgrade, unless a member lags")
+    func healthy() throws {
+        #expect(try verdict(survey()) == "healthy 3 ready")
+        #expect(try verdict(survey { $1.status.chosenSlot = 20_000 }) == "healthy 3 lag")
+    }
+
+    @Test("failed admin requests are no lost quorum")
+    func failedRequests() throws {
+        #expect(
+            try verdict(survey(failures: [2: ("timeout", true), 3: ("timeout", true)]))
+                == "degraded 3 admin-request")
+    }
+
+    @Test(
+        "an expired certificate comes first only if connections fail on it",
+        arguments: [
+            ("the certificate has expired", "unavailable 1 certificate"),
+            ("Connection refused", "unavailable 1 member-down disaster"),
+        ])
+    func certificates(error: String, expected: String) throws {
+        let found = survey(
+            leader: 0, cut: [[1, 2], [1, 3]], failures: [2: (error, false), 3: (error, false)]
+        ) {
+            $1.metrics = [Self.expired]
+        }
+        #expect(try verdict(found) == expected)
+    }
+
+    @Test("a broken link is told from a member that has just frozen")
+    func partitions() throws {
+        #expect(try verdict(survey(cut: [[2, 3]])) == "degraded 3 partition")
+        #expect(
+            try verdict(survey(leader: 0, cut: [[1, 3]], failures: [3: ("", false)]))
+                == "unavailable 2 partition")
+        #expect(try verdict(survey(failures: [3: ("", false)])) == "degraded 2 member-down")
+    }
+
+    @Test("members whose files are deleted are not healthy, but still form a quorum")
+    func deletedFiles() throws {
+        let found = survey { id, report in
+            guard id > 1 else { return }
+            report.status.membersWithoutVote = [id]
+            report.metrics = [ServiceMetric(name: "files_missing", value: .gauge(1))]
+        }
+        #expect(try verdict(found) == "degraded 1 files-missing")
+    }
+}

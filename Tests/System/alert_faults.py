@@ -1,0 +1,197 @@
+#!/usr/bin/env python3
+"""Each fault of `make torture` that stops writes or costs a voter raises an alert, and `doctor` names its cause first.
+
+Arguments select faults. The members do not restore votes here, because a fault that heals within seconds needs no alert.
+"""
+
+import os
+import random
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from harness import places
+from harness.alerts import Monitor, scrape
+from harness.report import Report, Skip
+from harness.servers import until
+from torture import damage, health, isolation, wal
+from torture.clients.etcd import gateway
+from torture.cluster import Cluster
+from torture.filler import fill_wal
+from torture.member import ETCD_PORT
+from torture.scenarios import SNAPSHOT_AGE_SECONDS
+from torture.schedule import KINDS
+
+# These leave all voters healthy.
+HARMLESS = {"clock", "client-partition"}
+
+
+class Trial:
+    """A new, healthy cluster, with one method for each fault."""
+
+    def __init__(self, cluster, is_grown=False):
+        self.cluster = cluster
+        self.victim, self.observer, self.third = cluster.members
+        self.form(is_grown)
+
+    def form(self, is_grown):
+        self.cluster.network.heal()
+        self.cluster.erase(is_grown)
+        self.victim.disk.free()
+        self.cluster.start()
+        problem = health.wait_for(90, lambda: health.voter_problem(self.cluster), 0.5)
+        assert not problem, problem
+        self.monitor = Monitor([f"{address}:{ETCD_PORT}" for address in self.cluster.addresses])
+
+    def expect(self, alert, check, at=None, culprit=None):
+        at = at or self.observer
+        self.monitor.expect(alert, check, culprit or self.victim.name, at.disk.data, at.host.enter)
+
+    def write(self):
+        def put():
+            with gateway(self.victim.host.address) as client:
+                client.put("key", str(time.monotonic_ns()))
+
+        problem = health.wait_for(60, put, 0.5)
+        assert not problem, problem
+
+    def cut(self, peer):
+        self.cluster.network.drop(self.victim.host, peer.host)
+        self.cluster.network.drop(peer.host, self.victim.host)
+
+    def take_snapshot(self):
+        shutil.rmtree(self.victim.disk.path / "snapshot", ignore_errors=True)
+        until(60, (self.victim.disk.data / "origin").exists, "the member has not marked its directory")
+        with self.victim.frozen():
+            self.victim.disk.take_snapshot()
+        self.write()
+        time.sleep(SNAPSHOT_AGE_SECONDS)
+
+    def roll_back(self, is_block_level=True):
+        self.victim.stop()
+        self.victim.disk.roll_back(is_block_level)
+        if is_block_level:
+            # A real snapshot would also bring back the inode of this file, by which a member recognizes a copy.
+            (self.victim.disk.data / "origin").unlink(missing_ok=True)
+        self.victim.start()
+
+    def roll_back_without_witness(self, is_block_level):
+        self.observer.stop()
+        self.take_snapshot()
+        self.third.stop()
+        self.roll_back(is_block_level)
+        self.observer.start()
+
+    def kill(self):
+        self.victim.stop()
+        self.expect("SynodToleratesNoFailure", "member-down")
+        self.third.stop()
+        self.expect("SynodHasNoLeader", "member-down")
+        self.observer.stop()
+        self.monitor.expect("SynodLosesQuorum")
+
+    def pause(self):
+        self.victim.send_signal(signal.SIGSTOP)
+        self.expect("SynodToleratesNoFailure", "member-down")
+
+    def partition(self):
+        self.cut(self.observer)
+        for member in self.cluster.members:
+            self.expect("SynodVoterIsUnhealthy", "partition", at=member)
+
+    def long_partition(self):
+        """No member can tell an isolated peer from one that is down, so the remedy covers both."""
+        self.cut(self.observer)
+        self.cut(self.third)
+        self.expect("SynodHasNoLeader", "member-down")
+
+    def one_way(self):
+        for peer in self.observer, self.third:
+            self.cluster.network.drop(self.victim.host, peer.host)
+        self.expect("SynodHasNoLeader", "member-down")
+
+    def full_disk(self):
+        self.victim.disk.fill()
+        fill_wal(self.victim.host.address, wal.SEGMENT_BYTES)
+        for alert in "SynodDiskFillsUp", "SynodDiskIsFull", "SynodAlarmIsRaised":
+            self.expect(alert, "disk-full")
+
+    def wipe(self):
+        self.victim.stop()
+        self.victim.disk.wipe()
+        self.victim.start()
+        self.expect("SynodMemberHasNoVote", "lost-vote")
+
+    wipe_first = wipe
+
+    def flip(self):
+        self.write()
+        self.cluster.stop()
+        records = wal.records(min(self.victim.disk.data.glob("log/*.wal")))
+        damage.flip_in_record(records[len(records) // 2], random.Random(0))
+        self.victim.start()
+        self.expect("SynodWALRepairWaits", "wal-repair", at=self.victim)
+
+    def rollback(self):
+        self.take_snapshot()
+        self.roll_back()
+        self.expect("SynodMemberHasNoVote", "lost-vote")
+
+    def rollback_down(self):
+        self.take_snapshot()
+        self.third.stop()
+        self.roll_back()
+        self.expect("SynodHasNoLeader", "lost-vote")
+
+    def rollback_copy(self):
+        self.roll_back_without_witness(is_block_level=False)
+        self.expect("SynodHasNoLeader", "copied-directory")
+
+    def rollback_unseen(self):
+        self.roll_back_without_witness(is_block_level=True)
+        self.write()
+        self.third.start()
+        self.expect("SynodAlarmIsRaised", "alarm", culprit="CORRUPT")
+
+    def foreign_store(self):
+        """The store is from an earlier cluster with the same flags."""
+        disk = self.victim.disk
+        self.victim.stop(signal.SIGTERM)
+        (disk.data / "store-1").rename(disk.path / "foreign")
+        self.form(is_grown=False)
+        self.write()
+        self.victim.stop(signal.SIGTERM)
+        shutil.rmtree(disk.data / "store-1")
+        (disk.path / "foreign").rename(disk.data / "store-1")
+        self.victim.start()
+        self.expect("SynodMemberHasNoVote", "lost-vote")
+        until(60, lambda: scrape(self.monitor.endpoints[1]).get("synod_members_without_vote"), "a peer counts it as healthy")
+
+
+def run(cluster, kind):
+    if not cluster:
+        raise Skip("this needs promtool, and the permission to create namespaces")
+    getattr(Trial(cluster, is_grown=kind == "wipe-first"), kind.replace("-", "_"))()
+
+
+def main():
+    cluster = None
+    if os.getpid() == 1 and "ALERT_FAULTS_FOLDER" in os.environ:
+        flags = ["--auto-restore-votes=false", "--heartbeat-interval=100", "--election-timeout=1000"]
+        cluster = Cluster(places.synod(), Path(os.environ["ALERT_FAULTS_FOLDER"]), flags, has_tmpfs=True)
+    elif shutil.which("promtool") and isolation.is_available():
+        with tempfile.TemporaryDirectory() as folder:
+            command = [*isolation.namespace_command(), sys.executable, "-u", *sys.argv]
+            return subprocess.run(command, env={**os.environ, "ALERT_FAULTS_FOLDER": folder}).returncode
+    report = Report("alerts for faults")
+    for kind in sys.argv[1:] or [kind for kind in [*KINDS, "foreign-store"] if kind not in HARMLESS]:
+        report.check(kind, run, cluster, kind)
+    return report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
