@@ -97,7 +97,10 @@ import Testing
     func releasedResponses() throws {
         for (type, text) in Self.released {
             var written = try type.init(json: json(text)).json.encoded
-            for field in ["notes", "valuesNotKept", "until", "servers", "heldLeases", "term"] {
+            for field in [
+                "notes", "valuesNotKept", "until", "servers", "heldLeases", "term", "connectedMembers",
+                "lacksVote",
+            ] {
                 written.replace(#","\#(field)":null"#, with: "")
             }
             #expect(written == text)
