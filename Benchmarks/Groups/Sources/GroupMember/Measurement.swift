@@ -12,6 +12,7 @@ final class Measurement: Sendable {
         /// In microseconds: of this member's own multicasts, and of others'.
         var own: [Double] = []
         var others: [Double] = []
+        var senders: Set<ProcessID> = []
     }
     private let latencies = Mutex(Latencies())
 
@@ -26,11 +27,9 @@ final class Measurement: Sendable {
             try await Task.sleep(for: .milliseconds(10))
         }
         // What is there at first grows: queues, and the memory behind them.
-        try await send(for: options.warmUp)
-        latencies.withLock { $0 = Latencies() }
+        try await send(for: options.warmUp, isTimed: false)
         let (before, cpu, start) = (delivered.load(ordering: .relaxed), Self.cpuSeconds, ContinuousClock.now)
-        // On a busy machine, a short run can pass without a delivery.
-        repeat { try await send(for: options.duration) } while delivered.load(ordering: .relaxed) == before
+        repeat { try await send(for: options.duration, isTimed: true) } while lacksSamples(since: before)
         let seconds = (ContinuousClock.now - start) / .seconds(1)
         report(delivered.load(ordering: .relaxed) - before, seconds, cpu: Self.cpuSeconds - cpu)
         // Others may still send.
@@ -38,7 +37,14 @@ final class Measurement: Sendable {
         listening.cancel()
     }
 
-    private func send(for seconds: Double) async throws {
+    /// On a busy machine, a short run can pass without a delivery, or end before another member's run has begun.
+    private func lacksSamples(since before: Int) -> Bool {
+        delivered.load(ordering: .relaxed) == before
+            || options.rate > 0 && latencies.withLock { $0.senders.count } < options.members
+    }
+
+    /// A multicast that is not timed has the timestamp 0.
+    private func send(for seconds: Double, isTimed: Bool) async throws {
         let end = ContinuousClock.now + .seconds(seconds)
         let padding = [UInt8](repeating: 0x78, count: max(8, options.size))
         let payload = Payload(padding)
@@ -49,7 +55,7 @@ final class Measurement: Sendable {
                 return
             }
             var stamped = padding
-            withUnsafeBytes(of: DispatchTime.now().uptimeNanoseconds) {
+            withUnsafeBytes(of: isTimed ? DispatchTime.now().uptimeNanoseconds : 0) {
                 stamped.replaceSubrange(..<8, with: $0)
             }
             try await group.multicast(Payload(stamped))
@@ -65,17 +71,21 @@ final class Measurement: Sendable {
                 members.store(view.members.count, ordering: .relaxed)
             case .delivered(let id, let payload):
                 delivered.add(1, ordering: .relaxed)
-                if options.rate > 0 { note(payload, isOwn: id.sender == me) }
+                if options.rate > 0 { note(payload, from: id.sender, isOwn: id.sender == me) }
             case .stateWanted(let question): question.answer(Payload([]))
             case .excluded, .state, .waits: break
             }
         }
     }
 
-    private func note(_ payload: Payload, isOwn: Bool) {
+    private func note(_ payload: Payload, from sender: ProcessID, isOwn: Bool) {
         let sent = payload.bytes.withUnsafeBytes { $0.loadUnaligned(as: UInt64.self) }
+        guard sent != 0 else { return }
         let took = Double(DispatchTime.now().uptimeNanoseconds &- sent) / 1000
-        latencies.withLock { if isOwn { $0.own.append(took) } else { $0.others.append(took) } }
+        latencies.withLock {
+            $0.senders.insert(sender)
+            if isOwn { $0.own.append(took) } else { $0.others.append(took) }
+        }
     }
 
     // MARK: What came of it
