@@ -108,7 +108,8 @@ package struct MigrationCheck {
         }
         let quota: Int = server.limits.quotaBytes
         let missing: Int = stored - (record == nil || record?.phase == .loading ? 0 : 1)
-        let needed: Int = server.status.storeBytesInUse + sizes.bytes * missing
+        // A target that is behind does not hold its first copy yet.
+        let needed: Int = max(server.status.storeBytesInUse + sizes.bytes * missing, sizes.bytes * stored)
         if quota > 0, needed > quota {
             add(
                 .error, "quota",
