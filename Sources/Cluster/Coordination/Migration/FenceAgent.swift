@@ -39,4 +39,16 @@ package enum FenceAgent {
         guard mayStop || mark != nil || !isRunning() else { return .unchanged }
         return .fenced(Mark(migration: record.id, attempt: record.attempt))
     }
+
+    /// Why a stopped ZooKeeper server with this stored epoch does not count as fenced, or nil if it does.
+    package static func problem(withZooKeeperEpoch epoch: UInt64) -> String? {
+        guard epoch == 0 else { return nil }
+        return
+            "it has never synchronized with a leader, and may have lost writes with its disk, so it does not count"
+    }
+
+    /// A Consul server that does not know the leader's term may have lost its disk, so it cannot rule out a later term.
+    package static func reportedTerm(forConsulTerm term: UInt64, in record: MigrationRecord) -> UInt64 {
+        term < record.ensemble.leaderTerm ? record.ensemble.leaderTerm + 1 : term
+    }
 }

@@ -70,16 +70,13 @@ final class FencedServer {
             let tail = try ApacheLogTail(
                 folder: folders[0], logFolder: folders[folders.count - 1], after: record.position,
                 maxBytes: FenceReport.maxTailBytes)
-            guard tail.epoch > 0 else {
-                throw MigrationFailure(
-                    "it has never synchronized with a leader, and may have lost writes with its disk, so it does not count"
-                )
+            if let problem: String = FenceAgent.problem(withZooKeeperEpoch: tail.epoch) {
+                throw MigrationFailure(problem)
             }
             (report.term, report.last, report.tail) = (tail.epoch, tail.last, tail.transactions)
         case .consul? where record.phase == .fencing:
-            // A server that does not know the leader's term may have lost its disk, so it cannot rule out a later one.
             let term: UInt64 = try Self.consulTerm(in: folders[0])
-            report.term = term < record.ensemble.leaderTerm ? record.ensemble.leaderTerm + 1 : term
+            report.term = FenceAgent.reportedTerm(forConsulTerm: term, in: record)
         default: break
         }
         report.fencedAttempt = mark.attempt

@@ -4,9 +4,10 @@ import Simulation
 
 /// One seeded cutover from a `ModelEnsemble`, decided by the production planner, ledger, `FenceAgent` and `FenceProof`.
 ///
-/// Servers crash, restart and hold elections at any time, and a supervisor starts whatever can start. Agents crash and read
-/// outdated records, and their reports are delayed, reordered and lost. The follower restarts, and falls behind. The run checks
-/// that the target has every write that the source ever acknowledges, and that one side serves when the faults are over.
+/// Servers crash, lose their disks, restart and hold elections at any time, and a supervisor starts whatever can start. Agents
+/// crash and read outdated records, and their reports are delayed, reordered and lost. The follower restarts, and falls behind.
+/// The run checks that the target has every write that the source ever acknowledges, and that one side serves when the faults
+/// are over.
 package struct FenceRun: CutoverRun {
     package enum Product: Sendable { case zookeeper, consul }
 
@@ -94,6 +95,7 @@ package struct FenceRun: CutoverRun {
         case (85..<88, let leader?): source.checkQuorum(of: leader)
         case (88..<90, _) where isFaulty: source.stop(index)
         case (90..<99, _) where index != dead: source.start(index)
+        case (99, _) where isFaulty && dead == nil: source.wipe(index)
         default: break
         }
     }
@@ -130,6 +132,7 @@ package struct FenceRun: CutoverRun {
         let isStopped: Bool =
             seen.phase == .fencing && seen.ensemble.spared != "\(index)" && report.waitsForOperator
         if isStopped { source.stop(index) }
+        report.problem = ""
         switch FenceAgent.goal(
             for: "\(index)", in: seen, marked: server.mark, waitsForOperator: report.waitsForOperator,
             isRunning: { server.isRunning && !isStopped })
@@ -139,7 +142,14 @@ package struct FenceRun: CutoverRun {
         case .fenced(let mark):
             source.servers[index].mark = mark
             source.stop(index)
+            if product == .zookeeper, let problem = FenceAgent.problem(withZooKeeperEpoch: server.term) {
+                (report.problem, report.term, report.last, report.tail) = (problem, 0, 0, [])
+                break
+            }
             (report.fencedAttempt, report.term, report.last) = (mark.attempt, server.term, server.last)
+            if product == .consul {
+                report.term = FenceAgent.reportedTerm(forConsulTerm: server.term, in: seen)
+            }
             report.tail = server.log.filter { $0 > seen.position }.flatMap {
                 withUnsafeBytes(of: $0, Array.init)
             }

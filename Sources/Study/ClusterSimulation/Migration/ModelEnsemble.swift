@@ -22,11 +22,14 @@ struct ModelEnsemble {
 
     var servers: [Server]
     private(set) var acknowledged: Set<Int64> = []
+    /// The server that has lost its disk. It takes no part until the latest leader has refilled it, because the source itself
+    /// could otherwise lose writes.
+    private var wiped: Int?
 
     init(count: Int) { servers = Array(repeating: Server(), count: count) }
 
     var leaders: [Int] { servers.indices.filter { servers[$0].matched != nil } }
-    private var running: [Int] { servers.indices.filter { servers[$0].isRunning } }
+    private var running: [Int] { servers.indices.filter { servers[$0].isRunning && $0 != wiped } }
     private var quorum: Int { servers.count / 2 + 1 }
 
     mutating func stop(_ index: Int) {
@@ -34,6 +37,12 @@ struct ModelEnsemble {
     }
 
     mutating func start(_ index: Int) { if servers[index].mark == nil { servers[index].isRunning = true } }
+
+    mutating func wipe(_ index: Int) {
+        guard wiped == nil, servers[index].mark == nil else { return }
+        (servers[index], wiped) = (Server(isRunning: false), index)
+        for leader in leaders { servers[leader].matched?[index] = 0 }
+    }
 
     mutating func elect(_ random: inout SeededRandom) {
         let voters: [Int] = Array(random.shuffled(running).prefix(quorum))
@@ -58,6 +67,10 @@ struct ModelEnsemble {
     mutating func replicate(from leader: Int, to follower: Int) {
         guard servers[follower].isRunning, servers[follower].term <= servers[leader].term else { return }
         let (log, term): ([Int64], UInt64) = (servers[leader].log, servers[leader].term)
+        if follower == wiped {
+            guard servers.allSatisfy({ $0.term <= term }) else { return }
+            wiped = nil
+        }
         servers[leader].matched?[follower] = log.count
         guard follower != leader else { return }
         (servers[follower].term, servers[follower].log, servers[follower].matched) = (term, log, nil)
