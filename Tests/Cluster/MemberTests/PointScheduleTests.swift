@@ -32,4 +32,19 @@ import Testing
         #expect(isDue(storeMiB: storeMiB, after: .seconds(1), writtenMiB: limitMiB))
         #expect(!isDue(storeMiB: storeMiB, after: .milliseconds(100), writtenMiB: limitMiB))
     }
+
+    @Test("a dropped backlog keeps its pages until the end of a flush that began after the drop")
+    func droppedBacklog() {
+        var point = DurablePoint(now: .zero)
+        point.note(backlogBytes: 900)
+        point.begin(at: .zero)
+        point.note(backlogBytes: 0)
+        point.end()
+        #expect(point.retainedBacklogBytes == 900)
+        point.begin(at: .zero)
+        point.note(backlogBytes: 20)
+        #expect(point.retainedBacklogBytes == 900)
+        point.end()
+        #expect(point.retainedBacklogBytes == 20)
+    }
 }

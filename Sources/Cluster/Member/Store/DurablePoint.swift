@@ -20,10 +20,21 @@ public struct DurablePoint: Sendable {
     private(set) var isUnderWay = false
     /// There was no room for it, and it is tried again then.
     private var retry: Instant?
+    /// The largest size of a standby's backlog whose pages the store may still hold. Removed rows keep their pages until the
+    /// end of a flush that began after their removal.
+    private(set) var retainedBacklogBytes: Int = 0
+    private var backlogBytes: Int = 0
+    private var peakBacklogBytesSinceBegin: Int = 0
 
     public init(now: Instant) { last = now }
 
     public mutating func note(entries: Int) { self.entries += entries }
+
+    mutating func note(backlogBytes bytes: Int) {
+        backlogBytes = bytes
+        peakBacklogBytesSinceBegin = max(peakBacklogBytesSinceBegin, bytes)
+        retainedBacklogBytes = max(retainedBacklogBytes, bytes)
+    }
 
     public func isDue(at now: Instant, entryLimit: Int, _ store: StoreReading) -> Bool {
         // What was compacted is removed without any entry, and fills the memory all the same.
@@ -40,6 +51,7 @@ public struct DurablePoint: Sendable {
         isUnderWay = true
         retry = nil
         entries = 0
+        peakBacklogBytesSinceBegin = backlogBytes
         last = now
     }
 
@@ -54,6 +66,7 @@ public struct DurablePoint: Sendable {
 
     public mutating func end() {
         isUnderWay = false
+        retainedBacklogBytes = peakBacklogBytesSinceBegin
         retry = nil
     }
 }

@@ -126,7 +126,8 @@ extension MemberCore {
     mutating func measure(_ store: StoreReading, _ outputs: inout [MemberOutput]) {
         let quota = settings.limits.quotaBytes
         let backlogBytes = Int(applier.ledger.migration.standby?.bytes ?? 0)
-        let countedBytes = store.bytesInUse - store.exemptBytes - backlogBytes
+        durablePoint.note(backlogBytes: backlogBytes)
+        let countedBytes = store.bytesInUse - store.exemptBytes - durablePoint.retainedBacklogBytes
         dropBacklogIfShort(backlogBytes, beside: countedBytes, store)
         room.isOverQuota = quota > 0 && countedBytes > quota
         room.isStoreSpaceLow = store.isSpaceLow
@@ -148,8 +149,8 @@ extension MemberCore {
     }
 
     /// A standby that is down must not stop its primary. Its backlog goes when it takes half of the room below the quota,
-    /// or when the disk is low, unless it is too small to help. Its pages count until a later flush frees them, so writes
-    /// need the other half meanwhile.
+    /// or when the disk is low, unless it is too small to help. Only a later flush frees its pages, so the other half
+    /// keeps the store near its quota meanwhile.
     private mutating func dropBacklogIfShort(
         _ backlogBytes: Int, beside countedBytes: Int, _ store: StoreReading
     ) {
