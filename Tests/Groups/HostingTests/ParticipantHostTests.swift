@@ -298,4 +298,16 @@ private struct Tally: Participant {
         for host in again { #expect(await decision(of: host) == Payload("blue")) }
         for host in again { await host.close() }
     }
+
+    @Test("a creation rule is refused, because it would have no effect") func creationRule() async throws {
+        let address = try #require(HostAddress("127.0.0.1:1"))
+        var settings = HostSettings(cluster: "ordered", listening: address)
+        settings.creationRule = .firstSeed
+        let error = await #expect(throws: GroupError.self) {
+            _ = try await ParticipantHost<Tally>.start(settings, among: [address]) { _ in
+                fatalError("it must not start")
+            }
+        }
+        #expect(error?.description.contains("creation rule") == true)
+    }
 }

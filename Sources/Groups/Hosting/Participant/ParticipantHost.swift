@@ -57,6 +57,10 @@ public final class ParticipantHost<Process: Participant>: Sendable {
                 .invalidSettings, "a participant has no state directory; name its file in keepingIn")
         }
         try settings.checkHasNoDirectorySettings()
+        guard settings.creationRule == .majority else {
+            throw GroupError(
+                .invalidSettings, "a participant has a fixed list of peers, and no creation rule")
+        }
         let loop = group.next()
         let core = try await loop.submit {
             NIOLoopBound(ParticipantCore<Process>(settings, on: loop), eventLoop: loop)
