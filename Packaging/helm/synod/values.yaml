@@ -108,7 +108,7 @@ prometheusRule:
   # The labels by which your Prometheus selects PrometheusRules.
   labels: {}
 
-# How much of etcd's change history to keep. "0" keeps all of it.
+# How much of etcd's revision history to keep. "0" keeps all of it.
 autoCompactionRetention: 1h
 logLevel: info
 

@@ -29,17 +29,18 @@ package enum AgentKeyPage {
 
     private static func table(_ section: AgentKey.Section) -> String {
         let rows: [String] = section.keys.map { (key: AgentKey) -> String in
-            let cells: [String] = [
-                code(key.paths), key.form.name, cell(key.onServer, key.form),
-                cell(key.onClient, key.form), description(of: key),
-            ]
+            let cells: [String] = [code(key.paths), key.form.name, treatment(of: key), description(of: key)]
             return "| \(cells.joined(separator: " | ")) |"
         }
         let head: [String] = [
-            "## \(section.title)\n", "| Key | Value | Server | Client agent | Description |",
-            "|---|---|---|---|---|",
+            "## \(section.title)\n", "| Key | Value | Treatment | Description |", "|---|---|---|---|",
         ]
         return (head + rows).joined(separator: "\n")
+    }
+
+    private static func treatment(of key: AgentKey) -> String {
+        let (server, client): (String, String) = (cell(key.onServer, key.form), cell(key.onClient, key.form))
+        return server == client ? server : "Server: \(server). Client: \(client)."
     }
 
     private static func cell(_ support: AgentKey.Support, _ form: ValueForm) -> String {

@@ -139,7 +139,7 @@ let clusterFlags: [ServerFlag] = [
     ServerFlag(
         name: "auto-compaction-retention", section: .cluster, kind: .text, standard: "0",
         help: """
-            How much of etcd's change history to keep: a number of hours or a duration such as 30m, or a \
+            How much of etcd's revision history to keep: a number of hours or a duration such as 30m, or a \
             number of revisions with --auto-compaction-mode=revision. 0 turns automatic compaction off, so \
             the store keeps growing.
             """),

@@ -77,7 +77,7 @@ enum MetricNames {
             "synod_watchers", "Number of watchers registered with this member's watch service."),
         "slow_watchers": .init(
             "etcd_debugging_mvcc_slow_watcher_total",
-            "Number of watchers that are behind and are catching up from the change history."),
+            "Number of watchers that are behind and are catching up from the revision history."),
         "watch_ports": .init(
             "synod_watch_ports", "Number of event loops registered with this member's watch service."),
         "leases": .init("synod_leases", "Number of active leases, including those that back sessions."),
@@ -296,7 +296,7 @@ enum MetricNames {
         "etcd_mvcc_range_total": "Number of etcd range requests that this member has received.",
         "etcd_debugging_mvcc_current_revision": "Current revision of this member's store.",
         "etcd_debugging_mvcc_compact_revision":
-            "Revision before which the change history has been compacted.",
+            "Revision before which the revision history has been compacted.",
         "etcd_debugging_mvcc_watch_stream_total": "Number of open etcd watch streams.",
         "etcd_debugging_mvcc_watcher_total": "Number of open etcd watches.",
         "etcd_network_client_grpc_received_bytes_total":
