@@ -571,8 +571,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
         respond(answer)
     }
 
-    /// So servers from 1.10 on say that an answer about a service was waited for.
-    private var isStreamed: Bool { firstIndex != nil && path.hasPrefix("/v1/health/service/") }
+    /// Consul 1.10 and later stream every blocking query about a service, even one that need not wait.
+    private var isStreamed: Bool { (options?.index ?? 0) > 0 && path.hasPrefix("/v1/health/service/") }
 
     private static let headersOfFailedRead = [
         ("X-Consul-Index", "1"), ("X-Consul-Knownleader", "false"), ("X-Consul-Lastcontact", "0"),
