@@ -82,6 +82,13 @@ import TextForms
         #expect(try values(["--config-file=f"], file: file)["api-quota-bytes"] == "etcd=1,consul=2")
     }
 
+    @Test("a repeated flag can make exceptions to an earlier wildcard")
+    func exception() throws {
+        let flags = ["address:*=9,principal:*=5", "principal:root=0,principal:r*=7"]
+        let merged = try values(flags.map { "--client-rate-limits=\($0)" })
+        #expect(merged["client-rate-limits"] == "address:*=9,principal:root=0,principal:r*=7,principal:*=5")
+    }
+
     @Test("a rate limit inside an earlier block is reported")
     func shadowedBlock() throws {
         var notices: [String] = []

@@ -43,7 +43,14 @@ package enum SettingList {
         func name(_ item: String) -> String { trimmed(item[..<(item.lastIndex(of: "=") ?? item.endIndex)]) }
         let names = Set(limits(later).map(name))
         guard !names.isEmpty else { return later }
-        return (limits(earlier).filter { !names.contains(name($0)) } + [later]).joined(separator: ",")
+        var items: [String] = limits(earlier).filter { !names.contains(name($0)) }
+        let wildcards: [String] = items.filter { name($0).hasSuffix("*") }
+        for item in limits(later) {
+            // The first matching limit applies, so an exception must precede the wildcard of an earlier flag.
+            let wildcard: String? = wildcards.first { item.hasPrefix(name($0).dropLast()) }
+            items.insert(item, at: wildcard.flatMap(items.firstIndex(of:)) ?? items.endIndex)
+        }
+        return items.joined(separator: ",")
     }
 
     private static func isQuote(_ character: Character) -> Bool { character == "\"" || character == "'" }
