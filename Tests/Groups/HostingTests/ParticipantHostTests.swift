@@ -299,8 +299,8 @@ private struct Tally: Participant {
         for host in again { await host.close() }
     }
 
-    @Test("a creation rule is refused, because it would have no effect") func creationRule() async throws {
-        let address = try #require(HostAddress("127.0.0.1:1"))
+    @Test("a creation rule is refused, because it would have no effect") func creationRule() async {
+        let address: HostAddress = "127.0.0.1:1"
         var settings = HostSettings(cluster: "ordered", listening: address)
         settings.creationRule = .firstSeed
         let error = await #expect(throws: GroupError.self) {
