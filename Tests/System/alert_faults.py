@@ -74,9 +74,6 @@ class Trial:
     def roll_back(self, is_block_level=True):
         self.victim.stop()
         self.victim.disk.roll_back(is_block_level)
-        if is_block_level:
-            # A real snapshot would also bring back the inode of this file, by which a member recognizes a copy.
-            (self.victim.disk.data / "origin").unlink(missing_ok=True)
         self.victim.start()
 
     def roll_back_without_witness(self, is_block_level):

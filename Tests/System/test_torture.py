@@ -116,16 +116,18 @@ def test_a_stopped_process_is_stalled_and_a_sleeping_one_is_not():
 def test_a_rollback_restores_the_files_and_keeps_inodes_only_at_block_level(is_block_level, tmp_path):
     disk = Disk(tmp_path / "disk", is_tmpfs=False)
     disk.data.mkdir()
-    for name in ("same", "changed", "deleted"):
+    for name in ("replaced", "changed", "deleted"):
         (disk.data / name).write_text("old")
-    inode = (disk.data / "same").stat().st_ino
+    inode = (disk.data / "replaced").stat().st_ino
     disk.take_snapshot()
+    (disk.data / "replacement").write_text("new")
+    (disk.data / "replacement").replace(disk.data / "replaced")
     (disk.data / "deleted").rename(disk.data / "added")
     (disk.data / "changed").write_text("new")
     disk.roll_back(is_block_level)
     contents = {file.name: file.read_text() for file in disk.data.iterdir()}
-    assert contents == {"same": "old", "changed": "old", "deleted": "old"}
-    assert ((disk.data / "same").stat().st_ino == inode) == is_block_level
+    assert contents == {"replaced": "old", "changed": "old", "deleted": "old"}
+    assert ((disk.data / "replaced").stat().st_ino == inode) == is_block_level
 
 
 def test_only_a_grown_cluster_loses_its_first_member_and_only_short_faults_overlap():

@@ -24,14 +24,18 @@ class Disk:
 
     def take_snapshot(self) -> None:
         self.copy(self.path / "snapshot")
+        # The links keep the inodes of files that the member replaces, such as the one by which it recognizes a copy.
+        shutil.rmtree(self.path / "inodes", ignore_errors=True)
+        system("cp", "--archive", "--link", str(self.data), str(self.path / "inodes"))
 
     def roll_back(self, is_block_level: bool) -> None:
-        """Restoring a copy creates every file again. After a block-level rollback, an unchanged file keeps its inode."""
-        snapshot = self.path / "snapshot"
-        for file in list(self.data.rglob("*")) if is_block_level else []:
-            copy = snapshot / file.relative_to(self.data)
+        """Restoring a copy creates every file again. At block level, a file that was not written in place gets its inode back."""
+        snapshot, inodes = self.path / "snapshot", self.path / "inodes"
+        for file in list(inodes.rglob("*")) if is_block_level else []:
+            copy = snapshot / file.relative_to(inodes)
             if file.is_file() and copy.is_file() and filecmp.cmp(file, copy, shallow=False):
                 file.replace(copy)
+        shutil.rmtree(inodes)
         self.wipe()
         snapshot.rename(self.data)
 
