@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+from harness.admin import admin
 from harness.certificates import Authority
 from harness.consul import Agents
 from harness.gateway import Gateway, GatewayError, decode, successor
@@ -96,6 +97,8 @@ def test_two_wiped_members_get_no_votes():
         until(20, lambda: all("waiting for" in log(member) for member in wiped), "they do not wait for the third")
         survivor.start()
         until(20, lambda: health(survivor) == (3, 1, 2, 0), "the survivor does not report the lost votes")
+        remedies = {each["check"]: each["remedy"] for each in admin(survivor, "doctor", code=1)["findings"]}
+        assert all("Too few members have a vote" in remedies[check] for check in ("lost-vote", "quorum"))
         # Long enough for several elections, if the members had a quorum.
         end = time.monotonic() + 3
         while time.monotonic() < end:

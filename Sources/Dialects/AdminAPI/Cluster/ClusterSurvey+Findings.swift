@@ -31,9 +31,16 @@ extension ClusterSurvey {
         entry.error?.lowercased().firstRange(of: "certificate") != nil
     }
 
+    /// Only a quorum can give a vote back, so neither waiting nor starting a member helps then.
+    private var hasTooFewVotes: Bool { status.leaderID == 0 && !isMajority(members) }
+
+    private static let tooFewVotesRemedy: String =
+        "Too few members have a vote to form a quorum. Mount their original disks, or see docs/operations/disaster.md."
+
     /// Disaster recovery loses writes, so it is suggested only if no majority is known to be running.
     private var quorumRemedy: String {
-        isMajority(
+        if hasTooFewVotes, !status.membersWithoutVote.isEmpty { return Self.tooFewVotesRemedy }
+        return isMajority(
             members.filter { $0.isReachable || intermediary(to: $0) != nil || Self.failsOnCertificate($0) })
             ? "A majority of the voters is running. Correct the errors above, or wait for the election."
             : "Start the members that are down. If they are gone for good, see docs/operations/disaster.md."
@@ -131,8 +138,9 @@ extension ClusterSurvey {
                 Finding(
                     .error, "lost-vote",
                     "\(name) has no vote, because its data was lost, is an old copy or belongs to another cluster.",
-                    remedy:
-                        "Wait until it has caught up. If the vote does not return, see docs/operations/membership.md."
+                    remedy: hasTooFewVotes
+                        ? Self.tooFewVotesRemedy
+                        : "Wait until it has caught up. If the vote does not return, see docs/operations/membership.md."
                 ))
         }
         if let lag: Int = lag(of: entry), lag > Self.lagLimit {

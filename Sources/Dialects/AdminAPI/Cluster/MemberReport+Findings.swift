@@ -15,7 +15,8 @@ extension MemberReport {
                 Finding(
                     used >= quotaBytes ? .error : .warning, "store-quota",
                     "\(name) uses \(byteSize(used)) of its storage quota of \(byteSize(quotaBytes)).",
-                    remedy: "Find the data with synod admin du and delete it, or raise --quota-backend-bytes."
+                    remedy:
+                        "See what takes the space with synod admin du. Compact the history, delete data, or raise --quota-backend-bytes."
                 ))
         }
         for (api, quota) in readings("storage_quota_bytes") where quota > 0 {
