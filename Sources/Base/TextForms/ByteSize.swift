@@ -12,7 +12,7 @@ package enum ByteSize {
         guard let unit: Int = unit(text.dropFirst(number.count).drop { $0 == " " }),
             parts.count <= (unit > 1 ? 2 : 1), decimals <= 9, let digits = UInt64(parts.joined())
         else { return nil }
-        var bytes: Int128 = Int128(digits) * Int128(unit)
+        var bytes = Int128(digits) * Int128(unit)
         for _ in 0..<decimals { bytes /= 10 }
         // Zero often means no limit, so a tiny size must not be rounded to it.
         return bytes == 0 && digits > 0 ? nil : Int(exactly: bytes)
