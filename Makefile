@@ -198,6 +198,9 @@ bench: release load client-load ## Measure Synod beside etcd, ZooKeeper and Cons
 	@scripts/bootstrap bench
 	$(WITH_RELEASE) python3 -u Benchmarks/bench.py $(BENCH)
 
+cost: release ## Count instructions, allocations and system calls per request; needs valgrind; COST="--earlier PROGRAM"
+	$(WITH_RELEASE) python3 -u Benchmarks/cost.py $(COST)
+
 group-bench: ## Measure multicast in groups of three; GROUP_BENCH="--beside COMMAND"
 	swift build --package-path Benchmarks/Groups $(RELEASE)
 	python3 -u Benchmarks/groups.py $(GROUP_BENCH)

@@ -329,6 +329,15 @@ def test_function_order(tmp_path):
     assert any("EtcdDialect" in name for name in single) and not any("Impossibility" in name for name in single)
 
 
+@runs("cost.py")
+@pytest.mark.skipif(not shutil.which("valgrind"), reason="valgrind is not installed")
+def test_cost():
+    """Only one API, because each needs a server of its own, which starts slowly under valgrind."""
+    output = script("cost.py", "--smoke", "--apis", "etcd", "--requests", 4, "--in-flight", 2)
+    for request in ("etcd put", "etcd range", "etcd range of 100 keys"):
+        assert min(numbers(f"^{request} synod # # #$", output)) > 0
+
+
 def test_every_script_has_a_smoke_run():
     files = [*BENCHMARKS.glob("*.py"), *BENCHMARKS.glob("*.sh"), *BENCHMARKS.glob("*/*.py"), *BENCHMARKS.glob("*/*.sh")]
     found = {str(file.relative_to(BENCHMARKS)) for file in files if re.search(r"\A#!|__main__", file.read_text())}
