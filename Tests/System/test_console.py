@@ -463,6 +463,35 @@ def test_an_ended_lease_keeps_its_lock_until_it_expires_unless_it_is_revoked_aft
     page.see("No locks are held")
 
 
+def test_an_ended_lease_is_not_renewed_by_a_member_that_was_down_or_after_a_restart_of_all():
+    with with_console(size=3) as cluster:
+        leader, absent = cluster.leader(), follower(cluster)
+
+        def is_renewed(member):
+            return "TTL" in member.gateway.call("/v3/lease/keepalive", {"ID": 7})["result"]
+
+        leader.gateway.call("/v3/lease/grant", {"TTL": 600, "ID": 7})
+        absent.kill()
+        assert Routes(leader).post("end-session", api="etcd", id="7") == {"failures": []}
+        for member in cluster.members:
+            member.kill()
+        for member in cluster.members:
+            member.start()
+        cluster.wait_ready()
+        until(30, lambda: not any(map(is_renewed, cluster.members)), "a member renews the lease")
+
+        # A later lease with the same ID is not affected.
+        leader.gateway.call("/v3/lease/revoke", {"ID": 7})
+
+        def is_usable_again():
+            leader.gateway.call("/v3/lease/grant", {"TTL": 600, "ID": 7})
+            is_usable = all(map(is_renewed, cluster.members))
+            leader.gateway.call("/v3/lease/revoke", {"ID": 7})
+            return is_usable
+
+        until(30, is_usable_again, "the ID stays in the list")
+
+
 def test_no_api_renews_a_session_that_was_ended_on_another_member(cluster):
     leader, routes = cluster.leader(), Routes(follower(cluster))
     consul = Client(leader.ports["consul"])

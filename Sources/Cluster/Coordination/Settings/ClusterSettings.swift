@@ -12,6 +12,8 @@ package struct ClusterSettings: Hashable, Sendable {
         case establishedSize
         /// The members that would bootstrap a cluster alone if they lost their data. Each maintains its own entry.
         case soleBootstrappers
+        /// The sessions that an administrator has ended, until they have expired. The leader maintains it.
+        case endingSessions
 
         /// What an operator calls the setting; nil if only the members change it.
         package var name: String? {
@@ -21,7 +23,7 @@ package struct ClusterSettings: Hashable, Sendable {
             case .rateLimits: "client-rate-limits"
             case .clusterSize: "cluster-size"
             case .leaderPriorities: "leader-priorities"
-            case .establishedSize, .soleBootstrappers: nil
+            case .establishedSize, .soleBootstrappers, .endingSessions: nil
             }
         }
 

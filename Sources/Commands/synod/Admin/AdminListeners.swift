@@ -17,7 +17,7 @@ final class AdminListeners: Sendable {
     private let network: ClientListener?
     private let admin: ServerSlot<AdminServer>
     private let local: ServerSlot<ClientListener> = ServerSlot()
-    private let monitoring: Mutex<Task<Void, Never>?> = Mutex(nil)
+    private let monitoring: Mutex<[Task<Void, Never>]> = Mutex([])
 
     /// Takes the addresses, and accepts no connection before `open`.
     init(
@@ -64,9 +64,12 @@ final class AdminListeners: Sendable {
         host.changeable = settings.changeable
         if let base: ChangeableSettings = settings.changeable {
             let monitor = SettingsMonitor(base, server: host.server, traffic: authorizer.traffic)
-            monitoring.withLock { $0 = Task { await monitor.run() } }
+            monitoring.withLock { $0.append(Task { await monitor.run() }) }
         }
         let server = AdminServer(service: host.server, host: host, authorizer: authorizer)
+        // The client ports open later, so a restarted member renews no session that its store lists as ending.
+        _ = try? server.loadEndingSessions()
+        monitoring.withLock { $0.append(Task { await server.synchronizeEndingSessions() }) }
         admin.open(server)
         host.server.adminRelay.serve { await server.serveRelayed($0) }
         try await network?.accept()
@@ -89,7 +92,7 @@ final class AdminListeners: Sendable {
     }
 
     func close() async {
-        monitoring.withLock { $0?.cancel() }
+        monitoring.withLock { for task in $0 { task.cancel() } }
         for listener in listeners { await listener.stop(grace: .zero) }
     }
 }

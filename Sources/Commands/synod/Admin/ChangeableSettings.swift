@@ -52,7 +52,7 @@ struct ChangeableSettings: Sendable {
             rateLimits = limits
         case .clusterSize: autopilot.clusterSize = try AutopilotSettings.clusterSize(text)
         case .leaderPriorities: autopilot.priorities = try AutopilotSettings.priorities(text)
-        case .establishedSize, .soleBootstrappers: break
+        case .establishedSize, .soleBootstrappers, .endingSessions: break
         }
     }
 }

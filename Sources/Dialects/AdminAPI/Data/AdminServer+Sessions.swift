@@ -1,16 +1,23 @@
 import Coordination
 import Endpoints
 
+// Ends sessions. The members that can be reached are told at once. The leader, as its only writer, adds the session to a
+// replicated list, from which a member learns of it after a restart or a network partition.
 extension AdminServer {
-    /// Asks every member to refuse the session's renewals. Returns a sentence for each one that could not be asked.
+    private static let sessionPollInterval: Duration = .milliseconds(250)
+    private static let replicationTimeout: Duration = .seconds(10)
+
+    /// Makes all members refuse the session's renewals. Returns a sentence for each one that may go on renewing it,
+    /// because it was not told and may run a release that does not read the list.
     func stopRenewing(_ session: ClientSession) async throws -> [String] {
         _ = try await stopRenewingHere(session)
         let status: ServiceStatus = service.status
-        return await withTaskGroup(of: String?.self) { (group: inout TaskGroup<String?>) in
+        let failures: [String] = await withTaskGroup(of: String?.self) { (group: inout TaskGroup<String?>) in
             for member in status.members where member.id != status.memberID {
-                group.addTask {
+                group.addTask { [host] in
                     do { _ = try await self.perform(.stopRenewing(session), on: member) } catch {
-                        return AdminFailure(error).message
+                        let readsList: Bool = host.release(of: member.id) == host.configuration.release
+                        return readsList ? nil : AdminFailure(error).message
                     }
                     return nil
                 }
@@ -19,23 +26,67 @@ extension AdminServer {
             for await case let failure? in group { failures.append(failure) }
             return failures.sorted()
         }
+        let deadline: ContinuousClock.Instant = .now + Self.replicationTimeout
+        while traffic.endingSessions.awaitsReplication(session) {
+            guard .now < deadline else {
+                throw AdminFailure.unavailable(
+                    "the leader has not recorded the end of \(session.name); try again")
+            }
+            try await Task.sleep(for: Self.sessionPollInterval)
+        }
+        return failures
     }
 
-    /// The entry is removed once the session is gone, because an etcd client may use a lease's ID again.
     func stopRenewingHere(_ session: ClientSession) async throws -> AdminJSON {
         try await call(.linearizableRead)
-        let ending: EndingSessions = traffic.endingSessions
-        guard !ending.contains(session) else { return [:] }
-        guard ending.insert(session) else {
+        guard traffic.endingSessions.insert(session) else {
             throw AdminFailure.conflict(
                 "\(EndingSessions.capacity) sessions are ending already; wait until some have expired")
         }
-        Task { [service] in
-            defer { ending.remove(session) }
-            while (try? service.read(session.exists)) != false {
-                try await Task.sleep(for: .milliseconds(250))
-            }
-        }
         return [:]
+    }
+
+    /// Keeps `EndingSessions` and the replicated list equal, until the task is canceled.
+    package func synchronizeEndingSessions() async {
+        while (try? await Task.sleep(for: Self.sessionPollInterval)) != nil {
+            try? await replicateEndingSessions()
+        }
+    }
+
+    /// Updates `EndingSessions` from this member's store, and returns the replicated list.
+    @discardableResult
+    package func loadEndingSessions() throws -> Set<ClientSession> {
+        // A session that is inserted after this line may be newer than the view, and must not count as expired.
+        let known: Set<ClientSession> = traffic.endingSessions.all
+        return try service.read { (view: any OrderedReader) in
+            let list: String = try ClusterSettings(from: view)[.endingSessions] ?? ""
+            let replicated = Set(list.split(separator: ",").compactMap(ClientSession.init(listItem:)))
+            traffic.endingSessions.update(
+                replicated: replicated,
+                expired: try replicated.union(known).filter { try !$0.exists(in: view) })
+            return replicated
+        }
+    }
+
+    private func replicateEndingSessions() async throws {
+        guard try loadEndingSessions() != traffic.endingSessions.all,
+            service.status.leaderID == service.status.memberID
+        else { return }
+        // A new leader may not have applied its predecessor's last list yet.
+        try await call(.linearizableRead)
+        try loadEndingSessions()
+        let list: String = traffic.endingSessions.all.map(\.listItem).sorted().joined(separator: ",")
+        try await call(.command(ClusterSettings.command(setting: .endingSessions, to: list).command))
+        try loadEndingSessions()
+    }
+}
+
+extension ClientSession {
+    fileprivate var listItem: String { "\(api.rawValue):\(id)" }
+
+    fileprivate init?(listItem: Substring) {
+        let parts: [String] = listItem.split(separator: ":").map(String.init)
+        guard parts.count == 2, let api = DataAPI(rawValue: parts[0]) else { return nil }
+        self.init(parts[1], of: api)
     }
 }
