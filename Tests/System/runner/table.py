@@ -205,6 +205,7 @@ WAITING = Group(
         Entry("etcd-listeners", "System/test_etcd_listeners.py", "etcd operations"),
         Entry("etcd-37", "System/test_etcd_37.py", "etcd"),
         Entry("zookeeper-39", "System/test_zookeeper_39.py", "zookeeper"),
+        Entry("zookeeper-leftovers", "System/test_zookeeper_leftovers.py", "zookeeper"),
         Entry("zookeeper-scaling", "System/test_zookeeper_scaling.py", "zookeeper cluster"),
         Entry("http2-origin", "System/test_http2_origin.py", "security"),
         Entry("chubby-scripts", "System/test_chubby_scripts.py", "chubby"),

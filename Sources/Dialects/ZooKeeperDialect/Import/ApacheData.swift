@@ -8,6 +8,8 @@ public struct ApacheData {
     public private(set) var revision: Int64 = 0
     /// Sentences for the operator.
     public private(set) var notices: [String] = []
+    /// The latest time of a replayed transaction, by ZooKeeper's clock.
+    package private(set) var lastWriteUnixMilliseconds: Int64 = 0
     private var tree = ApacheTree()
 
     /// Throws `ApacheDataError`.
@@ -144,6 +146,22 @@ public struct ApacheData {
         }
         try tree.apply(header, &reader)
         revision = header.zxid
+        lastWriteUnixMilliseconds = max(lastWriteUnixMilliseconds, header.time)
+    }
+
+    /// The path of a transaction log that has a transaction from after the given time. What cannot be read is skipped.
+    ///
+    /// - Parameter isCandidate: Whether the log at a path is worth reading.
+    package static func log(
+        in directory: String, writtenAfter unixMilliseconds: Int64, where isCandidate: (String) -> Bool
+    ) -> String? {
+        let logs: [ApacheFile] = (try? ApacheFile.all("log", in: directory)) ?? []
+        for log in logs.reversed() where isCandidate(log.path) {
+            var latest: Int64?
+            try? log.visitTransactions { header, _ in latest = header.time }
+            if let latest { return latest > unixMilliseconds ? log.path : nil }
+        }
+        return nil
     }
 
     // MARK: Writing

@@ -26,7 +26,8 @@ package struct ApacheLogTail {
         var isWhole: Bool = snapshots.contains { $0 <= position } || logs.contains { $0.zxid <= position + 1 }
         // The newest log that has the position may be followed by one that a crash has left empty.
         for log in logs[(logs.lastIndex { $0.zxid <= position } ?? 0)...] {
-            try log.visitTransactions { (zxid: Int64, record: [UInt8]) in
+            try log.visitTransactions { (header: ApacheTree.Header, record: [UInt8]) in
+                let zxid: Int64 = header.zxid
                 last = max(last, zxid)
                 guard zxid > previous else { return }
                 let beginsEpoch: Bool = UInt32(truncatingIfNeeded: zxid) == 1
@@ -45,7 +46,7 @@ package struct ApacheLogTail {
 }
 
 extension ApacheFile {
-    fileprivate func visitTransactions(_ body: (_ zxid: Int64, _ record: [UInt8]) -> Void) throws {
+    func visitTransactions(_ body: (ApacheTree.Header, _ record: [UInt8]) -> Void) throws {
         let bytes: [UInt8] = try Self.contents(of: path)
         guard bytes.contains(where: { $0 != 0 }) else { return }
         do {
@@ -53,11 +54,12 @@ extension ApacheFile {
                 var reader = JuteReader(bytes)
                 try reader.header("ZKLG")
                 while let record: [UInt8] = try ApacheData.nextRecord(&reader) {
-                    let zxid: Int64 = try record.withUnsafeBytes { (record: UnsafeRawBufferPointer) in
+                    let header: ApacheTree.Header = try record.withUnsafeBytes {
+                        (record: UnsafeRawBufferPointer) in
                         var reader = JuteReader(record)
-                        return try ApacheTree.Header(&reader).zxid
+                        return try ApacheTree.Header(&reader)
                     }
-                    body(zxid, record)
+                    body(header, record)
                 }
             }
         } catch is RequestFault {

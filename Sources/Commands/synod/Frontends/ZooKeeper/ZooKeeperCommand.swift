@@ -69,6 +69,7 @@ enum ZooKeeperCommand {
                         frontend.dynamicFile = file.properties["dynamicConfigFile"].map(DynamicFile.init)
                     }
                     frontend.inheritance = inheritance
+                    frontend.apacheDirectories = file.apacheDirectories
                     frontend.installation.initLimit = file.initLimit
                     frontend.installation.syncLimit = file.syncLimit
                     let address = frontend.adminAddresses.map { "\($0.host):\($0.port)" }.joined()

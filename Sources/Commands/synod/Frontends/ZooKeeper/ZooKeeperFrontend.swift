@@ -40,6 +40,8 @@ struct ZooKeeperFrontend: Frontend {
     var installation = Installation()
     /// What the member begins with, where Apache's server was alone in its place.
     var inheritance: ApacheDirectories?
+    /// Where ZooKeeper would keep its data; nil without a zoo.cfg.
+    var apacheDirectories: ApacheDirectories?
     /// Rewritten when the members change.
     var dynamicFile: DynamicFile?
     private var info: @Sendable (String) -> Void = { _ in }
@@ -104,11 +106,12 @@ struct ZooKeeperFrontend: Frontend {
     mutating func logEvents(to info: @escaping @Sendable (String) -> Void) { self.info = info }
 
     func inherit(_ options: ServerOptions, notice: (String) -> Void) throws {
+        try apacheDirectories?.refuseOutdatedData(options)
         guard let inheritance, !DataDirectory.isClaimed(options.dataDirectory) else { return }
         let taken = try inheritance.restore(options, notice: notice).contents
         info(
             "imported \(taken.entries) znodes up to zxid 0x\(String(taken.revision, radix: 16)) from the Apache "
-                + "ZooKeeper data in \(inheritance.data); those files are unchanged and will not be read again"
+                + "ZooKeeper data in \(inheritance.data); those files are unchanged and will not be imported again"
         )
     }
 
