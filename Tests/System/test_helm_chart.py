@@ -227,6 +227,18 @@ def test_a_member_that_is_down_during_a_scale_down_is_removed_automatically(rele
     assert "synod-3" in release.exec("synod-0", "synod", "admin", "status")
 
 
+@pytest.mark.parametrize("pod, has_data, starts", [("synod-2", False, True), ("synod-3", False, False), ("synod-3", True, True)])
+def test_a_new_pod_beyond_the_replicas_of_the_chart_does_not_join(tmp_path, pod, has_data, starts):
+    (tmp_path / "synod").symlink_to(shutil.which("echo"))
+    if has_data:
+        (tmp_path / "data").mkdir()
+    variables = {"PATH": f"{tmp_path}:/usr/bin:/bin", "DATA_DIR": str(tmp_path / "data"), "POD_NAME": pod,
+                 "BOOTSTRAP_EXPECT": "3", "RESTORE_FROM": ""}
+    done = subprocess.run(["sh", Path(CHART, "scripts/start.sh")], env=variables, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout) == ((0, "serve\n") if starts else (1, ""))
+    assert ("helm upgrade" in done.stderr) != starts
+
+
 def test_a_scheduled_backup_on_a_volume_restores_a_cluster(release):
     release.kubectl("create", "--filename=-", given=json.dumps({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups"},

@@ -12,6 +12,13 @@ if [ -e "$DATA_DIR/left-the-cluster" ] || [ -e "$DATA_DIR/removed-from-the-clust
     rm -rf "$DATA_DIR.partial"
 fi
 
+# The members take their intended number from the chart, and would remove any of them that is down while there are more.
+if [ ! -e "$DATA_DIR" ] && [ "${POD_NAME##*-}" -ge "$BOOTSTRAP_EXPECT" ]; then
+    echo "$POD_NAME does not join, because the chart's value replicas is $BOOTSTRAP_EXPECT. Raise it with helm upgrade" \
+        "instead of scaling the StatefulSet" >&2
+    exit 1
+fi
+
 # Of the server's flags, those that give access to the backups also apply to a restore.
 restore() {
     for flag in "$@"; do
