@@ -176,6 +176,7 @@ def deletes_of_an_unsecured_api() -> None:
         token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
         as_root("/v3/kv/put", f'{{"key":"{encode("a")}"}}')
         expect("NOSPACE" not in as_root("/v3/maintenance/alarm", "{}"), "the alarm was raised")
+        until(30, lambda: transaction("set", 0), "Consul stays refused with nothing left to delete")
 
 
 def bad_flags() -> None:

@@ -84,6 +84,25 @@ import Testing
         #expect(admit(300, to: .keyValue, .growth) == nil)
     }
 
+    @Test(
+        "watch history does not keep an unsecured API refused, up to a bound",
+        arguments: [
+            (store: 9000, history: 3000, live: 100, isAdmitted: true), (9000, 1000, 100, false),
+            (9000, 3000, 5000, false), (129 << 20, 65 << 20, 100, false),
+        ])
+    func undeletableRows(store: Int, history: Int, live: Int, isAdmitted: Bool) {
+        var usage = StorageUsage()
+        for (table, bytes) in [(StoreTable.history, history), (.index, live)] {
+            let value = [UInt8](repeating: SpaceID.catalog.rawValue, count: bytes)
+            [0].withUnsafeBytes { key in
+                value.withUnsafeBytes { usage.addRows(1, key: key, value: $0, in: table) }
+            }
+        }
+        var quotas = makeQuotas(secured: [.keyValue])
+        quotas.noteStoreSize(bytes: store, usage: usage)
+        #expect((quotas.admit(bytes: 1, to: .catalog, usedBytes: 0) { .growth } == nil) == isAdmitted)
+    }
+
     @Test("only what the secured APIs add beyond the quota uses up their reserve")
     func alarmThreshold() {
         func usage(etcd bytes: Int) -> StorageUsage {

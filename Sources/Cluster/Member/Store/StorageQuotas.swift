@@ -26,10 +26,15 @@ package struct StorageQuotas: Sendable {
         var pendingBytes: Int = 0
     }
 
+    /// Covers the watch history of all APIs, and the tombstones of keys of ordinary length. Without a bound, a client
+    /// could fill the disk by creating and deleting very long keys.
+    private static let maxUndeletableBytes: Int = 128 << 20
+
     private var accounts: [Account]
     /// Zero or less when the store has no quota.
     private let storeQuotaBytes: Int
-    /// The size of the store at the last measurement, plus all commands that have finished since.
+    /// The size of the store at the last measurement without `undeletableBytes`, plus all commands that have finished
+    /// since.
     private var storeBytes: Int = 0
     /// What the secured APIs held when the store was last within its quota, or else when it was first measured.
     private var securedBytesAtQuota: Int?
@@ -75,9 +80,20 @@ package struct StorageQuotas: Sendable {
     package mutating func noteStoreSize(bytes: Int, usage: StorageUsage? = nil) {
         storeBytes = bytes
         guard let usage else { return }
+        storeBytes -= undeletableBytes(ofStore: bytes, given: usage)
         let secured = securedBytes(in: usage)
         securedBytesAtQuota =
             bytes <= storeQuotaBytes ? secured : min(secured, securedBytesAtQuota ?? secured)
+    }
+
+    /// The tombstones and watch history of the unsecured APIs. Their clients cannot delete these rows, and only further
+    /// writes displace them, so they must not keep those writes refused. Rows take up to twice their size in the store.
+    private func undeletableBytes(ofStore bytes: Int, given usage: StorageUsage) -> Int {
+        let retained: Int = accounts.filter(\.isKeptFromReserve).reduce(0) {
+            $0 + usage.retainedBytes(of: $1.id)
+        }
+        let used: Int = accounts.reduce(0) { $0 + usage[$1.id] }
+        return min(2 * retained, max(0, bytes - used), Self.maxUndeletableBytes)
     }
 
     private func securedBytes(in usage: StorageUsage) -> Int {
