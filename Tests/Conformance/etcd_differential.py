@@ -758,8 +758,6 @@ def test_maintenance(s):
     for action in (0, 1, 2):
         for name, version in targets.items():
             s.ask(f"{action} {name}", "Downgrade", pb.DowngradeRequest(action=action, version=version))
-    s.ask("to the one before", "Downgrade", pb.DowngradeRequest(action=0, version=f"3.{minor - 1}.0"))
-    s.ask("to the one before, short", "Downgrade", pb.DowngradeRequest(action=0, version=f"3.{minor - 1}"))
     s.ask("unknown action", "Downgrade", pb.DowngradeRequest(action=9, version=f"3.{minor - 1}.0"))
 
 

@@ -79,6 +79,12 @@ def test_what_etcd_35_refused_or_left_out():
         assert gateway.call("/v3/auth/role/get", {"role": "root"})["perm"] == [{"permType": "READWRITE", "range_end": "AA=="}]
 
 
+@pytest.mark.parametrize(("action", "version"), [("VALIDATE", "3.6"), ("VALIDATE", "3.6.0"), ("ENABLE", "3.6.0")])
+def test_a_downgrade_is_neither_validated_nor_enabled(member, action, version):
+    status, body, *_ = request(member.client_port, "POST", "/v3/maintenance/downgrade", {"action": action, "version": version})
+    assert status == 501 and b"restore a snapshot" in body
+
+
 def test_a_stream_reads_one_revision(member):
     pieces = stream(member.client_port, KEYS, after_first=lambda: member.gateway.put("k/late", "x"))
     member.gateway.delete("k/late")

@@ -160,7 +160,7 @@ extension UnaryCall {
 
     // MARK: Downgrade
 
-    /// Says which version an etcd of ours could be taken back to; it never is.
+    /// No downgrade is possible, so none validates. As in etcd, canceling succeeds when none is in progress.
     private func onDowngrade(_ request: EtcdDowngradeRequest) throws(EtcdFault) {
         switch request.action {
         case .validate, .enable:
@@ -171,10 +171,10 @@ extension UnaryCall {
             }
             // The target is one minor version below ours.
             guard numbers[0] == 3, numbers[1] == 6 else { throw .invalidDowngradeVersion }
-            guard request.action == .validate else { throw .unimplemented("downgrading a cluster") }
-            try respond(
-                EtcdDowngradeResponse.with { $0.version = EtcdServer.clusterVersion },
-                revision: endpoint.refreshStatus().revision)
+            throw EtcdFault(
+                .unimplemented,
+                "etcdserver: downgrading a cluster is not supported; to go back to etcd, restore a snapshot there"
+            )
         case .cancel:
             try respond(
                 EtcdDowngradeResponse.with { $0.version = EtcdServer.clusterVersion },
