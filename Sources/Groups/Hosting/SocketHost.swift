@@ -102,7 +102,8 @@ final class SocketHost: LinkHost {
                 channel.eventLoop.makeCompletedFuture {
                     let frames = FrameReader(limit: HostSettings.greetingLimit)
                     try channel.pipeline.syncOperations.addHandlers([
-                        AcceptedDoor(host.value), frames, AcceptedHandler(host.value, frames),
+                        SocketErrorHandler(), AcceptedDoor(host.value), frames,
+                        AcceptedHandler(host.value, frames),
                     ])
                 }
             }

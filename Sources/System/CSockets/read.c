@@ -2,13 +2,11 @@
 //
 // SwiftNIO ends the process by a read that answers EINVAL, which it takes for a mistake of its own. Linux answers it for a
 // connection that has timed out while a route threw its packets away (`ip route add blackhole`): the route's error, which is
-// EINVAL there, stands in place of the time-out (tcp_write_err in net/ipv4/tcp_timer.c). Nothing that SwiftNIO offers runs
-// between the moment at which the system sets that error and the read that finds it. A program's own `read` goes before the C
-// library's in every linker, and costs nothing where a read succeeds. ThreadSanitizer keeps its own, by which it knows what
-// one thread tells another through a descriptor.
+// EINVAL there, stands in place of the time-out (tcp_write_err in net/ipv4/tcp_timer.c). A program's own `read`
+// goes before the C library's in every linker, and costs nothing where a read succeeds. ThreadSanitizer keeps its own, by
+// which it knows what one thread tells another through a descriptor.
 //
-// Asking each socket for its error before a read would cost a system call for every message, and miss an error that comes in
-// between. Time-outs of our own would have to beat the system's on every connection, also after the process was stopped.
+// The libraries must not replace `read`, so they use `SocketErrorHandler`, which costs a system call for every read.
 #if defined(__linux__) && !__has_feature(thread_sanitizer)
 #define _GNU_SOURCE
 #include <errno.h>

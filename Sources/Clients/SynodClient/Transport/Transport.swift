@@ -226,6 +226,7 @@ final class Transport: CallTransport, @unchecked Sendable {
         )
         .channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
+                try channel.pipeline.syncOperations.addHandler(SocketErrorHandler())
                 if address.isEncrypted {
                     try self.settings.encryption?.encrypt(channel, address.certifiedName)
                 }

@@ -153,6 +153,7 @@ extension LinkHost {
                         FrameReader(limit: HostSettings.greetingLimit), handler.value,
                     ])
                     try handler.value.encryption?.encryptDialled(channel)
+                    try channel.pipeline.syncOperations.addHandler(SocketErrorHandler(), position: .first)
                 }
             }
             .connect(host: address.host, port: address.port)

@@ -1,0 +1,1 @@
+../../../Clients/SynodClient/Transport/SocketErrorHandler.swift
