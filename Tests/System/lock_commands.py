@@ -87,9 +87,17 @@ def leader_exits(lock: LockCommand, port: int, wrapper: str = "") -> None:
 
 
 def killed(lock: LockCommand, port: int, wrapper: str = "") -> None:
-    with holder(lock, port, wrapper=wrapper) as (first, _, probe):
+    with holder(lock, port, wrapper=wrapper, then="sleep 90") as (first, _, probe):
         first.kill()
         until(20, lambda: subprocess.run(["sh", "-c", probe], capture_output=True).returncode == 0, "the job outlives its holder")
+
+
+def parent_signalled(lock: LockCommand, port: int, then: str, code: int) -> None:
+    """The job's parent is the watchdog."""
+    with holder(lock, port, wrapper="setsid --fork", then=f"read line; {then}") as (first, name, probe):
+        first.type("input")
+        expect_alone(lock(name, probe, port))
+        expect(first.process.wait(30) == code, f"wrong exit code: {first.lines}")
 
 
 def cut_off(lock: LockCommand, port: int, relay: Relay, relay_port: int) -> None:
@@ -182,9 +190,14 @@ def main() -> int:
                 report.check(f"{kind}: SIGTERM stops another process group first", signalled, lock, port, signal.SIGTERM, "timeout 60")
                 report.check(f"{kind}: a daemon is stopped first", leader_exits, lock, port, "setsid --fork")
                 report.check(f"{kind}: another process group dies with a holder that is killed", killed, lock, port, "timeout 60")
+                report.check(f"{kind}: a daemon dies with a holder that is killed", killed, lock, port, "setsid --fork")
                 report.check(f"{kind}: a child that is older than the job is left alone", inherited_child, lock, port)
                 report.check(f"{kind}: the job uses the terminal", on_terminal, lock, port, False)
                 report.check(f"{kind}: the job uses the terminal of a script and returns it", on_terminal, lock, port, True)
+            for name, then, code in (("SIGTERM to the job's parent stops the job", "kill $PPID; sleep 90", 143),
+                                     ("the holder adopts the job of a killed watchdog", "kill -KILL $PPID; exit 7", 7),
+                                     ("the holder continues a stopped watchdog", "kill -STOP $PPID; exit 7", 7)):
+                report.check(f"chubby: {name}", parent_signalled, chubby_lock, chubby_port, then, code)
     return report.close()
 
 

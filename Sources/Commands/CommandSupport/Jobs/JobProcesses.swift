@@ -3,11 +3,12 @@ import Glibc
 /// All processes of a job: its process group and every descendant, including those that have left the group.
 struct JobProcesses {
     let group: ProcessGroup
-    /// The lock command, which adopts the job's orphans. Nil after it has died.
-    let holder: pid_t?
+    /// This process. The job is among its descendants.
+    let holder: pid_t
     /// The identities of the holder's descendants that are older than the job, such as the `tee` of a shell's
     /// process substitution.
     let unrelated: Set<String>
+    /// The child of the holder that is the job's parent, until the holder has reaped it.
     var watchdog: pid_t?
 
     /// Makes this process the parent of its orphaned descendants, and returns whether that succeeded.
@@ -40,14 +41,15 @@ struct JobProcesses {
 
     private var members: [ProcessEntry] {
         Self.subtrees(of: ProcessEntry.all()) {
-            $0.group == group.id
-                || $0.parent == holder && $0.id != watchdog && !unrelated.contains($0.identity)
-        }
+            $0.group == group.id || $0.parent == holder && !unrelated.contains($0.identity)
+        }.filter { $0.id != watchdog }
     }
 
     /// Whether any process may still run. A zombie child counts until the holder has reaped it, because it
-    /// may have forked after /proc was listed.
-    var isRunning: Bool { members.contains { !$0.isZombie || $0.parent == holder } || group.hasLiveMembers }
+    /// may have forked after /proc was listed. The watchdog exits only when it has no descendant.
+    var isRunning: Bool {
+        watchdog != nil || members.contains { !$0.isZombie || $0.parent == holder } || group.hasLiveMembers
+    }
 
     func send(_ signal: Int32) {
         let outside = members.filter { $0.group != group.id }

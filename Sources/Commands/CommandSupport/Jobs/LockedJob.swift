@@ -71,6 +71,8 @@ package struct LockedJob {
         [SIGTERM, SIGINT, SIGHUP, SIGQUIT].contains(signal)
     }
 
+    private static func isStop(_ status: Int32) -> Bool { status & 0xFF == 0x7F }
+
     /// - Parameter report: is told once if the job is interrupted, after the job has been signalled.
     package func run(under lock: LockStatus, signals: Signals, report: (Interruption) -> Void)
         throws(UsageError)
@@ -84,24 +86,22 @@ package struct LockedJob {
                 to: 2)
         }
         let unrelated = JobProcesses.currentDescendants()
-        let leader = try ChildProcess(
-            words, usesShell: usesShell, adding: variables, input: input, leadsGroup: true)
-        let group = ProcessGroup(id: leader.id)
-        var job = JobProcesses(group: group, holder: getpid(), unrelated: unrelated, watchdog: nil)
-        let watchdog = JobWatchdog(for: job)
-        job.watchdog = watchdog?.process.id
         var deadline = lock.snapshot.expiry
-        watchdog?.setDeadline(deadline)
-        if watchdog == nil {
-            writeAll(
-                "warning: cannot start the watchdog, so the job will keep running if this process is killed\n",
-                to: 2)
+        var watchdog = try JobWatchdog(for: self)
+        defer { watchdog.close() }
+        let group: ProcessGroup
+        do throws(UsageError) { group = try watchdog.start(words, until: deadline) } catch {
+            // The watchdog may have been killed just after it started the job.
+            JobProcesses(group: ProcessGroup(id: watchdog.process.id), holder: getpid(), unrelated: unrelated)
+                .killAll()
+            throw error
         }
+        var job = JobProcesses(
+            group: group, holder: getpid(), unrelated: unrelated, watchdog: watchdog.process.id)
         let terminal = JobTerminal(for: group)
         defer {
             // A process that was forked during the last look at the group must not survive either.
             group.send(SIGKILL)
-            watchdog?.cancel(isReaped: job.watchdog == nil)
             terminal.reclaim()
         }
         var wantsTerminal = terminal.isInteractive
@@ -112,12 +112,15 @@ package struct LockedJob {
         while true {
             var stopSignal: Int32?
             var change: Int32 = 0
-            // Adopted orphans are reaped here too.
+            var changes: [Int32] = []
+            // If the watchdog is killed, this process adopts the job.
             while case let child = waitpid(-1, &change, WNOHANG | WUNTRACED), child > 0 {
-                let isStopped = change & 0xFF == 0x7F
-                if child == job.watchdog, !isStopped { job.watchdog = nil }
-                guard child == leader.id, status == nil else { continue }
-                if isStopped { stopSignal = (change >> 8) & 0xFF } else { status = change }
+                if child == group.id { changes.append(change) }
+                guard child == job.watchdog else { continue }
+                if Self.isStop(change) { kill(child, SIGCONT) } else { job.watchdog = nil }
+            }
+            for change in watchdog.takeStatuses() + changes where status == nil {
+                if Self.isStop(change) { stopSignal = (change >> 8) & 0xFF } else { status = change }
             }
 
             let (now, state) = (ContinuousClock.now, lock.snapshot)
@@ -125,7 +128,7 @@ package struct LockedJob {
             let isExpired = now >= deadline
             if !isExpired, state.expiry > deadline {
                 deadline = state.expiry
-                watchdog?.setDeadline(deadline)
+                watchdog.setDeadline(deadline)
             }
             let reason = isExpired ? Interruption.lockExpiring : reasonToStop(signal, state, at: now)
             // A second Ctrl-C skips the rest of the grace period.
@@ -141,7 +144,8 @@ package struct LockedJob {
                     report(reason)
                 }
             }
-            if let status, !job.isRunning { return Outcome(status: status, interruption: interruption) }
+            // The status is missing if the watchdog was killed before it passed that on.
+            if !job.isRunning { return Outcome(status: status ?? SIGKILL, interruption: interruption) }
 
             if isSuspended { job.send(SIGCONT) }
             if stopSignal == SIGTTIN || stopSignal == SIGTTOU { wantsTerminal = true }
