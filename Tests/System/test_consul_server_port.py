@@ -160,6 +160,21 @@ def test_one_server_with_bootstrap_and_others_with_bootstrap_expect_form_a_clust
         servers[0].log.wait("the server is running")
 
 
+def test_a_former_server_of_consul_waits_to_be_joined_and_one_with_data_keeps_its_cluster(tmp_path):
+    with Site(tmp_path) as site:
+        first, second = site.server("first"), site.server("second")
+        (second.folder / "data/raft").mkdir(parents=True)
+        second.start()
+        first.start().ready().api.put("kv/kept", "1")
+        first.stop()
+        first.configure(bootstrap=False).start().ready()
+        second.log.wait("waiting for consul join, because .*raft is from a server of Consul")
+        second.log.wait("no running cluster has answered")
+        assert consul(second, "join", first.address).returncode == 0
+        until(60, lambda: first.voters() == ["first", "second"], "the server has not joined")
+        assert second.ready().api.get("kv/kept")[0]["Value"] == "MQ=="
+
+
 def test_a_server_of_another_datacenter_is_refused(tmp_path):
     with Site(tmp_path) as site:
         server = site.server().start()

@@ -10,12 +10,34 @@ extension AgentSettings {
     private static let joinRemedy: String =
         "set advertise_addr or bind_addr, or list all servers on every server with the same spelling"
 
-    /// Consul would wait to be joined. Release 0.3 bootstrapped, and configurations that rely on that keep working.
-    package var bootstrapNotice: String? {
-        guard configuration.joinEntries.isEmpty, !configuration.isTrue("dev"),
-            !configuration.isTrue("bootstrap"),
-            configuration.text("bootstrap_expect") ?? "0" == "0", access(flags["data-dir"] ?? "", F_OK) != 0
+    /// Whether nothing says how this server gets its cluster.
+    private var lacksClusterSettings: Bool {
+        configuration.joinEntries.isEmpty && !configuration.isTrue("dev", "bootstrap")
+            && configuration.text("bootstrap_expect") ?? "0" == "0"
+    }
+
+    /// What shows that a server without cluster settings is meant to have peers, or nil. Such a server waits to be joined,
+    /// as in Consul. Any other bootstraps alone, because command lines of earlier releases rely on that.
+    private var reasonToWait: String? {
+        guard lacksClusterSettings else { return nil }
+        if configuration.text("bootstrap") == "false" { return "bootstrap is false" }
+        if configuration.text("bootstrap_expect") == "0" { return "bootstrap_expect is 0" }
+        if configuration.text("autopilot.min_quorum").flatMap({ Int($0) }) ?? 0 > 1 {
+            return "autopilot.min_quorum is above 1"
+        }
+        guard let directory: String = configuration.nonEmptyText("data_dir"),
+            access(directory + "/raft", F_OK) == 0
         else { return nil }
+        return "\(directory)/raft is from a server of Consul, which may have had peers"
+    }
+
+    /// Tells a new server without cluster settings whether it bootstraps.
+    package var bootstrapNotice: String? {
+        guard lacksClusterSettings, access(flags["data-dir"] ?? "", F_OK) != 0 else { return nil }
+        if let reasonToWait {
+            return "waiting for consul join, because \(reasonToWait). To bootstrap a new cluster, set "
+                + "bootstrap_expect to its number of servers"
+        }
         return
             "bootstrapping a cluster of one server, because neither bootstrap_expect nor retry_join is set. "
             + "It cannot join another cluster later; for that, empty data_dir and set retry_join"
@@ -62,7 +84,11 @@ extension AgentSettings {
             takeInitialMembers(servers.map { ($0, url($0)) }, own: own, directory: directory)
         } else if formerPeers == nil, expected ?? 1 == 1, servers.isEmpty || servers == [own] {
             address = advertised ?? "127.0.0.1"
-            flags["initial-cluster"] = "\(node)=\(url(address))"
+            if reasonToWait == nil {
+                flags["initial-cluster"] = "\(node)=\(url(address))"
+            } else {
+                flags["join"] = url(address)
+            }
         } else {
             guard let known: String = advertised ?? own else {
                 throw UsageError(

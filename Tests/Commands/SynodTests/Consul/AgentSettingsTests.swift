@@ -113,6 +113,22 @@ import Testing
             ])
     }
 
+    @Test(
+        "a server without retry_join bootstraps alone unless a setting shows that it is meant to have peers",
+        arguments: [
+            ("", false), ("bootstrap = false", true), ("bootstrap_expect = 0", true),
+            ("autopilot { min_quorum = 3 }", true), ("autopilot { min_quorum = 1 }", false),
+            ("bootstrap = false bootstrap_expect = 1", false),
+            ("bootstrap = true bootstrap_expect = 0", false),
+        ])
+    func implicitBootstrap(text: String, waits: Bool) throws {
+        let flags = try settings(
+            "-server", "-data-dir=/d", "-node=z", "-bind=10.0.0.9", "-hcl=ui = false \(text)"
+        ).flags
+        #expect(flags["join"] == (waits ? "http://10.0.0.9:8300" : nil) && flags["bootstrap-expect"] == nil)
+        #expect((flags["initial-cluster"] == nil) == waits)
+    }
+
     @Test("services of the file are told, and what has no effect is said")
     func registrations() throws {
         let text =
