@@ -82,7 +82,7 @@ private struct Copy {
     /// Those that every version takes; what a newer one tells besides an older one would refuse.
     private static let serviceFields = [
         "ID", "Service", "Tags", "Meta", "Address", "TaggedAddresses", "Port", "Weights", "EnableTagOverride",
-        "Kind", "Proxy", "Connect", "Locality",
+        "Kind", "Proxy", "Connect", "Locality", "SocketPath",
     ]
     private static let checkFields = ["CheckID", "Name", "Status", "Notes", "Output", "ServiceID"]
 

@@ -32,6 +32,23 @@ import Testing
         #expect(try world.ask("GET", "/v1/catalog/node/far").body == "null")
     }
 
+    @Test("a service's socket path is returned, and a filter can select it")
+    func socketPath() throws {
+        let world = try ConsulWorld()
+        for service in [#"{"Service":"db","ID":"a","SocketPath":"sock"}"#, #"{"Service":"db","ID":"b"}"#] {
+            _ = try world.ask(
+                "PUT", "/v1/catalog/register", #"{"Node":"n","Address":"10.1.1.1","Service":\#(service)}"#)
+        }
+        for path in [
+            "catalog/service/db?filter=ServiceSocketPath==sock",
+            "health/service/db?filter=Service.SocketPath==sock",
+            "catalog/node/n?filter=SocketPath==sock",
+        ] {
+            let body = try world.ask("GET", "/v1/\(path)").body
+            #expect(body.contains(#"SocketPath":"sock""#) && !body.contains(#"ID":"b""#), "\(path)")
+        }
+    }
+
     @Test("whoever waits for a service hears of its checks and of its end, and of no other service")
     func waited() throws {
         let world = try ConsulWorld()

@@ -14,6 +14,10 @@ extension RequestFields {
             members.append(.init(name: "Connect", value: .object(["Native": .flag(true)])))
         }
         members += all("Locality").suffix(1).map { .init(name: "Locality", value: $0) }
+        // Members of release 0.4 store this text unread, so the path needs no new format of the row.
+        if case .text(let path)? = value["SocketPath"], !path.isEmpty {
+            members.append(.init(name: "SocketPath", value: .text(path)))
+        }
         return members.isEmpty ? "" : String(decoding: JSONValue.members(members).encoded(), as: UTF8.self)
     }
 
@@ -64,7 +68,7 @@ extension RequestFields {
 extension CatalogService {
     static func sidecarName(of name: String) -> String { name + "-sidecar-proxy" }
 
-    /// Those of `Kind`, `Proxy`, `Connect` and `Locality` that it has.
+    /// Those of `Kind`, `Proxy`, `Connect`, `Locality` and `SocketPath` that it has.
     var meshFields: JSONValue {
         mesh.isEmpty ? .null : (try? JSONReader.value(in: Array(mesh.utf8))) ?? .null
     }

@@ -46,7 +46,7 @@ extension JSONValue {
             members.append(Member(name: "TaggedAddresses", value: addresses))
         }
         let mesh = service.meshFields
-        for name in ["Kind", "Locality"] {
+        for name in ["Kind", "Locality", "SocketPath"] {
             if let value = mesh[name] { members.append(Member(name: name, value: value)) }
         }
         guard
@@ -84,7 +84,7 @@ extension JSONValue {
         guard
             case .members(let rest) = JSONValue.object([
                 "ServiceWeights": weights(service), "ServiceMeta": pairs(service.meta ?? []),
-                "ServicePort": .number(service.port), "ServiceSocketPath": .text(""),
+                "ServicePort": .number(service.port), "ServiceSocketPath": mesh["SocketPath"] ?? .text(""),
                 "ServiceEnableTagOverride": .flag(service.enablesTagOverride),
                 "ServiceProxy": mesh["Proxy"] ?? proxy(),
                 "ServiceConnect": mesh["Connect"] ?? .object([:]), "CreateIndex": .number(service.created),

@@ -49,7 +49,7 @@ struct MessageSchema: Sendable {
         "RaftIndex=7": indexes,
     ])
     private static let service = Self([
-        "Kind=1 ID=2 Service=3 Address=5": .text, "Tags=4": .list(.text), "Meta=6": .map(.text),
+        "Kind=1 ID=2 Service=3 Address=5 SocketPath=17": .text, "Tags=4": .list(.text), "Meta=6": .map(.text),
         "Port=7": .number,
         "Weights=8": .message(Self(["Passing=1 Warning=2": .number])), "EnableTagOverride=9": .flag,
         "Proxy=11": .required(proxy), "Connect=12": .required(Self(["Native=1": .flag])),
