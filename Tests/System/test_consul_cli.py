@@ -75,14 +75,15 @@ def test_a_token_update_replaces_only_the_kinds_that_it_names(api: Client) -> No
     assert update(api, "token", token, "-no-merge") == []
 
 
-def test_keyring_rotates_the_key(tmp_path: Path) -> None:
-    new_key = "A" * 43 + "="
-    with MixedSite(tmp_path, encrypt=GOSSIP_KEY, acl={"enabled": True, "tokens": {"master": ROOT_TOKEN}}) as site:
+def test_keyring_refuses_what_disagrees_with_the_files(tmp_path: Path) -> None:
+    second, unknown = "A" * 43 + "=", "B" * 42 + "A="
+    acl = {"enabled": True, "tokens": {"master": ROOT_TOKEN}}
+    with MixedSite(tmp_path, encrypt=GOSSIP_KEY, encrypt_secondary_keys=[second], acl=acl) as site:
         api = site.server().start().ready().api
-        until(30, lambda: f"dc1 (LAN):\n  {GOSSIP_KEY} [1/1]\n" in consul(api, "keyring", "-list").stdout, "no key is listed")
-        assert "exactly one" in consul(api, "keyring", "-list", f"-use={new_key}").stderr
-        assert "primary" in consul(api, "keyring", f"-remove={GOSSIP_KEY}").stderr
-        for flag in f"-install={new_key}", f"-use={new_key}", f"-remove={GOSSIP_KEY}":
+        until(30, lambda: f"  {second} [1/1]\n" in consul(api, "keyring", "-list").stdout, "no key is listed")
+        assert "exactly one" in consul(api, "keyring", "-list", f"-use={second}").stderr
+        for flag, remedy in (f"-install={unknown}", "add"), (f"-use={second}", "make"), (f"-remove={second}", "remove"):
+            assert f"first {remedy} the key" in consul(api, "keyring", flag).stderr
+        for flag in f"-install={second}", f"-use={GOSSIP_KEY}", f"-remove={unknown}":
             assert consul(api, "keyring", flag).returncode == 0
-        for flag in "-list", "-list-primary":
-            assert consul(api, "keyring", flag, "-local-only").stdout.endswith(f"(LAN):\n  {new_key} [1/1]\n")
+        assert consul(api, "keyring", "-list-primary", "-local-only").stdout.endswith(f"dc1 (LAN):\n  {GOSSIP_KEY} [1/1]\n")

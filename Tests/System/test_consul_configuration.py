@@ -2,8 +2,10 @@
 
 import contextlib
 import hashlib
+import http.server
 import io
 import json
+import re
 import resource
 import signal
 import socket
@@ -207,6 +209,47 @@ def test_an_event_watch_gets_each_event_once(tmp_path):
                 server.api.put(f"event/fire/{name}")
                 until(30, lambda name=name: name in seen.read_text(), "the watch has not run")
     assert [seen.read_text().count(name) for name in ("first", "second", "third")] == [1, 1, 1]
+
+
+def test_a_restarted_client_agent_keeps_a_socket_path_and_lists_no_earlier_event(tmp_path):
+    server = Agent(tmp_path / "server", server=True)
+    client = Agent(tmp_path / "app", retry_join=[f"http://127.0.0.1:{server.port}"], service={"name": "a", "socket_path": "/a"})
+    with server.running():
+        with client.running() as log:
+            client.api.put("agent/service/register", {"Name": "b", "SocketPath": "/b"})
+            client.api.put("event/fire/early")
+            assert len(client.api.get("event/list")) == 1
+            log.process.terminate()
+            log.process.wait(30)
+        with client.running():
+            client.api.put("event/fire/late")
+            assert [each["Name"] for each in client.api.get("event/list")] == ["late"]
+            for name in "ab":
+                assert client.api.get("agent/services")[name]["SocketPath"] == f"/{name}"
+                until(30, lambda name=name: server.api.get(f"catalog/service/{name}"), "the service is not in the catalog")
+                assert server.api.get(f"catalog/service/{name}")[0]["ServiceSocketPath"] == f"/{name}"
+
+
+def test_an_event_watch_skips_an_event_that_one_response_left_out(tmp_path):
+    responses = iter([["a"], ["b"], ["a", "b", "c"]])
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            body = json.dumps([{"ID": name} for name in next(responses, [])]).encode()
+            self.send_response(500 if body == b"[]" else 200)
+            self.send_header("Content-Length", str(len(body)))
+            self.send_header("X-Consul-Index", "1")
+            self.end_headers()
+            self.wfile.write(body)
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as mock:
+        mock.timeout = 30
+        words = "consul", "watch", f"-http-addr=127.0.0.1:{mock.server_port}", "-type=event", "cat >> seen"
+        with Terminal(str(tmp_path), places.synod(), *words):
+            # The fourth request follows the third run of the handler.
+            for _ in range(4):
+                mock.handle_request()
+    assert re.findall(r'"ID": ?"(.)"', (tmp_path / "seen").read_text()) == ["a", "b", "c"]
 
 
 def test_a_client_agent_takes_its_node_back_after_it_was_replaced(tmp_path):

@@ -117,8 +117,18 @@ def test_a_restarted_server_keeps_its_gossip_key_and_repeats_no_event(tmp_path):
         assert server.api.get("event/list") == []
         assert [each["Name"] for each in server.api.get(f"event/list?index={index}")] == ["missed"]
 
+        # The second message stands for one that reaches a new leader when it catches up with the pool.
+        def gossip(name):
+            serf.run("event", f"consul:event:{name}", b"\x82\xa2ID\xd9\x24" + ROOT_TOKEN.encode() + b"\xa1n\xa4" + name.encode())
 
-def test_a_rotated_key_survives_a_restart_and_leaves_synods_agents_connected(tmp_path):
+        for names, expected in (["once"], ["once"]), (["once", "last"], ["once", "last"]):
+            for name in names:
+                gossip(name)
+            until(60, lambda last=names[-1]: last in str(server.api.get("event/list")), "the event has not arrived")
+            assert [each["Name"] for each in server.api.get("event/list")] == expected
+
+
+def test_a_rotation_changes_the_key_of_gossip_and_of_the_server_port_together(tmp_path):
     acl = {"enabled": True, "default_policy": "deny", "tokens": dict.fromkeys(("master", "agent", "default"), ROOT_TOKEN)}
     with MixedSite(tmp_path, acl=acl, encrypt=GOSSIP_KEY, gossip_lan={"gossip_interval": "500ms"}) as site:
         server = site.server().start().ready()
@@ -126,16 +136,19 @@ def test_a_rotated_key_survives_a_restart_and_leaves_synods_agents_connected(tmp
         until(30, lambda: server.health("serf") == "passing", "the agent is not in the catalog")
         # The key opens the server port, so the permissions of the default token are not enough.
         assert Client(server.port).ask("GET", "operator/keyring")[0] == 403
-        for method, key, error in ("PUT", NEW_KEY, "not in the keyring"), ("DELETE", GOSSIP_KEY, "primary"), ("POST", "eA==", "size"):
-            assert error in server.api.ask(method, "operator/keyring", {"Key": key})[1]
-        until(30, lambda: "Successfully" in serf.run("keys", f"-install={NEW_KEY}"), "serf cannot install the key")
-        for method, key in ("PUT", NEW_KEY), ("DELETE", GOSSIP_KEY):
+        assert "size" in server.api.ask("POST", "operator/keyring", {"Key": "eA=="})[1]
+        until(30, lambda: "only from its configuration" in serf.run("keys", f"-install={NEW_KEY}"), "the server has not refused")
+        for method, key, keys in (("POST", NEW_KEY, [GOSSIP_KEY, NEW_KEY]), ("PUT", NEW_KEY, [NEW_KEY, GOSSIP_KEY]),
+                                  ("DELETE", GOSSIP_KEY, [NEW_KEY])):
+            assert "restart them" in server.api.ask(method, "operator/keyring", {"Key": key})[1]
+            server.stop()
+            server.configure(encrypt=keys[0], encrypt_secondary_keys=keys[1:]).start().ready()
+            serf.join()
             assert server.api.ask(method, "operator/keyring?relay-factor=1", {"Key": key})[:2] == (200, "")
-        server.stop()
-        server.start().ready()
-        until(60, lambda: server.api.get("operator/keyring")[0]["Keys"] == {NEW_KEY: 2}, "the server has not rejoined")
+        assert server.api.get("operator/keyring")[0]["Keys"] == {NEW_KEY: 2}
         assert "Error" in Serf(site, "outdated").run("join", serf.server)
-        site.client().start().registered()
+        site.client("old").start().log.wait("same encrypt key")
+        site.client(encrypt=NEW_KEY).start().registered()
         assert members(server) == {"server": ALIVE, "serf": ALIVE, "client": ALIVE}
 
 

@@ -107,10 +107,11 @@ def test_events_keys_and_coordinates_pass_through_the_servers(site):
         until(90, lambda agent=agent: fired in [each["ID"] for each in agent.api.get("event/list")], "the event is lost")
     # A client agent of Consul 1.7.3 does not forward keyring operations.
     session = Session(site.servers[0], site.authority.context("client"))
-    for operation, keys in ("install", [GOSSIP_KEY, NEXT_KEY]), ("remove", [GOSSIP_KEY]):
-        session.call("Internal.KeyringOperation", Operation=operation, Key=NEXT_KEY, Token=ROOT_TOKEN)
-        listed = session.call("Internal.KeyringOperation", Operation="list", Token=ROOT_TOKEN)["Responses"]
-        assert listed[0]["Keys"] == dict.fromkeys(keys, AGENTS + 3)
+    with pytest.raises(RPCError, match="encrypt_secondary_keys"):
+        session.call("Internal.KeyringOperation", Operation="install", Key=NEXT_KEY, Token=ROOT_TOKEN)
+    session.call("Internal.KeyringOperation", Operation="use", Key=GOSSIP_KEY, Token=ROOT_TOKEN)
+    listed = session.call("Internal.KeyringOperation", Operation="list", Token=ROOT_TOKEN)["Responses"]
+    assert listed[0]["Keys"] == {GOSSIP_KEY: AGENTS + 3}
     first.api.put("catalog/register", {"Node": "measured", "Address": "192.0.2.1"})
     place = {"Vec": [0.25, -1e-07] + [0] * 6, "Error": 1.5, "Adjustment": -2, "Height": 1e-05}
     first.api.put("coordinate/update", {"Node": "measured", "Coord": place})

@@ -11,7 +11,10 @@ enum KeyringVerb {
 
     static let verb = ConsulVerb(
         name: "keyring", abstract: "List and rotate the gossip encryption keys.",
-        details: "To rotate the key, install the new key, use it, and remove the old key.",
+        details: """
+            To rotate the key of HashiCorp's agents, install the new key, use it, and remove the old \
+            key. Make each change in the servers' configuration first. See docs/migrating/consul.md.
+            """,
         flags: [
             .option("list", .bool, "List the keys, with the number of agents that have each."),
             .option("list-primary", .bool, "List the keys with which the agents encrypt."),

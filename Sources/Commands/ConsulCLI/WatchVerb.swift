@@ -68,6 +68,7 @@ enum WatchVerb {
     ) throws {
         let (path, query) = try question(line)
         var known: Result? = first
+        var seenEvents: [String] = []
         if let first { try handle(first) }
         while true {
             let next: Result
@@ -85,7 +86,11 @@ enum WatchVerb {
                 try handle((.list([]), next.index))
             } else if line.text("type") == "event", let known {
                 // The server lists all recent events, and the handler must not act on one twice.
-                let seen: Set<String> = Set(known.value.elements.map { $0.string("ID") })
+                // An event can be missing from one response and return in the next, which another server may send.
+                let listed: [String] = known.value.elements.map { $0.string("ID") }
+                let earlier = Set(seenEvents)
+                seenEvents = (seenEvents + listed.filter { !earlier.contains($0) }).suffix(maxSeenEvents)
+                let seen = Set(seenEvents)
                 let fresh: [JSONValue] = next.value.elements.filter { !seen.contains($0.string("ID")) }
                 if !fresh.isEmpty { try handle((.list(fresh), next.index)) }
             } else if next.value != known?.value {
@@ -96,6 +101,8 @@ enum WatchVerb {
     }
 
     private static let secondsBetweenTries: Int64 = 5
+    /// A server lists at most 256.
+    private static let maxSeenEvents: Int = 1024
 
     static func question(_ line: VerbLine) throws(UsageError) -> (
         path: String, query: [(String, String)]

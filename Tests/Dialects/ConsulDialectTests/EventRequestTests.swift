@@ -20,6 +20,16 @@ import Testing
         #expect(id.high ^ id.low == UInt64(told.index))
     }
 
+    @Test("a service gets only the events that are fired after its registration")
+    func laterService() throws {
+        let world = try ConsulWorld()
+        _ = try world.ask("PUT", "/v1/event/fire/early?service=web")
+        #expect(try world.ask("PUT", "/v1/agent/service/register", #"{"Name":"web"}"#).status == 200)
+        _ = try world.ask("PUT", "/v1/event/fire/late?service=web")
+        let body = try world.ask("GET", "/v1/event/list").body
+        #expect(body.contains("late") && !body.contains("early"))
+    }
+
     @Test("an event for others is not told here, and only the last ones are remembered")
     func filtered() throws {
         let world = try ConsulWorld()

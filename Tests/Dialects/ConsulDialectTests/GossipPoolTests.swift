@@ -73,6 +73,17 @@ import Testing
         #expect(statuses == [.failed, .left, nil])
     }
 
+    @Test("a member that catches up delivers only the events that the catalog could still recognize")
+    func oldEvents() throws {
+        var ahead = try SerfNode(SerfSettings(member("a")), seed: 1, at: .zero)
+        var behind = try SerfNode(SerfSettings(member("b", port: 2)), seed: 2, at: .zero)
+        behind.merge(ahead.state(isJoin: true))
+        for number in 1...300 { ahead.fire(UserEvent(name: "\(number)", payload: [])) }
+        behind.merge(ahead.state(isJoin: false))
+        let names = behind.outputs.compactMap { if case .deliver(let event) = $0 { event.name } else { nil } }
+        #expect(names == (173...300).map { "\($0)" })
+    }
+
     @Test("packets and streams open only with the sender's key and label, also byte by byte")
     func envelopes() throws {
         let sides = try [(0, ""), (0, "x"), (16, ""), (16, "x"), (24, "x"), (32, "y")].map { size, label in

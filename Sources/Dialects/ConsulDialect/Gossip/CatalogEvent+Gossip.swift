@@ -22,6 +22,11 @@ extension CatalogEvent {
         tagFilter = fields["tf"].string ?? ""
     }
 
+    /// Whether `stored` is this event from gossip. The catalog keeps the first half of an event's ID.
+    func isSame(as stored: CatalogEvent) -> Bool {
+        id.high == stored.id.high && name == stored.name && payload == stored.payload
+    }
+
     func gossiped(as id: UniqueID) -> UserEvent {
         let fields: MessagePackValue = .record([
             "ID": .string("\(id)"), "n": .string(name), "p": payload.isEmpty ? .null : .bytes(payload),

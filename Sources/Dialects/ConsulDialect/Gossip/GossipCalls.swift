@@ -25,21 +25,19 @@ extension ConsulCall {
         let text: String? = operation == .list ? nil : try fields().text("Key") ?? ""
         let key: [UInt8]?
         do { key = try text.map(Keyring.key(fromBase64:)) } catch { throw ConsulFault("\(error)") }
-        let (datacenter, log): (String, @Sendable (String) -> Void) = (
-            datacenter, endpoint.server.settings.log
-        )
-        let isConfiguredKey: Bool =
-            key == endpoint.server.settings.gossip?.settings.encryption.keyring.keys.first
+        // HashiCorp's agents would apply an operation that the servers refuse, and could lose contact with them.
+        if let key,
+            let objection: String = endpoint.server.settings.gossip?.settings.objection(
+                to: operation, key: key)
+        {
+            throw ConsulFault(objection)
+        }
+        let datacenter: String = datacenter
         perform { [self] in
             respond(
                 with: host.perform(operation, key: key, relayFactor: relayFactor).flatMapThrowing {
                     (report: KeyringReport) -> JSONValue? in
                     try report.demandSuccess(in: datacenter)
-                    if operation == .remove, isConfiguredKey {
-                        log(
-                            "the removed gossip key still opens the server port, until you rotate encrypt in the files"
-                        )
-                    }
                     return operation == .list ? .list([report.json(datacenter: datacenter)]) : nil
                 })
         }

@@ -6,26 +6,23 @@ import Serf
 struct GossipFiles: Sendable {
     private static let maxBytes: Int = 64 << 10
 
-    /// Exists if the keyring has been changed at run time, and then overrides the configuration.
+    /// The keys that were last in use, for a start without `encrypt`.
     let keyringPath: String
-    /// A copy of the configured keys, for a later start without `encrypt`.
-    let configuredKeysPath: String
     private let seedsPath: String
 
     init(beside directory: String) {
         (keyringPath, seedsPath) = (directory + "-gossip.keyring", directory + "-gossip.members")
-        configuredKeysPath = directory + "-gossip.encrypt"
     }
 
     /// Nil for a missing file. The format is that of Consul's `serf/local.keyring`.
-    func readKeyring(at path: String) throws -> Keyring? {
-        guard access(path, F_OK) == 0 else { return nil }
-        let bytes: [UInt8] = try LocalFile.read(path, maxBytes: Self.maxBytes)
+    func readKeyring() throws -> Keyring? {
+        guard access(keyringPath, F_OK) == 0 else { return nil }
+        let bytes: [UInt8] = try LocalFile.read(keyringPath, maxBytes: Self.maxBytes)
         guard case .list(let values)? = try? JSONReader.value(in: bytes), !values.isEmpty,
             let keyring = try? Keyring(
                 values.map { if case .text(let text) = $0 { try Keyring.key(fromBase64: text) } else { [] } })
         else {
-            throw SerfError("\(path) is not a JSON list of gossip keys; copy it from another server")
+            throw SerfError("\(keyringPath) is not a JSON list of gossip keys; copy it from another server")
         }
         return keyring
     }
@@ -33,15 +30,15 @@ struct GossipFiles: Sendable {
     /// Keys that are not enforced are forgotten, because encryption is being turned on or off.
     func remember(configured encryption: GossipEncryption) throws {
         if !encryption.isEnforced {
-            unlink(configuredKeysPath)
-        } else if (try? readKeyring(at: configuredKeysPath))?.keys != encryption.keyring.keys {
-            try write(encryption.keyring, to: configuredKeysPath)
+            unlink(keyringPath)
+        } else if (try? readKeyring())?.keys != encryption.keyring.keys {
+            try write(encryption.keyring)
         }
     }
 
-    func write(_ keyring: Keyring, to path: String) throws {
+    func write(_ keyring: Keyring) throws {
         try LocalFile.replace(
-            path, with: JSONValue.texts(keyring.base64Keys).encoded(), mode: 0o600,
+            keyringPath, with: JSONValue.texts(keyring.base64Keys).encoded(), mode: 0o600,
             temporarySuffix: ".tmp")
     }
 

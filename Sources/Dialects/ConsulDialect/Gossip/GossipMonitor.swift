@@ -49,7 +49,7 @@ actor GossipMonitor {
             (settled, unknownSince) = (nil, [:])
             return
         }
-        pool.submit(events.map { .fire($0) })
+        store(events)
         let (version, elapsed): (Int, TimeSpan) = (host.version, Self.now.since(lastScan))
         guard elapsed >= (settled?.members == version ? .seconds(5) : .milliseconds(500)) else { return }
         lastScan = Self.now
@@ -93,6 +93,14 @@ actor GossipMonitor {
         Task {
             await confirm(batch, peers: peers, agents: members.filter { $0.isClientAgent && $0.isRunning })
         }
+    }
+
+    /// A server that catches up with the pool receives events that it, or an earlier leader, has stored already.
+    private func store(_ events: [CatalogEvent]) {
+        guard !events.isEmpty,
+            let stored: [CatalogEvent] = server.readUnlessStopped({ try CatalogReader($0).events() })
+        else { return }
+        pool.submit(events.filter { !stored.contains(where: $0.isSame) }.map { .fire($0) })
     }
 
     private func invalidation(of node: NodeReconciliation) -> CatalogCommand? {

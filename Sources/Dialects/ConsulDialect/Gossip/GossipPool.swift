@@ -45,26 +45,17 @@ package final class GossipPool: Sendable {
 
     private func loadKeyring(warn: (String) -> Void) throws -> Keyring {
         let configured: Keyring = settings.encryption.keyring
-        guard !configured.keys.isEmpty else {
-            for path in [files.keyringPath, files.configuredKeysPath] {
-                guard let stored: Keyring = try files.readKeyring(at: path) else { continue }
-                warn(
-                    "encrypt is not set, so gossip uses the keys in \(path), which do not protect the server port; "
-                        + "set encrypt, or delete that file to stop using them")
-                return stored
+        guard configured.keys.isEmpty else {
+            do { try files.remember(configured: settings.encryption) } catch {
+                warn("cannot remember the gossip keys: \(error)")
             }
             return configured
         }
-        do { try files.remember(configured: settings.encryption) } catch {
-            warn("cannot remember the gossip keys: \(error)")
-        }
-        let keyring: Keyring = try files.readKeyring(at: files.keyringPath) ?? configured
-        if keyring.keys.first != configured.keys.first {
-            warn(
-                "gossip uses the keys in \(files.keyringPath), and the server port uses encrypt, which differs; "
-                    + "rotate the key both with consul keyring and in the configuration files")
-        }
-        return keyring
+        guard let stored: Keyring = try files.readKeyring() else { return configured }
+        warn(
+            "encrypt is not set, so gossip uses the keys in \(files.keyringPath), which do not protect the server port; "
+                + "set encrypt, or delete that file to stop using them")
+        return stored
     }
 
     /// The server does not announce that it leaves, so that the agents look for it when it is back.
@@ -92,8 +83,11 @@ package final class GossipPool: Sendable {
                 guard let event = CatalogEvent(gossiped: received) else { return }
                 events.withLock { if $0.count < Self.maxPendingEvents { $0.append(event) } }
             },
-            saveKeyring: { [self] in
-                if settings.persistsKeyring { try files.write($0, to: files.keyringPath) }
+            saveKeyring: { [self] (keyring: Keyring) in
+                guard settings.encryption.keyring.keys.isEmpty else {
+                    throw SerfError(PoolSettings.fixedKeys)
+                }
+                if settings.persistsKeyring { try files.write(keyring) }
             },
             warn: { (text: String) in
                 // Without a key, an encrypted packet cannot be told from a malformed one.

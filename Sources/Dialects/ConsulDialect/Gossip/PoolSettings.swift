@@ -2,6 +2,9 @@ import Serf
 
 /// How a server takes part in the LAN gossip pool of HashiCorp's agents.
 package struct PoolSettings: Sendable {
+    static let fixedKeys: String =
+        "the gossip keys also protect the server port, so a server takes them only from its configuration"
+
     package var bindHost: String = "0.0.0.0"
     /// An IP address or a DNS name, which is resolved once.
     package var advertisedHost: String = ""
@@ -12,7 +15,7 @@ package struct PoolSettings: Sendable {
     package var acceptsRPC: Bool = true
     /// The entries of `retry_join`.
     package var joinAddresses: [String] = []
-    /// The keys from the configuration, which apply until `consul keyring` changes them.
+    /// The keys from the configuration, which the server port uses too.
     package var encryption = GossipEncryption()
     package var timing = SerfTiming()
     package var persistsKeyring: Bool = true
@@ -20,6 +23,21 @@ package struct PoolSettings: Sendable {
     package var directory: String = ""
 
     package init() {}
+
+    /// Why `consul keyring` must not perform the operation, or nil. Gossip cannot change the keys of the server port or of
+    /// Synod's client agents, so it may only bring HashiCorp's agents in line with the configured keys.
+    func objection(to operation: KeyringOperation, key: [UInt8]) -> String? {
+        let keys: [[UInt8]] = encryption.keyring.keys
+        guard !keys.isEmpty else { return nil }
+        let remedy: String? =
+            switch operation {
+            case .install where !keys.contains(key): "add the key to encrypt_secondary_keys"
+            case .use where key != keys.first: "make the key the value of encrypt"
+            case .remove where keys.contains(key): "remove the key from encrypt and encrypt_secondary_keys"
+            default: nil
+            }
+        return remedy.map { "\(Self.fixedKeys); first \($0) on all servers, and restart them" }
+    }
 
     /// Splits `HOST`, `HOST:PORT` or `[IPV6]:PORT`.
     func target(_ text: String) -> SerfHost.Target {

@@ -51,9 +51,10 @@ extension ConsulCall {
         // HashiCorp's watch drops its index after an error, and relies on a restarted agent having forgotten its events.
         // A client that keeps its index still gets those that it has missed.
         let known = Int64(clamping: try ReadOptions(query).index)
-        let hiddenThrough: Int64 =
-            agent == nil ? min(endpoint.server.eventIndexAtStart, known > 0 ? known : .max) : 0
+        let serverStart: Int64? = agent == nil ? endpoint.server.eventIndexAtStart : nil
         try find { reader, _ in
+            let start: Int64 = try serverStart ?? reader.all.node(node)?.created ?? .max
+            let hiddenThrough: Int64 = min(start, known > 0 ? known : .max)
             let services = try reader.all.services(of: node)
             let events = try reader.events().filter {
                 try (name.isEmpty || $0.name.utf8.elementsEqual(name.utf8)) && $0.name != Self.execEvent
@@ -82,8 +83,9 @@ extension ConsulCall {
         guard try matcher(event.nodeFilter)(node) else { return false }
         guard !event.serviceFilter.isEmpty else { return true }
         let (matchesName, matchesTag) = (try matcher(event.serviceFilter), try matcher(event.tagFilter))
+        // A service that its agent registers again, as after a restart, must not bring earlier events back.
         return try services.contains { service in
-            try matchesName(service.name)
+            try service.created < event.index && matchesName(service.name)
                 && (event.tagFilter.isEmpty || (service.tags ?? []).contains(where: matchesTag))
         }
     }

@@ -20,6 +20,8 @@ struct SerfNode: Sendable {
     }
 
     private static let reconnectInterval: TimeSpan = .seconds(30)
+    /// In Lamport time. The receiver recognizes a repeated event only among the last 256, so older ones are not delivered.
+    private static let maxEventAge: UInt64 = 128
 
     let settings: SerfSettings
     var now: Instant
@@ -154,7 +156,7 @@ struct SerfNode: Sendable {
         guard event.isWithinLimit,
             events.insert(.record(["Name": .string(event.name), "Payload": .bytes(event.payload)]), at: time)
         else { return false }
-        if delivers { outputs.append(.deliver(event)) }
+        if delivers, time + Self.maxEventAge >= events.clock { outputs.append(.deliver(event)) }
         return true
     }
 
