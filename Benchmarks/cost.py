@@ -7,9 +7,9 @@ Each API gets a new member, which is a cluster of its own, and 100 keys with val
 warm-up and covers all threads. A write includes its share of the WAL and of the store flush. What the idle member executes
 in the same time is measured first, and subtracted.
 
-The counts hardly depend on the machine's other work, so they show changes that are too small for bench.py. They leave out
-the kernel's instructions and the misses of the CPU's caches. Valgrind runs one thread at a time, so a real server hands over
-work between its threads in other batches. To see the remaining noise, pass the same program as --earlier.
+The counts depend far less on the machine's other work than the CPU time that bench.py reports. They leave out the kernel's
+instructions and the misses of the CPU's caches. Valgrind runs one thread at a time, so a real server hands over work
+between its threads in other batches. To see the remaining noise, pass the same program as --earlier.
 """
 
 import argparse
@@ -72,10 +72,12 @@ def per_request(busy: Counter[str], idle: Counter[str], idle_share: float, reque
 
 def count_requests(callgrind: Callgrind, client: Client, options: argparse.Namespace) -> dict[str, tuple[Cost, Path]]:
     driver, operations = Driver(client, options.in_flight), client.reads | client.writes
+    # Valgrind translates all code anew when counting begins, which delays the timers. That belongs to the warm-up.
+    callgrind.begin()
     for send in operations.values():
         driver.send(send, max(min(KEYS, options.requests), options.in_flight))
     driver.wait(0 if options.smoke else FLUSH_SECONDS)
-    callgrind.begin()
+    callgrind.dump()
     driver.wait(0 if options.smoke else IDLE_SECONDS)
     idle_file, idle_seconds = callgrind.dump()
     dumps = {}
