@@ -455,7 +455,7 @@ let products: [Product] =
             .executable(name: "synod", targets: ["synod"]),
             .executable(name: "synod-sim", targets: ["ServerSimulation"]),
         ] : [])
-    // This replaces libc's `read` in a program that links it. docs/guides/groups.md says who needs that.
+    // This replaces libc's `read` in a program that links it. Sources/System/CSockets/read.c says who needs that.
     + (part == .server ? [.library(name: "SocketReadWorkaround", targets: ["CSockets"])] : [])
     + (fuzzRuntime != nil ? [.executable(name: "synod-fuzz", targets: ["FuzzTests"])] : [])
 
