@@ -279,15 +279,16 @@ struct ServerProcess: Sendable {
     /// - Returns: a signal that came meanwhile.
     private func waitUntilPublished(_ server: Server, _ signals: Signals, for limit: Duration?) -> Int32? {
         let start = ContinuousClock.now
+        let catchUp: CatchUpCheck? = limit == nil ? CatchUpCheck(of: server) : nil
         while limit.map({ ContinuousClock.now - start < $0 }) ?? true {
+            let hasCaughtUp: Bool = catchUp?.poll() ?? true
             let status = server.status
             let isKnown =
                 settings.server.advertiseClientURLs.isEmpty
                 || status.members.contains { $0.id == status.memberID && !$0.clientURLs.isEmpty }
-            // A member without its vote accepts connections, but is not ready. One that has applied nothing
-            // cannot know yet whether it has a vote.
-            let mayLackVote: Bool =
-                status.appliedSlot == 0 || status.membersWithoutVote.contains(status.memberID)
+            // A member without its vote accepts connections, but is not ready. One that is behind may be
+            // looking at an outdated configuration.
+            let mayLackVote: Bool = !hasCaughtUp || status.membersWithoutVote.contains(status.memberID)
             let awaitsVote: Bool = limit == nil && mayLackVote
             if status.leaderID != 0, isKnown, !awaitsVote, !server.options.control.awaitsUsage {
                 return nil
