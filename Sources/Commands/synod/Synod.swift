@@ -91,10 +91,18 @@ struct Subcommand: Sendable {
     let name: String
     /// A sentence for the list.
     let abstract: String
-    /// The command's own subcommands, such as `kv put`, for shell completion.
-    var subcommands: [String] = []
+    /// The command's own subcommands, such as `kv put`, for shell completion. Listing them takes reflection, for which
+    /// other commands should not pay at every start.
+    private let subcommands: @Sendable () -> [String]
     /// Takes the arguments after the name; returns the exit code.
     let run: @Sendable ([String]) -> Int32
+
+    init(
+        name: String, abstract: String, subcommands: @autoclosure @escaping @Sendable () -> [String] = [],
+        run: @escaping @Sendable ([String]) -> Int32
+    ) {
+        (self.name, self.abstract, self.subcommands, self.run) = (name, abstract, subcommands, run)
+    }
 
     static let all: [Subcommand] =
         [
@@ -166,7 +174,7 @@ struct Subcommand: Sendable {
 
     /// The words that select this command and each of its subcommands.
     var paths: [[String]] {
-        [[name]] + subcommands.map { [name] + $0.split(separator: " ").map(String.init) }
+        [[name]] + subcommands().map { [name] + $0.split(separator: " ").map(String.init) }
     }
 
     static func named(_ name: String) -> Subcommand? { all.first { $0.name == name } }
