@@ -4,6 +4,7 @@
 #include <linux/aio_abi.h>
 #include <linux/fs.h>
 #include <linux/magic.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
@@ -100,9 +101,18 @@ int fsync(int descriptor) {
 
 int fdatasync(int descriptor) { return fsync(descriptor); }
 
+static int report_removal(const char *path, int result) {
+    if (result == 0) emit_bytes(SIM_REMOVED, 0, path, strlen(path));
+    return result;
+}
+
+int unlink(const char *path) { return report_removal(path, unlinkat(AT_FDCWD, path, 0)); }
+
+int rename(const char *path, const char *target) { return report_removal(path, renameat(AT_FDCWD, path, AT_FDCWD, target)); }
+
 int fstatvfs(int descriptor, struct statvfs *disk) {
     *disk = (struct statvfs){.f_bsize = BLOCK_BYTES, .f_frsize = BLOCK_BYTES, .f_blocks = DISK_BLOCKS};
-    disk->f_bfree = disk->f_bavail = machine.is_disk_full ? 0 : DISK_BLOCKS / 2;
+    disk->f_bfree = disk->f_bavail = machine.is_disk_full && !machine.is_thinly_provisioned ? 0 : DISK_BLOCKS / 2;
     return 0;
 }
 

@@ -1,5 +1,6 @@
 // What the simulator needs to start guests, and Swift's Glibc module leaves out.
 #pragma once
+#include <signal.h>
 #include <spawn.h>
 #include <stdint.h>
 #include <sys/personality.h>
@@ -11,6 +12,14 @@ extern int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *
 
 /// Gives child processes the same addresses in every run. The order of a hash table can depend on them.
 static inline int sim_fix_addresses(void) { return personality(ADDR_NO_RANDOMIZE) != -1; }
+
+static inline void sim_on_alarm(int signal) {}
+
+/// Makes a system call that is blocked at that time fail with EINTR. A later call replaces the time.
+static inline void sim_interrupt_after(unsigned seconds) {
+    sigaction(SIGALRM, &(struct sigaction){.sa_handler = sim_on_alarm}, 0);
+    alarm(seconds);
+}
 
 /// Binds this process and its children to one of the permitted CPUs. Only one thread of a run is ever runnable, and waking
 /// it on another CPU costs several times as much.

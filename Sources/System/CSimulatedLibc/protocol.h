@@ -40,6 +40,7 @@ typedef enum sim_kind : uint32_t {
     SIM_CLOSE,      // socket; a: 1 if unread data makes it a reset
     SIM_PRINTED,    // payload: what was written to stdout or stderr
     SIM_REWRITTEN,  // the unreadable block has been overwritten
+    SIM_REMOVED,    // payload: the former path of a file that was deleted or renamed
     SIM_EXEC,       // the process replaces itself with a new one
 } sim_kind;
 
@@ -63,6 +64,10 @@ struct sim_machine {
     /// Reading this 4 KiB block fails with EIO. The inode is 0 if there is none.
     uint64_t unreadable_inode, unreadable_block;
     _Bool is_disk_full, is_output_blocked;
+    /// Whether a full disk still reports free space.
+    _Bool is_thinly_provisioned;
+    /// Whether other programs compete for the CPUs, so that a thread often waits for some milliseconds.
+    _Bool is_cpu_busy;
     /// Whether the file system is one on which the server uses RWF_DSYNC and asynchronous writes.
     _Bool has_durable_writes;
 };

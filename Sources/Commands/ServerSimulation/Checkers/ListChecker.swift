@@ -17,6 +17,7 @@ import Automata
     /// A restore sets it back.
     var knowledge = Knowledge()
     private(set) var acknowledgedWrites: Int = 0
+    var onAcknowledgment: @Simulated () -> Void = {}
     private var lastNumber: Int = 0
 
     init(_ name: String) { self.name = name }
@@ -32,6 +33,7 @@ import Automata
     func onAcknowledged(_ value: String) {
         acknowledgedWrites += 1
         onSeen(value, atLeast: "")
+        onAcknowledgment()
     }
 
     func onRefused(_ value: String) {

@@ -8,6 +8,8 @@ import Automata
     private(set) var acquisitions: Int = 0
     /// When a holder last had its session renewed.
     private(set) var renewedAt: Instant = .zero
+    /// Whether the current holder should end its work early.
+    var isReleaseRequested: Bool = false
     private var hold: (client: ClientProcess, until: Instant)?
     private var highest: (token: UInt64, client: ClientProcess)?
 
@@ -31,12 +33,16 @@ import Automata
         }
         (hold, highest) = ((client, deadline), (token, client))
         acquisitions += 1
+        isReleaseRequested = false
     }
 
     func onRenewed(by client: ClientProcess, until deadline: Instant) {
         guard holder === client else { return }
         (hold, renewedAt) = ((client, deadline), World.now)
     }
+
+    /// A restore that keeps the revisions issues tokens a second time.
+    func forgetTokens() { highest = nil }
 
     func onGivenUp(by client: ClientProcess) {
         guard hold?.client === client else { return }

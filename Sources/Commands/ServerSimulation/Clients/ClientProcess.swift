@@ -16,13 +16,20 @@ struct RequestFailure: Error {
     private(set) var isAlive: Bool = true
     /// The server of its latest request.
     var latestServer: Machine?
+    /// The server at which it has a request that waits for a lock.
+    var waitsAt: Machine?
+    /// A server that has not responded lately. New connections go to another.
+    var avoided: Machine?
     var onCrash: [@Simulated () -> Void] = []
 
     init(_ name: String, on machine: Machine, servers: @escaping @Simulated () -> [Machine]) {
         (self.name, self.machine, self.servers) = (name, machine, servers)
     }
 
-    func anyServer() -> Machine { World.random.element(servers()) }
+    func anyServer() -> Machine {
+        let others: [Machine] = servers().filter { $0 !== avoided }
+        return World.random.element(others.isEmpty ? servers() : others)
+    }
 
     /// Starts a program on the client's machine that ends with the client.
     @discardableResult

@@ -69,7 +69,8 @@ import TextForms
         }
         // An agent that cannot respond at all leaves the query silent, as in Consul. Only a fencing token covers that.
         let end: Instant = World.now + Workload.holdingTime()
-        while lock.holder === client, World.now < end, agent.hasPower, !agent.isFrozen,
+        while lock.holder === client, World.now < end, !lock.isReleaseRequested, agent.hasPower,
+            !agent.isFrozen,
             agent.reaches(client.machine)
         {
             await client.wait(.milliseconds(50))

@@ -7,7 +7,7 @@ import ProtobufWire
 
     private let client: ClientProcess
     private var connection: GRPCConnection?
-    /// The revision of the latest read.
+    /// The revision of the latest read or write.
     private var revision: UInt64 = 0
     private var watchedUpTo: UInt64?
 
@@ -15,9 +15,7 @@ import ProtobufWire
 
     func read(_ key: String) async throws -> Versioned {
         let response: Message = try await call("KV/Range") { $0.write(key, as: 1) }
-        let latest: UInt64 = response[1].number(3)
-        guard latest >= revision else { World.fail("etcd's revision has gone from \(revision) to \(latest)") }
-        revision = latest
+        onRevision(response[1].number(3))
         return Versioned(value: response[2].text(5), version: response[2].number(3))
     }
 
@@ -41,7 +39,7 @@ import ProtobufWire
             }
         }
         while watchedUpTo != nil {
-            let response: Message = try await stream.receive(within: .seconds(10))
+            let response: Message = try await stream.receive(within: .seconds(600), pingingEvery: .seconds(5))
             let (isCreated, isCanceled): (Bool, Bool) = (response.number(3) != 0, response.number(4) != 0)
             for event: Message in response.all(11) {
                 watch.onEvent(event[2].text(5))
@@ -78,7 +76,10 @@ import ProtobufWire
         }
         try await session.hold {
             guard queues else { return try await put("lock", client.name, ifVersion: 0, lease: lease) }
-            return try? await requestLock("lock", lease: lease).receive(within: .seconds(4))[1].number(3)
+            let request: GRPCConnection? = try? await requestLock("lock", lease: lease)
+            client.waitsAt = request?.server
+            defer { (client.waitsAt, client.avoided) = (nil, request?.server) }
+            return try? await request?.receive(within: World.span(milliseconds: 2000...12_000))[1].number(3)
         }
         try await call("Lease/LeaseRevoke") { $0.write(lease, as: 1) }
     }
@@ -128,7 +129,13 @@ import ProtobufWire
                 }
             }
         }
-        return response.number(2) != 0 ? response[1].number(3) : nil
+        onRevision(response[1].number(3))
+        return response.number(2) != 0 ? revision : nil
+    }
+
+    private func onRevision(_ latest: UInt64) {
+        guard latest >= revision else { World.fail("etcd's revision has gone from \(revision) to \(latest)") }
+        revision = latest
     }
 
     @discardableResult

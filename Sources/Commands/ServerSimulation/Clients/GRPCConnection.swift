@@ -32,6 +32,7 @@ import ProtobufWire
 
     private static let (endStream, acknowledgment, endHeaders): (UInt8, UInt8, UInt8) = (1, 1, 4)
 
+    let server: Machine
     private let connection: Connection
     private var stream: UInt32 = 1
     private var method: String = ""
@@ -39,7 +40,8 @@ import ProtobufWire
     private var received: [UInt8] = []
 
     init(_ client: ClientProcess, port: UInt64) async throws {
-        connection = try await Connection(client, to: client.anyServer(), port: port)
+        server = client.anyServer()
+        connection = try await Connection(client, to: server, port: port)
         let gibibyte: [UInt8] = [0x40, 0, 0, 0]
         queue(.settings, [0, 4] + gibibyte)
         queue(.windowUpdate, gibibyte)
@@ -68,13 +70,22 @@ import ProtobufWire
         flush()
     }
 
-    func receive(within timeout: TimeSpan) async throws -> Message {
-        connection.deadline = World.now + timeout
+    /// - Parameter interval: As with gRPC's keepalive, the call fails if a ping after that much silence gets no response.
+    func receive(within timeout: TimeSpan, pingingEvery interval: TimeSpan? = nil) async throws -> Message {
+        let deadline: Instant = World.now + timeout
+        connection.deadline = deadline
         while true {
             let end: Int = 5 + Int(received.prefix(5).dropFirst().bigEndianNumber)
             if received.count >= end {
                 defer { received.removeFirst(end) }
                 return Message(received[5..<end])
+            }
+            if let interval {
+                if await !connection.hasInput(before: World.now + interval) {
+                    queue(.ping, Array(repeating: 0, count: 8))
+                    flush()
+                }
+                connection.deadline = min(deadline, World.now + interval)
             }
             let head: [UInt8] = try await connection.read(9)
             let payload: [UInt8] = try await connection.read(Int(head[..<3].bigEndianNumber))

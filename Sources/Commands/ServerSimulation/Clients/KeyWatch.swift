@@ -1,10 +1,11 @@
 /// What one watcher has seen of a key.
 @Simulated final class KeyWatch {
     let key: String = Workload.key
+    let client: ClientProcess
     let checker: ListChecker
     private(set) var value: String = ""
 
-    init(_ checker: ListChecker) { self.checker = checker }
+    init(_ client: ClientProcess, _ checker: ListChecker) { (self.client, self.checker) = (client, checker) }
 
     /// A read may skip changes, but must not go back.
     func onValue(_ next: String) {

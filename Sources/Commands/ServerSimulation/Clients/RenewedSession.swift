@@ -43,7 +43,9 @@ import Automata
             if let token: UInt64 = try await acquire() {
                 lock.onAcquired(by: client, token: token, until: safeUntil)
                 let end: Instant = World.now + Workload.holdingTime()
-                while isAlive, World.now < end { await client.wait(.milliseconds(200)) }
+                while isAlive, World.now < end, !lock.isReleaseRequested {
+                    await client.wait(.milliseconds(200))
+                }
                 return
             }
             await client.wait(Workload.retryPause())

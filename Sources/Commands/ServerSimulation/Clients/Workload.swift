@@ -10,6 +10,7 @@ import Automata
     let operatorMachine = Machine("operator")
     let lists: [(api: API, checker: ListChecker)]
     var servers: @Simulated () -> [Machine] = { [] }
+    var areWritersPaused: Bool = false
 
     private var locks: [(checker: LockChecker, contend: Contention)] = []
     private var watches: [KeyWatch] = []
@@ -35,6 +36,10 @@ import Automata
 
     var holders: [ClientProcess] { locks.compactMap(\.checker.holder) }
 
+    var waiters: [ClientProcess] { processes.filter { $0.isAlive && $0.waitsAt != nil } }
+
+    var watchers: [ClientProcess] { watches.map(\.client) }
+
     var knowledge: [ListChecker.Knowledge] { lists.map(\.checker.knowledge) }
 
     /// Accepts a documented loss: what was confirmed at `earliest` must remain, and nothing from after `latest` may.
@@ -50,15 +55,18 @@ import Automata
             for machine: Machine in machines {
                 let writer: ClientProcess = process("\(api)-writer", on: machine)
                 let keys: any KeyClient = api.keyClient(in: writer)
-                writer.loop { [longestPause] in
-                    try await Self.append(with: keys, checker)
+                writer.loop { [self] in
+                    if !areWritersPaused { try await Self.append(with: keys, checker) }
                     await writer.wait(World.span(milliseconds: 0...(World.oneIn(3) ? 1 : longestPause)))
                 }
             }
             startWatcher(of: api, checker)
-            guard World.random.coin() else { continue }
+            guard api != .chubby, World.random.coin() else { continue }
             let prober: ClientProcess = process("\(api)-prober", on: World.random.element(machines))
-            prober.loop { [probe = ChangeProbe(prober)] in try await probe.runRound(in: api) }
+            prober.loop { [self, probe = ChangeProbe(prober)] in
+                if !areWritersPaused { try await World.random.element(probe.rounds(of: api)).run() }
+                await prober.wait(World.span(milliseconds: 200...2000))
+            }
         }
         for (checker, contend) in locks {
             for machine: Machine in machines { contend(process("contender", on: machine), checker) }
@@ -95,6 +103,20 @@ import Automata
             await World.expect("a watcher catches up", within: .seconds(30)) { watch.value.hasPrefix(value) }
         }
     }
+
+    /// A probe gives a round up when a request fails, which a healthy cluster must not make it do every time.
+    func expectProbesToSucceed() async {
+        let probe = ChangeProbe(ClientProcess("prober", on: operatorMachine, servers: servers))
+        for round: ChangeProbe.Round in lists.flatMap({ probe.rounds(of: $0.api) }) {
+            await World.expect("the probe \"\(round.name)\" succeeds", within: .seconds(30)) {
+                (try? await round.run()) != nil
+            }
+        }
+    }
+
+    func forgetTokens() { for (lock, _) in locks { lock.forgetTokens() } }
+
+    func releaseLocks() { for (lock, _) in locks { lock.isReleaseRequested = true } }
 
     /// Waits a little for a moment at which each lock has a holder that is likely to keep it.
     func awaitLongHolds() async {
@@ -145,8 +167,8 @@ import Automata
     }
 
     private func startWatcher(of api: API, _ checker: ListChecker) {
-        let watch = KeyWatch(checker)
         let client: ClientProcess = process("\(api)-watcher", on: World.random.element(machines))
+        let watch = KeyWatch(client, checker)
         switch api {
         case .etcd: client.loop { [etcd = EtcdWireClient(client)] in try await etcd.watch(watch) }
         case .zookeeper:
@@ -168,7 +190,7 @@ import Automata
                 LibraryContender.start(as: $0, api, $1)
             }
         case .etcd:
-            let queues: Bool = World.random.coin()
+            let queues: Bool = !World.oneIn(4)
             add("the etcd lock", limit: 25) { client, lock in
                 client.loop { try await EtcdWireClient(client).contend(for: lock, queues: queues) }
             }
@@ -181,7 +203,7 @@ import Automata
                 client.loop { try await ConsulWireClient(client).contendByRenewing(for: lock) }
             }
             add("the monitored Consul lock", limit: 50) { client, lock in
-                if World.oneIn(4) { client.useClientAgent() }
+                if World.oneIn(3) { client.useClientAgent() }
                 client.loop { try await ConsulWireClient(client).contendByMonitoring(for: lock) }
             }
         }

@@ -27,7 +27,7 @@ import Automata
     var watchesChildren: Bool = false
 
     private let client: ClientProcess
-    private var timeoutMilliseconds: UInt64 = World.random.element([4000, 6000, 12_000])
+    private var timeoutMilliseconds: UInt64
     private var password: [UInt8] = Array(repeating: 0, count: 16)
     private var connection: Connection?
     private var lastZxid: UInt64 = 0
@@ -36,7 +36,10 @@ import Automata
     /// When the silence of its server would have made the client give up. The session must not expire before that.
     private var trustedUntil: Instant = .zero
 
-    init(_ client: ClientProcess) { self.client = client }
+    init(_ client: ClientProcess, timeoutMilliseconds: UInt64? = nil) {
+        self.client = client
+        self.timeoutMilliseconds = timeoutMilliseconds ?? World.random.element([4000, 6000, 12_000])
+    }
 
     /// - Parameter errors: The error codes that are results rather than failures.
     @discardableResult
@@ -65,6 +68,9 @@ import Automata
     }
 
     func disconnect() { connection = nil }
+
+    /// After a restore, the session may be over at once.
+    func acceptExpiry() { (connection, trustedUntil) = (nil, .zero) }
 
     private func connect() async throws {
         let server: Machine = client.anyServer()

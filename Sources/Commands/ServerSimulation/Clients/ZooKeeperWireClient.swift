@@ -58,7 +58,7 @@ import Automata
         do {
             lock.onAcquired(by: client, token: czxid)
             defer { lock.onGivenUp(by: client) }
-            try await session.idle(for: Workload.holdingTime())
+            try await session.idle(for: Workload.holdingTime()) { lock.isReleaseRequested }
         }
         try await session.call(.delete, path.int(-1))
     }

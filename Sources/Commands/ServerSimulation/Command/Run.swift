@@ -1,13 +1,19 @@
 import Automata
+import Glibc
 
 /// One seed: a cluster bootstraps, goes through a few procedures under load, and must be whole again after each.
 @Simulated enum Run {
+    /// The exit code of a seed that `--only-seeds-with` leaves out.
+    nonisolated static let skippedCode: Int32 = 77
+
     static func perform(_ settings: SweepSettings) async {
         World.begin(settings)
         let procedures: [Procedure] = (0..<World.random.number(in: 1...3)).map { _ in
             World.random.element(settings.procedures)
         }
         let site = Site(SitePlan(for: procedures))
+        let drawn: [String] = procedures.map(\.rawValue) + site.plan.clientAPIs.map(\.rawValue)
+        guard settings.required.allSatisfy(drawn.contains) else { exit(skippedCode) }
         await site.bootstrap()
         for procedure: Procedure in procedures {
             await World.wait(World.span(milliseconds: 0...2000))
@@ -17,6 +23,7 @@ import Automata
         }
         await site.expectWALsToRotate()
         await site.workload.expectWatchersToCatchUp()
+        await site.workload.expectProbesToSucceed()
         World.finish(
             "\(World.fingerprint.description.prefix(12)) \(World.now.since(.zero).wholeSeconds) s, "
                 + "\(site.plan.size) servers, \(SweepSettings.names(site.plan.clientAPIs)), "

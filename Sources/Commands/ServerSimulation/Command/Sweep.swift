@@ -55,6 +55,9 @@ import TextForms
             try start(settings.firstSeed &+ UInt64(offset))
         }
         while !running.isEmpty { awaitOne() }
+        guard passed + failed > 0 else {
+            throw OptionError("none of these seeds draws what --only-seeds-with names")
+        }
         var usage = rusage()
         getrusage(RUSAGE_CHILDREN.rawValue, &usage)
         let milliseconds: Int = [usage.ru_utime, usage.ru_stime].reduce(0) {
@@ -73,20 +76,25 @@ import TextForms
         let job: Int = (0...).first { number in !running.values.contains { $0.job == number } } ?? 0
         var single: SweepSettings = settings
         single.firstSeed = seed
+        var arguments: [String] = single.runArguments + ["--job=\(job + Int(getpid()))"]
+        if settings.traces { arguments.append("--trace") }
+        if !settings.required.isEmpty {
+            arguments.append("--only-seeds-with=\(settings.required.joined(separator: ","))")
+        }
         let id: pid_t = try Subprocess.start(
-            single.runArguments + ["--job=\(job + Int(getpid()))"] + (settings.traces ? ["--trace"] : []),
-            environment: Subprocess.inherited(["LLVM_PROFILE_FILE"]), in: directory)
+            arguments, environment: Subprocess.inherited(["LLVM_PROFILE_FILE"]), in: directory)
         running[id] = (job, seed, directory)
     }
 
     private mutating func awaitOne() {
         var status: Int32 = 0
         guard let (_, seed, directory) = running.removeValue(forKey: wait(&status)) else { return }
-        if status == 0 { passed += 1 } else { failed += 1 }
+        let isSkipped: Bool = status >> 8 == Run.skippedCode
+        if status == 0 { passed += 1 } else if !isSkipped { failed += 1 }
         if status & 0x7F != 0 {
             print("seed \(seed): FAILED: the simulator has crashed with signal \(status & 0x7F)")
         }
-        if settings.keepsFiles { return print("the files of seed \(seed) are in \(directory)") }
+        if settings.keepsFiles, !isSkipped { return print("the files of seed \(seed) are in \(directory)") }
         try? FileManager.default.removeItem(atPath: directory)
     }
 }

@@ -18,7 +18,10 @@ struct SweepSettings: Sendable {
     var keepsFiles: Bool = false
     var procedures: [Procedure] = Procedure.allCases
     var apis: [API] = API.allCases
+    /// The procedures and APIs that a seed must draw to be run.
+    var required: [String] = []
     var serverFlags: [String] = []
+    var environment: [String] = []
     /// Set in the process that carries out one seed of a sweep.
     var job: Int?
 
@@ -48,6 +51,16 @@ struct SweepSettings: Sendable {
                 $0.procedures.removeAll(where: $1.contains)
             },
             .value("--apis", list(of: API.self), "Draw only clients of these APIs.") { $0.apis = $1 },
+            .value(
+                "--only-seeds-with", requirements,
+                "Skip the seeds that do not draw all of these procedures and APIs. The others run unchanged."
+            ) {
+                $0.required = $1
+            },
+            .value("--environment", .text("NAME=VALUE"), "Set a variable for every process. Can be repeated.")
+            {
+                $0.environment.append($1)
+            },
             .value("--server-flag", .text("FLAG"), "Add a flag to every server. Can be repeated.") {
                 $0.serverFlags.append($1)
             },
@@ -69,13 +82,22 @@ struct SweepSettings: Sendable {
             words.append("--without=\(Self.names(omitted))")
         }
         if apis != API.allCases { words.append("--apis=\(Self.names(apis))") }
-        return words + serverFlags.map { "--server-flag=\($0)" }
+        return words + serverFlags.map { "--server-flag=\($0)" } + environment.map { "--environment=\($0)" }
     }
 
     var replayCommand: String { (runArguments + ["--trace"]).joined(separator: " ") }
 
     static func names(_ values: [some RawRepresentable<String>], _ separator: String = ",") -> String {
         values.map(\.rawValue).joined(separator: separator)
+    }
+
+    private static var requirements: OptionValue<[String]> {
+        OptionValue("NAMES", is: "names of procedures and APIs") { text in
+            let words: [String] = text.split(separator: ",", omittingEmptySubsequences: false).map(
+                String.init)
+            return words.allSatisfy { Procedure(rawValue: $0) != nil || API(rawValue: $0) != nil }
+                ? words : nil
+        }
     }
 
     private static func list<Value: RawRepresentable<String> & CaseIterable>(of _: Value.Type)

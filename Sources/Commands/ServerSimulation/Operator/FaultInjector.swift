@@ -7,7 +7,7 @@ import CSimulatedLibc
         case crash, powerFailure, freeze
         /// The server is cut off from its peers in both directions or in one, while clients still reach it.
         case partition, cannotSend, cannotReceive
-        case brokenLink, clientPartition, connectionReset, slowDisk, clockStep
+        case brokenLink, clientPartition, connectionReset, slowDisk, busyCPU, clockStep
 
         /// After any of these, the other servers must carry on without this one.
         static let outages: [Kind] = [
@@ -23,9 +23,9 @@ import CSimulatedLibc
         end(after: span, with: begin(kind, at: server, in: site))
     }
 
-    func cutOff(_ client: Machine, in site: Site, for span: TimeSpan) {
+    func cutOff(_ client: Machine, from servers: [ServerUnit], for span: TimeSpan) {
         World.trace("fault: clientPartition of \(client.name) for \(span)")
-        end(after: span, with: cut(client, from: site.servers.map(\.machine)))
+        end(after: span, with: cut(client, from: servers.map(\.machine)))
     }
 
     private func end(after span: TimeSpan, with repair: @escaping @Simulated () -> Void) {
@@ -73,6 +73,9 @@ import CSimulatedLibc
             let extra: UInt64 = World.span(milliseconds: 200...3000).nanoseconds
             machine.properties.sync_nanoseconds += extra
             return { machine.properties.sync_nanoseconds -= extra }
+        case .busyCPU:
+            machine.properties.is_cpu_busy = true
+            return { machine.properties.is_cpu_busy = site.plan.hasBusyCPUs }
         case .clockStep:
             machine.properties.wall_clock_error =
                 Int64(World.random.number(in: -100_000...100_000)) * 1_000_000_000

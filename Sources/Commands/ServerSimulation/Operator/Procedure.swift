@@ -1,6 +1,7 @@
 /// What a seed can draw: an incident, or a task from the manual. Each starts from a healthy cluster.
 enum Procedure: String, CaseIterable, Sendable {
-    case requests, faults, outage
+    case requests, faults, outage, handover, pause
+    case catchUp = "catch-up"
     case powerFailure = "power-failure"
     case clientCrash = "client-crash"
     case clientOutage = "client-outage"
@@ -11,21 +12,27 @@ enum Procedure: String, CaseIterable, Sendable {
     case bitFlip = "bit-flip"
     case lostWrites = "lost-writes"
     case lostWAL = "lost-wal"
+    case unmountedWAL = "unmounted-wal"
     case wipe, rollback, join, replace, restart, maintenance, undo, restore
+    case keptRevisions = "kept-revisions"
+    case secondCluster = "second-cluster"
+    case forkedLog = "forked-log"
     case forceNewCluster = "force-new-cluster"
     case standby, recover, move, tls
     case deadVoter = "dead-voter"
     case preferredLeader = "preferred-leader"
 
     var losesData: Bool {
-        [.readError, .bitFlip, .lostWrites, .lostWAL, .wipe, .rollback, .replace, .deadVoter].contains(
-            self)
+        [
+            .readError, .bitFlip, .lostWrites, .lostWAL, .wipe, .rollback, .replace, .deadVoter,
+            .secondCluster, .forkedLog,
+        ].contains(self)
     }
 
     var suitsOneServer: Bool {
         [
             .requests, .faults, .powerFailure, .clientCrash, .clientOutage, .blockedOutput, .fullDisk,
-            .failedSync, .join, .restart, .undo, .restore, .standby,
+            .failedSync, .unmountedWAL, .join, .restart, .undo, .restore, .keptRevisions, .standby,
         ].contains(self)
     }
 }
@@ -36,16 +43,22 @@ extension Site {
         case .requests: await sendRequests()
         case .faults: await disturb(times: World.random.number(in: 2...6))
         case .outage: await loseOneServer()
-        case .powerFailure: await failPowerDuringWrite()
+        case .handover: await passLocksOnDuringOutage()
+        case .pause: await pauseBriefly()
+        case .catchUp: await catchUpFromCheckpoint()
+        case .secondCluster: await bootstrapSecondCluster()
+        case .forkedLog: await forkLog()
+        case .powerFailure: await failPower()
         case .clientCrash: await workload.crashHolder()
         case .clientOutage: await cutClientsOff()
         case .blockedOutput: await blockOutput()
-        case .fullDisk: await fillDisk()
+        case .fullDisk: await fillDisk(of: anyServer())
         case .failedSync: await failSync()
         case .readError: await makeBlockUnreadable()
         case .bitFlip: await flipBit()
         case .lostWrites: await loseLastWrites()
         case .lostWAL: await loseWAL()
+        case .unmountedWAL: await startWithoutWALs()
         case .wipe: await wipe()
         case .rollback: await rollBack()
         case .join: await joinAndLeave()
@@ -53,8 +66,9 @@ extension Site {
         case .restart: await restartInTurn()
         case .maintenance: await maintain()
         case .undo: await undo()
+        case .keptRevisions: await restoreKeepingRevisions()
         case .restore: await restore()
-        case .forceNewCluster: await forceNewCluster()
+        case .forceNewCluster: await loseMajority()
         case .standby: await promoteStandby()
         case .recover: await recoverQuorum()
         case .move: await changeAddresses()

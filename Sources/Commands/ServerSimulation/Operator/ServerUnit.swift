@@ -23,11 +23,17 @@ import Glibc
     private let readiness = Condition()
     private let plan: SitePlan
 
-    init(_ name: String, _ plan: SitePlan) { (machine, self.plan) = (Machine(name), plan) }
+    init(_ name: String, _ plan: SitePlan) {
+        (machine, self.plan) = (Machine(name), plan)
+        machine.properties.is_cpu_busy = plan.hasBusyCPUs
+    }
 
     var name: String { machine.name }
     var peerURL: String { "\(peerScheme)://\(machine.host):\(Self.peerPort)" }
-    var flagsToBootstrapAlone: [String] { ["--initial-cluster=\(name)=\(peerURL)"] }
+    var soleMemberFlag: String { "--initial-cluster=\(name)=\(peerURL)" }
+    var flagsToBootstrapAlone: [String] {
+        plan.firstServerListsItself ? ["--join=\(machine.host)", "--bootstrap-expect=1"] : [soleMemberFlag]
+    }
     var identityFlags: [String] {
         ["--name=\(name)", "--data-dir=data", "--initial-advertise-peer-urls=\(peerURL)"]
     }
@@ -46,6 +52,9 @@ import Glibc
         let started = Guest([World.settings.server, "serve"] + flags.joined(), on: machine)
         hasReportedReady = false
         started.onLine = { [self] line in
+            if !plan.damagesDisks, line.contains("the store is damaged") {
+                World.fail("\(name) has damaged its own store:\n  \(line)")
+            }
             guard !hasReportedReady, line.contains("ready to serve client requests") else { return }
             hasReportedReady = true
             readiness.signal()
@@ -58,7 +67,9 @@ import Glibc
             }
             World.schedule(at: World.now + (exit == .restart ? .zero : .seconds(5))) { self.resume() }
         }
-        (guest, mayBootstrapAlone) = (started, clusterFlags == flagsToBootstrapAlone)
+        (guest, mayBootstrapAlone) = (
+            started, [flagsToBootstrapAlone, [soleMemberFlag]].contains(clusterFlags)
+        )
         starts += 1
         if World.oneIn(6) { interruptStartup(of: started) }
     }

@@ -19,7 +19,7 @@ extension Site {
         for server: ServerUnit in servers {
             await World.expect("\(server.name) counts \(plan.size) voters", within: .seconds(60)) {
                 await World.wait(.seconds(1))
-                return await get("/metrics", from: server)?.contains("\nsynod_voters \(plan.size)\n") == true
+                return await metric("synod_voters", of: server) == plan.size
             }
         }
     }
@@ -33,7 +33,8 @@ extension Site {
         for (server, address) in zip(moving, former) {
             server.machine.properties.ip = World.random.coin() ? address : Machine.newAddress()
         }
-        updateJoinLists()
+        // Outdated flags do no harm while a server has kept its address.
+        if moving.count == servers.count || World.random.coin() { updateJoinLists() }
         workload.restartLibraries()
         for server: ServerUnit in moving {
             server.start()
@@ -50,16 +51,6 @@ extension Site {
             ($0.peerScheme, $0.extraFlags) = ("https", ["--peer-auto-tls", "--peer-tls-transition"])
         }
         await restartInTurn { $0.extraFlags = ["--peer-auto-tls"] }
-    }
-
-    func preferLeader() async {
-        let preferred: ServerUnit = anyServer()
-        await anyServer().admin("settings", "set", "leader-priorities", "\(preferred.name)=1")
-        await disturbSometimes()
-        await World.expect("\(preferred.name) leads", within: .seconds(60)) {
-            await World.wait(.seconds(1))
-            return await get("/metrics", from: preferred)?.contains("_is_leader 1\n") == true
-        }
     }
 
     /// A majority is lost for good, and `synod admin recover` must keep what any survivor has.

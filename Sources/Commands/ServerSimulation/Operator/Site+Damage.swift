@@ -7,7 +7,8 @@ import Glibc
 extension Site {
     /// The server restarts empty, with its usual flags.
     func wipe() async {
-        let server: ServerUnit = anyServer()
+        let founder: ServerUnit? = World.random.coin() ? servers.first(where: \.mayBootstrapAlone) : nil
+        let server: ServerUnit = founder ?? anyServer()
         // A server that may bootstrap alone does so if it cannot reach its cluster, which is a known limitation.
         if server.mayBootstrapAlone { await World.wait(.seconds(3)) }
         let isCalm: Bool = server.mayBootstrapAlone || World.oneIn(3)
@@ -29,6 +30,22 @@ extension Site {
         await restart(server, amidOutages: true) { server.machine.remove("data/log") }
         await faults.awaitEnd()
         await restart(server, amidOutages: false) { server.machine.remove("data") }
+    }
+
+    /// All servers restart before the volumes of their WALs are mounted, so none remembers what the others have voted.
+    func startWithoutWALs() async {
+        for server: ServerUnit in servers { server.kill() }
+        for server: ServerUnit in servers {
+            server.machine.move("data/log", to: "unmounted")
+            server.mayExit = true
+            server.start()
+        }
+        await World.wait(.seconds(8))
+        for server: ServerUnit in servers {
+            server.kill()
+            server.machine.move("unmounted", to: "data/log")
+            server.start()
+        }
     }
 
     func rollBack() async {

@@ -5,7 +5,7 @@ import CSimulatedLibc
 extension Site {
     /// Long enough for the sessions in use to expire, and for their locks to pass on.
     private var longOutage: TimeSpan {
-        World.span(milliseconds: plan.clientAPIs.contains(.consul) ? 20_000...50_000 : 10_000...25_000)
+        World.span(milliseconds: plan.clientAPIs.contains(.consul) ? 35_000...55_000 : 12_000...25_000)
     }
 
     func loseOneServer() async {
@@ -16,63 +16,89 @@ extension Site {
         }
         let lost: ServerUnit = used.isEmpty || World.oneIn(6) ? anyServer() : World.random.element(used)
         let end: Instant = World.now + longOutage
-        let kind: FaultInjector.Kind =
-            World.random.coin() ? .partition : World.random.element(FaultInjector.Kind.outages)
-        var streams: [GRPCConnection] = []
-        if plan.servedAPIs.contains(.etcd), ![.powerFailure, .freeze].contains(kind) {
-            let observer = ClientProcess("observer", on: workload.operatorMachine) { [lost.machine] }
-            streams = (try? await EtcdWireClient(observer).openStreamsThatNeedQuorum()) ?? []
-        }
+        let kind: FaultInjector.Kind = World.random.element(
+            World.random.coin() ? [.partition, .cannotSend] : FaultInjector.Kind.outages)
+        if ![.powerFailure, .freeze].contains(kind) { await expectClientsToBeTold(by: lost) }
         faults.inject(kind, at: lost, in: self, for: .seconds(600))
         await World.wait(.seconds(1))
         await expectService(from: servers.filter { $0 !== lost }, within: .seconds(30))
         await World.wait(end.since(World.now))
-        for stream: GRPCConnection in streams {
-            let deadline: Instant = World.now + .seconds(5)
-            _ = try? await stream.receive(within: .seconds(5))
-            if World.now >= deadline { World.fail("\(lost.name) keeps an etcd stream open without a quorum") }
-        }
         faults.endAll()
+    }
+
+    /// Opens the connections that a server must end when it has lost its quorum, which it is about to.
+    private func expectClientsToBeTold(by server: ServerUnit) async {
+        let observer = ClientProcess("observer", on: workload.operatorMachine) { [server.machine] }
+        var waits: [(name: String, wait: @Simulated () async throws -> Void)] = []
+        if plan.servedAPIs.contains(.etcd) {
+            for stream in (try? await EtcdWireClient(observer).openStreamsThatNeedQuorum()) ?? [] {
+                waits.append(("an etcd stream", { _ = try await stream.receive(within: .seconds(60)) }))
+            }
+        }
+        let session = ZooKeeperSession(observer, timeoutMilliseconds: 40_000)
+        if plan.servedAPIs.contains(.zookeeper), (try? await session.idle(for: .zero)) != nil {
+            waits.append(("a ZooKeeper connection", { try await session.idle(for: .seconds(60)) }))
+        }
+        for (name, wait) in waits {
+            let timer = Watchdog(.seconds(11), "\(server.name) keeps \(name) open without a quorum")
+            Simulated.start {
+                try? await wait()
+                timer.stop()
+            }
+        }
+    }
+
+    /// A waiter's server is cut off. Every lock passes on, and the server returns with whatever it still had to propose.
+    func passLocksOnDuringOutage() async {
+        await workload.awaitLongHolds()
+        let used: [ServerUnit] = servers.filter { server in
+            workload.waiters.contains { $0.waitsAt === server.machine }
+        }
+        let lost: ServerUnit = used.isEmpty ? anyServer() : World.random.element(used)
+        faults.inject(.partition, at: lost, in: self, for: .seconds(600))
+        let end: Instant = World.now + .seconds(12)
+        repeat {
+            await World.wait(.milliseconds(500))
+        } while World.now < end && workload.waiters.contains { $0.waitsAt === lost.machine }
+        workload.releaseLocks()
+        await World.wait(World.span(milliseconds: 1000...3000))
+        faults.endAll()
+        await World.wait(.seconds(5))
+    }
+
+    /// A server misses more of the log than the others keep, while its clients stay with it. The transfer may fail.
+    func catchUpFromCheckpoint() async {
+        let lagging: ServerUnit =
+            servers.first { server in workload.watchers.contains { $0.latestServer === server.machine } }
+            ?? anyServer()
+        faults.inject(.partition, at: lagging, in: self, for: .seconds(600))
+        for _ in 0..<60 { _ = await workload.isServed(by: anyServer(except: lagging).machine) }
+        // No later write may have to remind the server of its watchers.
+        workload.areWritersPaused = true
+        await World.wait(.seconds(2))
+        faults.endAll()
+        if World.oneIn(3) { await fillDisk(of: lagging) }
+        await workload.expectWatchersToCatchUp()
+        workload.areWritersPaused = false
+        await awaitHealth()
+        faults.inject(.crash, at: lagging, in: self, for: .milliseconds(100))
     }
 
     func cutClientsOff() async {
         await workload.awaitLongHolds()
         // A renewal must count although its server fails right after the response.
-        if let holder: ClientProcess = await workload.awaitRenewal(),
+        if !World.oneIn(3), let holder: ClientProcess = await workload.awaitRenewal(),
             let server: ServerUnit = servers.first(where: { $0.machine === holder.latestServer })
         {
             faults.inject(
                 World.random.element(FaultInjector.Kind.outages), at: server, in: self, for: .seconds(3))
-            return faults.cutOff(holder.machine, in: self, for: longOutage)
+            return faults.cutOff(holder.machine, from: servers, for: longOutage)
         }
         let clients: [Machine] = workload.holders.map(\.machine)
         faults.cutOff(
-            World.random.element(clients.isEmpty ? workload.machines : clients), in: self, for: longOutage)
+            World.random.element(clients.isEmpty ? workload.machines : clients), from: servers,
+            for: longOutage)
         await disturbSometimes()
-    }
-
-    /// The power of one machine or of all fails, if possible while a write is on its way to a disk.
-    func failPowerDuringWrite() async {
-        let first: ServerUnit = anyServer()
-        // Slow disks widen the gap between a write and its fsync.
-        if World.random.coin() {
-            for server: ServerUnit in servers where server !== first {
-                faults.inject(.slowDisk, at: server, in: self, for: .seconds(3))
-            }
-            await World.wait(.seconds(1))
-        }
-        let writing = Condition()
-        var stepsLeft: Int = World.random.number(in: 1...20)
-        first.guest?.onDiskBusy = {
-            stepsLeft -= 1
-            writing.signal()
-        }
-        await writing.wait(until: World.now + .seconds(5)) { stepsLeft <= 0 }
-        for server: ServerUnit in World.oneIn(3) ? [first] : servers {
-            faults.inject(
-                .powerFailure, at: server, in: self,
-                for: World.span(milliseconds: 100...(server === first ? 9000 : 3000)))
-        }
     }
 
     /// Nobody reads a server's stdout and stderr. It must keep serving, and stop when it is told to.
@@ -89,9 +115,9 @@ extension Site {
         server.start()
     }
 
-    func fillDisk() async {
-        let server: ServerUnit = anyServer()
+    func fillDisk(of server: ServerUnit) async {
         World.trace("the disk of \(server.name) is full")
+        server.machine.properties.is_thinly_provisioned = World.random.coin()
         (server.machine.properties.is_disk_full, server.mayExit) = (true, true)
         await World.wait(World.span(milliseconds: 1000...8000))
         await disturbSometimes()

@@ -14,17 +14,25 @@ extension Site {
     /// etcd's way: a command adds the member, which then starts with the whole list.
     private func addServerByCommand() async {
         await awaitHealth()
+        // A member that is cut off still gives the new server its outdated list.
+        let absent: ServerUnit? = servers.count >= 3 && World.random.coin() ? anyServer() : nil
+        if let absent { faults.inject(.partition, at: absent, in: self, for: .seconds(600)) }
         let server: ServerUnit = newServer()
-        await anyServer().admin("member", "add", server.name, server.peerURL, orFind: "already")
+        await anyServer(except: absent).admin("member", "add", server.name, server.peerURL, orFind: "already")
         servers.append(server)
         updateJoinLists()
         server.clusterFlags = [initialClusterFlag, "--initial-cluster-state=existing"]
+        if World.random.coin() {
+            faults.inject(.partition, at: server, in: self, for: .seconds(World.random.element([2, 5, 40])))
+        }
         server.start()
+        await expectService(from: [server], within: .seconds(90))
+        faults.endAll()
     }
 
     /// A server joins, and then any one leaves.
     func joinAndLeave() async {
-        addServer()
+        if World.random.coin() { addServer() } else { await addServerByCommand() }
         await disturbSometimes()
         await awaitHealth()
         let leaving: ServerUnit = anyServer()

@@ -40,14 +40,25 @@ extension Site {
         }
     }
 
-    /// A majority is lost for good.
-    func forceNewCluster() async {
+    /// A majority is lost for good. The same server may have to save the cluster once more.
+    func loseMajority() async {
         let survivor: ServerUnit = anyServer()
+        await loseAll(but: survivor)
+        guard World.oneIn(3) else { return }
+        await awaitHealth()
+        await loseAll(but: survivor)
+    }
+
+    private func loseAll(but survivor: ServerUnit) async {
         let earliest: [ListChecker.Knowledge] = await knowledge(at: survivor)
         for server: ServerUnit in servers where server !== survivor { server.kill() }
         await World.wait(World.span(milliseconds: 0...3000))
         await stopEverything()
         workload.rewind(between: earliest, and: workload.knowledge)
+        await forceNewCluster(from: survivor)
+    }
+
+    func forceNewCluster(from survivor: ServerUnit) async {
         survivor.clusterFlags.append("--force-new-cluster")
         survivor.start()
         await rebuild(from: [survivor])
@@ -61,7 +72,7 @@ extension Site {
             separator: ",")
         await standby.run(
             ["migrate", "start", "--from=synod", "--source=\(sources)"] + standby.identityFlags)
-        standby.clusterFlags = standby.flagsToBootstrapAlone
+        standby.clusterFlags = [standby.soleMemberFlag]
         standby.start()
         await World.wait(World.span(milliseconds: 1000...4000))
         await disturbSometimes()
@@ -77,6 +88,26 @@ extension Site {
             await stopEverything()
         }
         await rebuild(from: [standby])
+    }
+
+    /// A backup is restored with its own revisions, as is the default for ZooKeeper's users. A client that has seen later
+    /// ones keeps running, and must not go on with its session as if nothing had happened.
+    func restoreKeepingRevisions() async {
+        guard plan.servedAPIs.contains(.zookeeper) else { return }
+        let client = ClientProcess("survivor", on: workload.operatorMachine, servers: workload.servers)
+        let session = ZooKeeperSession(client, timeoutMilliseconds: 40_000)
+        try? await session.idle(for: .zero)
+        await takeBackup()
+        for _ in 0..<50 {
+            _ = try? await session.call(.setData, JuteRecord(path: "/").text("").int(-1))
+        }
+        await restoreFiles(backups[backups.count - 1], ["--keep-revisions"])
+        session.acceptExpiry()
+        await World.expect("a ZooKeeper client gets a session", within: .seconds(60)) {
+            (try? await session.call(.exists, JuteRecord(path: "/").flag(false))) != nil
+        }
+        workload.forgetTokens()
+        workload.start()
     }
 
     /// What the server is sure to hold.
@@ -130,6 +161,12 @@ extension Site {
     }
 
     private func restore(_ backup: Backup, _ flags: [String] = []) async {
+        await restoreFiles(backup, flags)
+        workload.start()
+        await awaitHealth()
+    }
+
+    private func restoreFiles(_ backup: Backup, _ flags: [String]) async {
         await stopEverything()
         for server: ServerUnit in servers {
             server.machine.remove("data")
@@ -138,7 +175,5 @@ extension Site {
         }
         workload.rewind(between: backup.earliest, and: backup.latest)
         for server: ServerUnit in servers { server.start() }
-        workload.start()
-        await awaitHealth()
     }
 }

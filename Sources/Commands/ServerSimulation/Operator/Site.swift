@@ -14,6 +14,7 @@ import Automata
     var servers: [ServerUnit] = []
     var backups: [Backup] = []
     var hasRunScripts: Bool = false
+    var hasPreferredLeader: Bool = false
     private var serverCount: Int = 0
 
     init(_ plan: SitePlan) {
@@ -106,8 +107,14 @@ import Automata
         }
     }
 
+    /// Nil if the server does not respond.
+    func metric(_ name: String, of server: ServerUnit) async -> Int? {
+        await get("/metrics", from: server)?.split(separator: "\n").first { $0.hasPrefix(name + " ") }
+            .flatMap { Int($0.dropFirst(name.count + 1)) }
+    }
+
     /// The body of a successful response from the server's metrics port.
-    func get(_ target: String, from server: ServerUnit) async -> String? {
+    private func get(_ target: String, from server: ServerUnit) async -> String? {
         let monitor = ClientProcess("monitor", on: workload.operatorMachine) { [server.machine] }
         return try? await HTTPClient(monitor, port: ServerUnit.metricsPort).send("GET \(target)").body
     }

@@ -10,25 +10,37 @@
     nonisolated static let consulToken: String = "00000000-0000-0000-0000-00000000000a"
 
     let size: Int
-    let bootstrap: Bootstrap = World.random.element(Bootstrap.allCases)
+    let bootstrap: Bootstrap
+    /// Whether a server that starts alone does so with `--join` instead of `--initial-cluster`.
+    let firstServerListsItself: Bool = World.random.coin()
     let clientAPIs: [API]
     let servedAPIs: [API]
     /// False if a server loses data, because a torn write on another one can then cost the quorum.
     let toleratesTornWrites: Bool
+    /// Whether a disk loses or refuses a write. Otherwise, no store may ever need a repair.
+    let damagesDisks: Bool
+    /// Whether a short run deletes WAL segments.
+    let trimsWAL: Bool
+    let hasBusyCPUs: Bool = World.oneIn(6)
     let archives: Bool
     let hasConsulACLs: Bool
-    let walSegmentBytes: Int? = World.oneIn(3) ? 8192 : nil
+    let walSegmentBytes: Int?
     private(set) var flags: [String] = []
 
     init(for procedures: [Procedure]) {
         size = procedures.allSatisfy(\.suitsOneServer) && World.oneIn(2) ? 1 : World.oneIn(10) ? 5 : 3
+        bootstrap = procedures.contains(.secondCluster) ? .growth : World.random.element(Bootstrap.allCases)
+        let trimsOften: Bool = procedures.contains(.catchUp) || World.oneIn(3)
+        walSegmentBytes = World.oneIn(3) != (trimsOften || procedures.contains(.fullDisk)) ? 8192 : nil
+        trimsWAL = trimsOften && walSegmentBytes != nil
         clientAPIs = Array(World.random.shuffled(World.settings.apis).prefix(World.oneIn(4) ? 2 : 1))
-        servedAPIs = World.oneIn(4) ? API.allCases : clientAPIs
+        servedAPIs = World.oneIn(4) || procedures.contains(.keptRevisions) ? API.allCases : clientAPIs
         // Once one API is secured, a standby and the other APIs' maintenance calls would need credentials.
         hasConsulACLs =
             servedAPIs == [.consul] && procedures.contains(.requests) && !procedures.contains(.standby)
         toleratesTornWrites = !procedures.contains(where: \.losesData)
-        archives = procedures.contains(.restore) && !World.oneIn(4)
+        damagesDisks = !toleratesTornWrites || procedures.contains(.failedSync)
+        archives = procedures.contains(.restore) && !procedures.contains(.keptRevisions) && !World.oneIn(4)
         if procedures.contains(.deadVoter) { flags.append("--cluster-size=\(size)") }
         if hasConsulACLs { flags += ["--consul-acl=allow", "--consul-acl-token=\(Self.consulToken)"] }
         if servedAPIs.contains(.etcd) { flags.append("--bcrypt-cost=4") }
@@ -42,8 +54,8 @@
         if archives { flags += ["--backup-to=../backups", "--archive-interval=1s"] }
         if let walSegmentBytes { flags.append("--unsafe-wal-segment-bytes=\(walSegmentBytes)") }
         // Small numbers make a short run flush, trim, compact and compare.
+        if trimsOften { flags += ["--snapshot-count=20", "--snapshot-catchup-entries=5"] }
         let options: [[String]] = [
-            ["--snapshot-count=20", "--snapshot-catchup-entries=5"],
             ["--auto-compaction-mode=periodic", "--auto-compaction-retention=10s"],
             ["--corrupt-check-time=5s"], ["--scrub-interval=10s"], ["--history-retention=5m"],
             ["--audit-log=\(World.random.element(["audit.log", "stdout"]))"],

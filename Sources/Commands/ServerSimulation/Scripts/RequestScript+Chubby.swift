@@ -4,6 +4,7 @@ extension RequestScript {
         text: """
             200 CALL KeepAlive {"principal":"owner"} | save session session | save secret secret | save epoch epoch
             200 CALL KeepAlive {CALLER,"holdMillis":500} | below leaseMillis 13000
+            200 CALL KeepAlive {CALLER,"holdMillis":60000} | below leaseMillis 22000
             200 CALL Open {CALLER,"path":"/ls/local/s","creation":"ALWAYS","directory":true,"rights":{"read":true,"write":true},"events":{"children":true}} | save folder handle
             200 CALL Open {CALLER,"path":"/ls/local/s/a","creation":"IF_ABSENT","contents":"<one>","rights":{"read":true,"write":true,"change_acl":true},"events":{"contents":true}} | save file handle
             200 CALL Open {CALLER,"path":"/ls/local/s/worker","creation":"ALWAYS","ephemeral":true} | save worker handle

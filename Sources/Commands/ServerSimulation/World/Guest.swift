@@ -20,6 +20,8 @@ import Glibc
     var onLine: @Simulated (String) -> Void = { _ in }
     /// Called whenever a step ends while a write is on its way to the disk.
     var onDiskBusy: @Simulated () -> Void = {}
+    /// Called with the former path of each file that it has deleted or renamed.
+    var onRemoved: @Simulated (String) -> Void = { _ in }
 
     private let process: GuestProcess
     private let log: String
@@ -143,6 +145,7 @@ import Glibc
             sockets.removeValue(forKey: id)?.close(resets: message.a != 0)
             machine.listeners = machine.listeners.filter { $0.value.guest !== self || $0.value.socket != id }
         case SIM_REWRITTEN: machine.properties.unreadable_inode = 0
+        case SIM_REMOVED: onRemoved(String(decoding: payload, as: UTF8.self))
         case SIM_PRINTED:
             for bytes: ArraySlice<UInt8> in payload.split(separator: UInt8(ascii: "\n")) {
                 let line = String(decoding: bytes, as: UTF8.self)

@@ -5,8 +5,9 @@ import Glibc
 
 /// The real process of a guest, and the pipes to its simulated libc.
 @Simulated final class GuestProcess {
-    /// Real time in which a step must end. Only a guest that spins, or waits in the real kernel, takes so long.
-    private static let stepLimitMilliseconds: Int32 = 180_000
+    /// Real time in which that many reads must end. Only a guest that spins, or waits in the real kernel, takes so long.
+    private static let limit: (seconds: UInt32, reads: Int) = (180, 1000)
+    private static var reads: Int = 0
     private static let chunk = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 16, alignment: 8)
 
     private let id: pid_t
@@ -25,7 +26,7 @@ import Glibc
             "TMPDIR=.",
             "SWIFT_BACKTRACE=enable=no", "SWIFT_DETERMINISTIC_HASHING=1",
         ]
-        environment += Subprocess.inherited(["LLVM_PROFILE_FILE"])
+        environment += Subprocess.inherited(["LLVM_PROFILE_FILE"]) + World.settings.environment
         do {
             id = try Subprocess.start(
                 arguments, environment: environment, in: directory, log: log,
@@ -64,9 +65,10 @@ import Glibc
 
     private func take(_ count: Int) -> ArraySlice<UInt8>? {
         while received.count < count {
-            var request = pollfd(fd: output, events: Int16(POLLIN), revents: 0)
-            if poll(&request, 1, Self.stepLimitMilliseconds) == 0 { kill(id, SIGKILL) }
+            if Self.reads.isMultiple(of: Self.limit.reads) { sim_interrupt_after(Self.limit.seconds) }
+            Self.reads += 1
             let size: Int = read(output, Self.chunk.baseAddress, Self.chunk.count)
+            if size < 0 { kill(id, SIGKILL) }
             guard size > 0 else { return nil }
             received = (Array(received) + UnsafeRawBufferPointer(rebasing: Self.chunk[..<size]))[...]
         }

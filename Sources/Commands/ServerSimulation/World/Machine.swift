@@ -59,6 +59,11 @@ import Glibc
 
     func remove(_ file: String) { try? FileManager.default.removeItem(atPath: path(file)) }
 
+    func move(_ file: String, to target: String) {
+        remove(target)
+        guard rename(path(file), path(target)) == 0 else { World.fail("cannot move \(path(file))") }
+    }
+
     /// No guest runs meanwhile, so this is an atomic snapshot.
     func copy(_ file: String, to target: String) {
         remove(target)

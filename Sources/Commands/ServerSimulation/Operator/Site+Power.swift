@@ -1,0 +1,43 @@
+import Automata
+
+// The power of one machine or of all fails, at a moment when a server may rely on something that is not durable yet.
+extension Site {
+    func failPower() async {
+        let first: ServerUnit = anyServer()
+        let moment = Condition()
+        var hasCome: Bool = false
+        var eventsLeft: Int = 1
+        let onEvent: @Simulated () -> Void = {
+            eventsLeft -= 1
+            hasCome = eventsLeft <= 0
+            moment.signal()
+        }
+        switch World.random.index(plan.trimsWAL ? 4 : 2) {
+        case 0:
+            await slowDownDisks(of: World.random.coin() ? servers.filter { $0 !== first } : [])
+            eventsLeft = World.random.number(in: 1...20)
+            first.guest?.onDiskBusy = onEvent
+        case 1:
+            await slowDownDisks(of: servers)
+            for (_, checker) in workload.lists { checker.onAcknowledgment = onEvent }
+        default:
+            first.guest?.onRemoved = { if $0.hasSuffix(".wal") { onEvent() } }
+            Simulated.start { [self] in
+                for _ in 0..<200 where !hasCome { _ = await workload.isServed(by: first.machine) }
+            }
+        }
+        await moment.wait(until: World.now + .seconds(15)) { hasCome }
+        hasCome = true
+        for server: ServerUnit in World.oneIn(4) ? [first] : servers {
+            faults.inject(
+                .powerFailure, at: server, in: self,
+                for: World.span(milliseconds: 100...(server === first ? 9000 : 3000)))
+        }
+    }
+
+    /// Slow disks widen the gap between a write and its fsync.
+    private func slowDownDisks(of slow: [ServerUnit]) async {
+        for server: ServerUnit in slow { faults.inject(.slowDisk, at: server, in: self, for: .seconds(8)) }
+        await World.wait(World.span(milliseconds: 1000...3000))
+    }
+}
