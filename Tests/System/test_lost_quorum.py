@@ -185,7 +185,8 @@ def test_an_election_costs_no_connection_and_no_query(cluster, pool):
     assert told.result() is None and not blocking.done()
 
 
-def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster):
+@pytest.mark.parametrize("gives_up_early", [False, True])
+def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster, gives_up_early):
     leader, follower, _ = roles(cluster)
     first, second = ({"name": encode("queue"), "lease": leader.gateway.call("/v3/lease/grant", {"TTL": 600})["ID"]}
                      for _ in range(2))
@@ -194,7 +195,12 @@ def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster):
     until(60, lambda: follower.gateway.range("queue/", "queue0").get("count") == "2", "the waiter is not in the queue")
     follower.gateway.range("queue")
     cluster.network.isolate(follower)
-    assert b"no leader" in waiter.getresponse().read()
+    if gives_up_early:
+        # The member has no leader to forward the deletion to, and does not count itself as cut off yet.
+        until(60, lambda: "leader" not in follower.gateway.call("/v3/maintenance/status", {}), "the member keeps its leader")
+        waiter.close()
+    else:
+        assert b"no leader" in waiter.getresponse().read()
     leader.gateway.call("/v3/lock/unlock", {"key": held})
     key = leader.gateway.call("/v3/lock/lock", second)["key"]
     cluster.network.heal()

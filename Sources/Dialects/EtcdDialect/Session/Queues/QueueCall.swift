@@ -64,15 +64,28 @@ final class QueueCall: EtcdCall, WatchTarget {
 
     override func onEnd() {
         stopWatching()
-        // The client may get the lock through another member, with the same key. A deletion that waited here for a quorum
-        // would then take the lock away from it, so the key is left to its lease.
+        // The client may wait on through another member, with the same key. A deletion that waited here for a quorum
+        // would then take its place away, so the key is left to its lease.
         guard ownsLease || !endpoint.isCutOff else { return }
         // Nobody is to wait for somebody who does not want it any more.
         if ownsEntry {
-            endpoint.leave(key, .isCreated(key, at: place), credential)
+            withdraw(if: .isCreated(key, at: place), behind: place - 1)
         } else if let entersAfter {
-            endpoint.leave(key, .isCreated(key, after: entersAfter), credential)
+            withdraw(if: .isCreated(key, after: entersAfter), behind: entersAfter)
         }
+    }
+
+    /// A deletion can be delayed for any time, in which a client with a lease of its own may repeat the call and be told that
+    /// it holds the lock. Its key is therefore deleted only while a key from `revision` or earlier is still ahead of it.
+    private func withdraw(if isMeant: Compare, behind revision: Int64) {
+        let departure: KeyValueTransaction = .departure(key, if: isMeant)
+        guard !ownsLease else { return endpoint.leave(departure, credential) }
+        var guarded = KeyValueTransaction()
+        guarded.compares = [
+            Compare(range: queue.range, relation: .greater, operand: .createRevision(revision))
+        ]
+        guarded.failure = [.transaction(departure)]
+        endpoint.leave(guarded, credential)
     }
 
     // MARK: Steps
@@ -222,8 +235,8 @@ extension KeyValueTransaction {
 
 extension EtcdEndpoint {
     /// Takes a key out of a queue for a client that does not hear of it any more.
-    fileprivate func leave(_ key: [UInt8], _ isMeant: Compare, _ credential: Credential?) {
-        let departure = KeyValueCommand.transaction(.departure(key, if: isMeant)).command
+    fileprivate func leave(_ transaction: KeyValueTransaction, _ credential: Credential?) {
+        let departure = KeyValueCommand.transaction(transaction).command
         guard let command = try? signed(departure, by: credential) else { return }
         submit(.command(command))
         eventLoop.execute { self.flushAfterTurn() }
