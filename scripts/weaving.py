@@ -89,21 +89,22 @@ def body_around(edit: Edit, code: str, start: int, end: int) -> tuple[int, int] 
     return None
 
 
-def weave(source: str, edits: list[Edit], switch: str) -> tuple[str, dict[int, range]]:
-    """The new source, and for each edit that it holds the lines of the body, counted from 1."""
+def weave(source: str, edits: list[Edit], switch: str) -> tuple[str, list[tuple[int, range]]]:
+    """The new source, and for each edit that it holds its number and the lines of the body, counted from 1."""
     code = code_of(source)
     bodies: dict[tuple[int, int], list[Edit]] = {}
     for edit in edits:
         if body := body_around(edit, code, 0, len(code)):
             bodies.setdefault(body, []).append(edit)
-    woven, place, lines = "", 0, {}
+    woven, place = "", 0
+    lines: list[tuple[int, range]] = []
     for (first, last), inside in sorted(bodies.items()):
         woven += source[place:first]
         line = woven.count("\n") + 1
         for edit in inside:
             woven += f"\nif {switch} == {edit.number} {{{source[first:edit.start]}{edit.text}{source[edit.end:last]}\n}} else "
         woven += f"{{{source[first:last]}\n}}"
-        lines.update({edit.number: range(line, woven.count("\n") + 2) for edit in inside})
+        lines += [(edit.number, range(line, woven.count("\n") + 2)) for edit in inside]
         place = last
     return woven + source[place:], lines
 
