@@ -64,7 +64,7 @@ SERVER = [
         "HTTPS",
         "TLS: `--consul-cert-file` and `--consul-key-file`. mTLS: `--consul-ca-file`. ACLs: `--consul-acl`",
     ),
-    Listener("listen-consul-dns", "Consul DNS", "DNS over UDP and TCP", "ACLs, through the server's default token. No TLS"),
+    Listener("listen-consul-dns", "Consul DNS", "DNS over UDP and TCP", "ACLs, through the `dns` or default token. No TLS"),
     Listener(
         "listen-chubby",
         "Chubby",

@@ -76,7 +76,7 @@ extension AgentKeys {
         ),
         .init(
             ["disable_keyring_file"], .bool, .obeyed, onClient: .noEffect(unless: ["true"]),
-            "Forgets the changes of `consul keyring` at a restart."),
+            "Keeps no gossip keys in `data_dir`."),
         .init(AgentSecurityKey.tlsPaths("ca_file"), .text, .obeyed, "The CA certificates, in PEM."),
         .init(
             AgentSecurityKey.tlsPaths("ca_path"), .text, .obeyed,

@@ -70,16 +70,18 @@ let securityFlags: [ServerFlag] = [
     ServerFlag(
         name: "cipher-suites", section: .security, kind: .text, standard: "",
         help: """
-            TLS 1.2 cipher suites for peer, etcd, Consul and Chubby connections, separated by commas. Empty \
-            selects secure defaults. TLS 1.3 suites are not configurable.
+            TLS 1.2 cipher suites for peer, admin, console, etcd, Consul and Chubby connections, \
+            separated by commas. Empty selects secure defaults. TLS 1.3 suites are not configurable.
             """),
     ServerFlag(
         name: "tls-min-version", section: .security, kind: .choice(["TLS1.2", "TLS1.3"]), standard: "TLS1.2",
-        help: "Minimum TLS version for peer, etcd, Consul and Chubby connections: TLS1.2 or TLS1.3."),
+        help:
+            "Minimum TLS version for peer, admin, console, etcd, Consul and Chubby connections: TLS1.2 or TLS1.3."
+    ),
     ServerFlag(
         name: "tls-max-version", section: .security, kind: .choice(["", "TLS1.2", "TLS1.3"]), standard: "",
         help: """
-            Maximum TLS version for peer, etcd, Consul and Chubby connections: TLS1.2 or TLS1.3. Empty means \
-            TLS1.3.
+            Maximum TLS version for peer, admin, console, etcd, Consul and Chubby connections: \
+            TLS1.2 or TLS1.3. Empty means TLS1.3.
             """),
 ]

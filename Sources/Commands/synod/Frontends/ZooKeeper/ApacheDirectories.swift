@@ -42,7 +42,8 @@ struct ApacheDirectories: Equatable, Sendable {
             .foreign,
             "Apache ZooKeeper has written transactions to \(newer) that \(options.dataDirectory) lacks. "
                 + "To migrate again, move \(list([options.dataDirectory, options.logDirectory])) aside on every "
-                + "server. To discard ZooKeeper's writes instead, move "
+                + "server; that discards Synod's writes, unless you have restored a snapshot of them in ZooKeeper. "
+                + "To discard ZooKeeper's writes instead, move "
                 + "\(list([data, log].map { $0.map { "\($0)/version-2" } })) aside")
     }
 
