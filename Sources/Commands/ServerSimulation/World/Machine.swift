@@ -61,7 +61,9 @@ import Glibc
 
     func move(_ file: String, to target: String) {
         remove(target)
-        guard rename(path(file), path(target)) == 0 else { World.fail("cannot move \(path(file))") }
+        do { try FileManager.default.moveItem(atPath: path(file), toPath: path(target)) } catch {
+            World.fail("cannot move \(path(file)): \(error)")
+        }
     }
 
     /// No guest runs meanwhile, so this is an atomic snapshot.
