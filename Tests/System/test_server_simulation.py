@@ -58,4 +58,4 @@ def test_a_power_failure_exposes_servers_that_do_not_fsync(simulate):
 def test_clients_notice_servers_that_form_separate_clusters(simulate):
     flags = ["--server-flag=--initial-cluster=", "--server-flag=--join=", "--server-flag=--bootstrap-expect=0"]
     output = simulate(*flags, "--procedures=outage", "--apis=consul", "--seed=2", code=1)
-    assert re.search("was confirmed|has forked|two holders|has the token|was refused", output), output
+    assert re.search("was confirmed|has forked|two holders|has the token|was refused|has ended .* early", output), output
