@@ -38,7 +38,8 @@ ERRORS = {1: ("0..<end", "0...end"), 2: ("sum += number", "sum -= number"), 3: (
 def switched():
     edits = [weaving.Edit.replacing(old, new, SOURCE, number) for number, (old, new) in ERRORS.items()]
     text, lines = weaving.weave(SOURCE, edits, "mutant")
-    expect(sorted(lines) == [1, 2, 3], f"woven are {sorted(lines)}; the fourth error is in no body")
+    numbers = sorted(number for number, _ in lines)
+    expect(numbers == [1, 2, 3], f"woven are {numbers}; the fourth error is in no body")
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "Program.swift").write_text(text + weaving.declaration("mutant"))
         subprocess.run(["swiftc", "-parse-as-library", "Program.swift", "-o", "program"], cwd=folder, check=True)
