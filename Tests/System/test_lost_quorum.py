@@ -191,7 +191,7 @@ def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster, giv
     first, second = ({"name": encode("queue"), "lease": leader.gateway.call("/v3/lease/grant", {"TTL": 600})["ID"]}
                      for _ in range(2))
     held = leader.gateway.call("/v3/lock/lock", first)["key"]
-    waiter = open_stream(follower, "/v3/lock/lock", second, requires_leader=True)
+    waiter = open_stream(follower, "/v3/lock/lock", second, requires_leader=not gives_up_early)
     until(60, lambda: follower.gateway.range("queue/", "queue0").get("count") == "2", "the waiter is not in the queue")
     follower.gateway.range("queue")
     cluster.network.isolate(follower)
@@ -207,6 +207,7 @@ def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster, giv
     # This write follows whatever the member has held back.
     until(60, lambda: follower.gateway.put("healed", ""), "the member does not come back")
     assert [entry["key"] for entry in leader.gateway.range("queue/", "queue0").get("kvs", [])] == [key]
+    leader.gateway.call("/v3/lock/unlock", {"key": key})
 
 
 @contextlib.contextmanager
