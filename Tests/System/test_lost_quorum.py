@@ -210,6 +210,17 @@ def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster, giv
     leader.gateway.call("/v3/lock/unlock", {"key": key})
 
 
+def test_a_member_that_is_behind_confirms_no_deletion_of_what_it_has_not_seen(cluster):
+    leader, follower, _ = roles(cluster)
+    cluster.network.isolate(follower)
+    path = "connect/intentions/exact?source=web&destination=db"
+    assert cluster.of(leader).ask("PUT", path, {"Action": "allow"})[0] == 200
+    assert cluster.of(follower).ask("DELETE", path)[0] == 500
+    cluster.network.heal()
+    until(60, lambda: cluster.of(follower).ask("DELETE", path)[0] == 200, "the member does not come back")
+    assert cluster.of(leader).ask("GET", path)[0] == 404
+
+
 @contextlib.contextmanager
 def client_agent(cluster, name):
     agent = Agent(cluster, name)

@@ -172,6 +172,12 @@ final class ConsulCall: ServiceCaller, TurnReader {
         if case .operators(.snapshot) = route { poolScope = .unlimited }
         sharedRead = SharedRead(route, of: self, acceptsGzip: connection?.acceptsGzip == true)
         guard !route.needsEventLoop else { return try answer(route) }
+        if method != .GET, route.readsBeforeWriting {
+            return inspectLinearizably { [self] _ in
+                try answer(route)
+                return nil
+            }
+        }
         run(in: nil, within: WorkAllowance(units: Self.handlerUnits)) { [self] in try answer(route) }
     }
 

@@ -57,4 +57,15 @@ extension ConsulRoute {
         default: false
         }
     }
+
+    /// Whether a write to this route looks its object up first. A member that is behind would miss what a client has
+    /// just created through another, and so refuse an update, or confirm a deletion that it has not made.
+    var readsBeforeWriting: Bool {
+        switch self {
+        case .access(.one), .access(.clone), .operators(.intentions), .operators(.intention),
+            .operators(.exactIntention):
+            true
+        default: false
+        }
+    }
 }
