@@ -60,6 +60,9 @@ def test_answers_are_those_through_hashicorps_servers(site, tmp_path):
             server.registered()
         agents = start_agents(reference)
         until(90, lambda: len(servers[0].voters()) == 3, "HashiCorp's servers have not formed a cluster")
+        # Their leader creates the anonymous token late, and an agent caches that it did not exist.
+        until(90, lambda: "not found" not in agents[0].api.ask("GET", "agent/self?token=anonymous")[1],
+              "HashiCorp's servers have no anonymous token")
         with ThreadPoolExecutor() as pool:
             expected, found = pool.map(consul_transcripts.record, (agents[0], site.agents[0]), (SECTIONS, SECTIONS))
     assert site.agents[0].api.get("status/leader") in site.agents[0].api.get("status/peers")
