@@ -16,7 +16,7 @@ import WriteAheadLog
 ///     watch thread     every watcher                                   (`WatchThread`)
 ///     store thread     makes the store durable, and anew               (`StoreMaintenance`)
 ///     scrub thread     verifies the store on the disk                  (`StoreScrubber`)
-///     apply thread     batches that take long, and compaction          (`ApplyThread`)
+///     apply thread     batches that take long                          (`ApplyThread`)
 ///     backup thread    backups for commands on this machine            (`LocalBackups`)
 ///     join thread      adds servers, and records a new address         (`MemberAdmission`, `AddressPublisher`)
 ///     leave thread     `synod leave` on this machine                   (`LeaveSocket`)

@@ -9,9 +9,15 @@ import Testing
         for beat in 0..<20 {
             if beat == 10 { units = 0 }
             for _ in 0..<10 {
-                if pace.isStepOverdue { units += pace.takeStep() }
+                if let step = pace.overdueStep {
+                    pace.noteStep(of: step)
+                    units += step
+                }
                 pace.noteApplied(changes: changesPerBatch)
-                for _ in 0..<100 where hasIdleTime && pace.allowsStep { units += pace.takeStep() }
+                for _ in 0..<100 where hasIdleTime && pace.allowsStep {
+                    pace.noteStep(of: CompactionPace.usualStep)
+                    units += CompactionPace.usualStep
+                }
             }
             pace.beat()
         }
@@ -28,22 +34,6 @@ import Testing
     func heavyLoad(hasIdleTime: Bool) {
         let removedChanges = unitsPerSecond(changesPerBatch: 300, hasIdleTime: hasIdleTime) / 2
         #expect((58_000...62_000).contains(removedChanges))
-    }
-
-    @Test(
-        "a batch waits for at most one step, which is small when the batches are",
-        arguments: [(1, 256), (100, 400), (4_096, 2_048)])
-    func waitOfBatch(changesPerBatch: Int, units: Int) {
-        var pace = CompactionPace()
-        pace.noteApplied(changes: 100)
-        pace.beat()
-        var steps: [Int] = []
-        for _ in 0..<2_000 {
-            pace.noteApplied(changes: changesPerBatch)
-            if pace.isStepOverdue { steps.append(pace.takeStep()) }
-            #expect(!pace.isStepOverdue)
-        }
-        #expect(steps.max() == units)
     }
 
     @Test("a load that is only just heavy leaves it 5,000 changes a second")

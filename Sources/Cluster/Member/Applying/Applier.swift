@@ -176,7 +176,7 @@ public struct Applier: Sendable {
     // MARK: compaction
 
     /// Physically removes some of what was compacted; when it throws, the transaction is to be rolled back.
-    package func compaction(in transaction: any OrderedTransaction, limit: Int) throws -> CompactionStep {
+    func compaction(in transaction: any OrderedTransaction, limit: Int) throws -> CompactionStep {
         var ledger = ledger
         var removed = 0
         let isLeft = try ledger.removeCompacted(limit: limit, in: transaction, removed: &removed)

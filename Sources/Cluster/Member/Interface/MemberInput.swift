@@ -36,10 +36,9 @@ public enum MemberInput: Sendable {
     // The store.
     /// What `MemberCore.nextBatch` has come to is in the store.
     case applied(AppliedBatch)
-    /// The next batch or step of compaction is on its way to another thread, which alone writes to the store until
-    /// `.applied` or `.batchReturned`.
+    /// The next batch is on its way to another thread, which alone writes to the store until it is applied or was not.
     case batchLeft
-    /// That batch is not applied, or that step has ended.
+    /// That batch is not applied.
     case batchReturned
     /// The store has no room for what was to be written, which is to be tried again.
     case storeFull

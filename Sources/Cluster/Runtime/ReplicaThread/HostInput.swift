@@ -31,8 +31,6 @@ enum HostInput: Sendable {
     case digestTaken(StoreDigest, at: Slot)
     /// The batch that was too large for this thread. It holds a whole ledger, which would set the size of every input.
     indirect case batchApplied(Result<AppliedBatch, any Error>, took: TimeSpan)
-    /// The apply thread has removed some compacted history, or could not.
-    indirect case compactionStepEnded(Result<CompactionStep, any Error>)
     /// A copy of the store is made or has caught up, and is durable; or there is none.
     case storeCopied(Result<StoreCopy, StoreError>)
     /// A restart finds the copy, or it could not be brought about.

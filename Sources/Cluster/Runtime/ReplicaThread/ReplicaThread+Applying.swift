@@ -12,36 +12,31 @@ extension ReplicaThread {
     /// takes less time than the two handovers.
     private static let entriesForApplyThread: Int = 32
 
-    /// Writes one batch, or has the apply thread remove a little of what was compacted; see `CompactionPace`.
+    /// Writes one batch, or removes a little of what was compacted, or both; see `CompactionPace`.
     func writeNext() throws {
         replaceQuotasIfDue()
-        let isCompactionOverdue: Bool = member.glance.hasCompactionLeft && compactionPace.isStepOverdue
-        guard member.glance.isBatchDue, !isCompactionOverdue else { return handOverCompactionStep() }
         do {
-            try applyNext()
+            if member.glance.isBatchDue {
+                if member.glance.hasCompactionLeft, let units: Int = compactionPace.overdueStep {
+                    try removeCompacted(units)
+                }
+                try applyNext()
+            } else if member.glance.isCompactionDue {
+                try removeCompacted(CompactionPace.usualStep)
+            }
         } catch let error as StoreError where error.code == .full || hasSyncFailed {
             endReplayBatch()
             onStoreFull(error)
         }
     }
 
-    /// To the member, the step is a batch that is away: nothing else is written, and the store is not replaced.
-    private func handOverCompactionStep() {
-        tell(.batchLeft)
-        applyThread.removeCompacted(member.applier, units: compactionPace.takeStep())
-    }
-
-    func onCompactionStepEnded(_ result: Result<CompactionStep, any Error>) throws {
-        do {
-            let step: CompactionStep = try result.get()
-            instruments.compactedKeys.add(step.removed)
-            // The step carries the ledger of this store, so it is adopted before a waiting checkpoint replaces that.
-            tell(.compacted(step))
-            tell(.batchReturned)
-        } catch let error as StoreError where error.code == .full || hasSyncFailed {
-            tell(.batchReturned)
-            onStoreFull(error)
+    private func removeCompacted(_ units: Int) throws {
+        let step = try instruments.storage.write(to: store.store) {
+            try member.nextCompaction(in: $0, limit: units)
         }
+        compactionPace.noteStep(of: units)
+        instruments.compactedKeys.add(step.removed)
+        tell(.compacted(step))
     }
 
     private func applyNext() throws {

@@ -76,8 +76,7 @@ extension ReplicaThread {
         ownFormation.beginRecording(formation)
         do {
             try directory.record(DataDirectory.Formation(formation))
-            // Every start begins with a step of compaction, which may still be under way.
-            try applyThread.excludingWrites { try storeFirstConfiguration(formation) }
+            try storeFirstConfiguration(formation)
         } catch {
             return onFailure("cannot write the cluster's bootstrap state to disk: \(error)")
         }

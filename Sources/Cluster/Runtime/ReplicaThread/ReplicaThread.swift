@@ -203,7 +203,6 @@ final class ReplicaThread {
         case .storeFailed(let error): onStoreFailed(error)
         case .digestTaken(let digest, let slot): tell(.digestTaken(digest, at: slot))
         case .batchApplied(let result, let took): try onBatchApplied(result, took)
-        case .compactionStepEnded(let result): try onCompactionStepEnded(result)
         case .storeCopied(let result): onStoreCopied(result)
         case .storePlaced(let result): onStorePlaced(result)
         case .checkpointArrived(let arrival): onCheckpointArrived(arrival)
