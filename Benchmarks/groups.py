@@ -8,7 +8,7 @@
 prints a line of JSON for each member with `delivered_per_second` and `cpu_seconds`, and with a rate `own_p50_us`, `own_p99_us`,
 `other_p50_us` and `other_p99_us`. The two take turns, and the medians are compared.
 
-The figures of JGroups 5.6 in docs/reference/benchmarks.md are medians of two rounds on JDK 17, with its tcp.xml (and SEQUENCER for total
+To compare with JGroups 5.6, run it on JDK 17, with its tcp.xml (and SEQUENCER for total
 order), 30 s to warm up, and ten threads that only send.
 """
 
