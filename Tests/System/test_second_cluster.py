@@ -211,6 +211,40 @@ def test_a_forced_or_restored_cluster_keeps_serving_beside_former_members(tmp_pa
         assert has_other(first) and former.running and SECOND_CLUSTER not in log(first)
 
 
+def test_a_wiped_member_of_a_restored_cluster_rejoins_although_it_started_alone(tmp_path):
+    with Cluster("synod", 3) as cluster:
+        put(cluster.members[0])
+        listed = "--initial-cluster=" + ",".join(f"{one.name}={one.peer_url}" for one in cluster.members)
+        synod("backup", str(tmp_path / "saved"), f"--data-dir={cluster.members[0].directory}")
+        for member in cluster.members:
+            wipe(member)
+            member.told = [listed]
+            synod(
+                "restore",
+                str(tmp_path / "saved"),
+                f"--data-dir={member.directory}",
+                f"--name={member.name}",
+                f"--initial-advertise-peer-urls={member.peer_url}",
+                f"--initial-cluster-token={cluster.directory}",
+                listed,
+            )
+        for member in cluster.members:
+            member.start()
+        wait_for_voters(cluster.members)
+        wiped, *others = cluster.members
+        for member in others:
+            member.kill()
+        wipe(wiped)
+        open(wiped.log, "w").close()
+        wiped.start()
+        wait_for_log(wiped, "bootstrap needs all initial members")
+        for member in others:
+            member.start()
+        wait_for_voters(cluster.members)
+        has_key(wiped)
+        assert "restarting to join it" in log(wiped)
+
+
 def test_a_cluster_stops_a_second_one_that_was_bootstrapped_from_its_list():
     with Unstarted("synod", 2, ["--bootstrap-expect=1"]) as cluster:
         listed, other = cluster.members

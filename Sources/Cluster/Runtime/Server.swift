@@ -212,6 +212,10 @@ public final class Server: CoordinationService, @unchecked Sendable {
             directories: (directory.path, logDirectory), report: report)
         network.exporter = exporter
         network.ownName = options.name
+        // Only a process that restarts to repair its store can restart for this.
+        if repairs, !identity.isJoining, first?.origin == nil {
+            network.restartToJoin = { try RecoveryOrder.give(joining: [$0.description], to: options) }
+        }
         network.datacenterHash = options.datacenterHash
         network.locator = PeerLocator(options, own: identity.memberID, board: board, duplicate: duplicate)
         network.admission = MemberAdmission(

@@ -4,7 +4,7 @@ import Glibc
 import WriteAheadLog
 
 /// A survivor's part in `synod admin recover`. It is a file in the data directory until the member runs again, so a
-/// recovery goes on after a crash at any step.
+/// recovery goes on after a crash at any step. An empty server that finds its cluster restored rejoins in the same way.
 ///
 ///     force                        the next start forces a new cluster
 ///     set-aside FOLDER URL...      it moves the data into that folder, and replaces the file by the next line

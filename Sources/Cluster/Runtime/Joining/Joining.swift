@@ -52,8 +52,8 @@ public enum Joining {
         ) {
             return !latest.members.contains { $0.id == identity.memberID }
         }
-        // Member IDs are derived from the peer URLs and the token, so only a cluster with these options has the same.
-        return running.contains { $0.members.map(\.id) == identity.members.map(\.id) }
+        // A member ID is derived from the peer URLs and the token, so only a cluster that has this server uses it.
+        return running.contains { $0.members.contains { $0.id == identity.memberID } }
     }
 
     private static func rosters(_ options: ServerOptions, unreached: (String) -> Void) throws -> [Roster] {

@@ -101,6 +101,9 @@ final class FormationQuestions: @unchecked Sendable {
     private func onRefusal(
         _ answer: PeerGreetingAnswer, of greeting: PeerGreeting, by way: Way, in network: PeerNetwork
     ) {
+        if answer.verdict == .otherCluster, answer.formation != 0, answer.member == way.member {
+            joinIfRestored(by: way, clusterID: answer.clusterID, in: network)
+        }
         guard answer.verdict == .otherMember, answer.formation != 0, let url: PeerURL = way.url else {
             return tell(answer.reason(for: greeting), of: way, to: network.report)
         }
@@ -119,9 +122,31 @@ final class FormationQuestions: @unchecked Sendable {
         }
     }
 
+    /// A restore gives a cluster another ID than its members' options do. An empty server that could not ask anybody
+    /// when it started (`Joining.isRequired`) has taken the ID from its options, and must start over.
+    private func joinIfRestored(by way: Way, clusterID: UInt64, in network: PeerNetwork) {
+        guard let url: PeerURL = way.url, network.restartToJoin != nil else { return }
+        fetchMembers(by: way, of: clusterID, in: network) { (members: [Roster.Entry]) in
+            guard network.formation.known == nil,
+                members.contains(where: { $0.id == network.own && $0.name == network.ownName }),
+                let restart = network.restartToJoin.take()
+            else { return }
+            network.report(
+                .warning,
+                """
+                this server has no data, and is a member of the restored cluster \(hex(clusterID), as: "cluster-id") \
+                at \(url, as: "remote-addr"); restarting to join it
+                """)
+            do { try restart(url) } catch {
+                network.host.send(.failed("cannot prepare the data directory to rejoin: \(error)"))
+            }
+        }
+    }
+
     /// For a reverse connection, all listed addresses are asked. The list is empty if none of them sends one.
     private func fetchMembers(
-        by way: Way, in network: PeerNetwork, then use: @escaping @Sendable ([Roster.Entry]) -> Void
+        by way: Way, of clusterID: UInt64? = nil, in network: PeerNetwork,
+        then use: @escaping @Sendable ([Roster.Entry]) -> Void
     ) {
         underWay.insert(way)
         let urls: [PeerURL] = way.url.map { [$0] } ?? listedURLs
@@ -133,7 +158,7 @@ final class FormationQuestions: @unchecked Sendable {
         EventLoopFuture.whenAllComplete(requests, on: network.loop).whenSuccess { [self] results in
             underWay.remove(way)
             let rosters: [Roster] = results.compactMap { try? $0.get() }.filter {
-                $0.clusterID == network.clusterID
+                $0.clusterID == clusterID ?? network.clusterID
             }
             use(rosters.max { $0.epoch < $1.epoch }?.members ?? [])
         }

@@ -34,6 +34,9 @@ final class PeerNetwork: @unchecked Sendable {
     var locator: PeerLocator?
     /// See `ServerOptions.datacenterHash`. It is set before `listen`.
     var datacenterHash: UInt64 = 0
+    /// Makes the server start over and join the member at a URL. It is set before `listen`, and only for a server
+    /// that began without data and expects a bootstrap.
+    var restartToJoin: ((PeerURL) throws -> Void)?
     /// This server's name. It is set before `listen`.
     var ownName: String = ""
     /// Tells this process from another one with the same member ID.

@@ -211,7 +211,7 @@ struct ServerProcess: Sendable {
         follower.stop()
         let restarts: Bool = signal == failure && (server.hasDamagedStore || server.hasNewDiskID)
         if restarts, options.control.isRecovering {
-            log(.warning, "restarting to recover from the lost quorum")
+            log(.warning, "restarting to complete the recovery")
         } else if restarts {
             log(
                 .warning, server.hasNewDiskID ? "restarting without a vote" : "restarting to repair the store"
