@@ -179,6 +179,7 @@ WAITING = Group(
         Entry("zookeeper-ensemble", "System/zookeeper_ensemble.py", "zookeeper"),
         Entry("group-members", "System/test_group_members.py", "groups"),
         Entry("watches", "System/watch_guarantees.py", "etcd"),
+        Entry("zookeeper-mirror", "System/test_zookeeper_mirror.py", "zookeeper"),
         Entry("zookeeper-histories", "System/zookeeper_histories.py", "zookeeper"),
         Entry("group-package", "System/test_group_package.py", "groups"),
         Entry("group-recovery", "System/test_group_recovery.py", "groups"),

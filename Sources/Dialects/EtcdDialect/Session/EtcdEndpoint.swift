@@ -27,6 +27,9 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
     private var leaderRequired: [ObjectIdentifier: EtcdCall] = [:]
 
     private var isEndingLeaderRequired: Bool = false
+    private var mirroredKeys: MirroredKeys?
+    /// The writes of one turn share one read of `mirroredKeys`.
+    private var isMirrorCurrent: Bool = false
 
     /// Calls that end by themselves, once the service has answered.
     private var callsToAnswer = 0
@@ -128,6 +131,25 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
             call.fail(error)
         }
     }
+
+    func submit(_ command: KeyValueCommand, for call: EtcdCall, tag: Int = 0) {
+        do {
+            try refuseMirroredWrite(command)
+            submit(try call.request(for: command.command), for: call, tag: tag)
+        } catch { call.fail(error) }
+    }
+
+    func refuseMirroredWrite(_ command: KeyValueCommand) throws(EtcdFault) {
+        if !isMirrorCurrent {
+            // A member whose store is being repaired still accepts writes, and goes by what it read last.
+            try? service.read { mirroredKeys = try MirroredKeys(in: $0) }
+            isMirrorCurrent = true
+        }
+        guard mirroredKeys?.areWritten(by: command) == true else { return }
+        throw EtcdFault(.failedPrecondition, "etcdserver: " + MirroredKeys.refusalReason)
+    }
+
+    func onFlush() { isMirrorCurrent = false }
 
     func submit(_ request: ServiceRequest, for call: (any ServiceCaller)? = nil, tag: Int = 0) {
         shell.submit(request, for: call, tag: tag)

@@ -285,7 +285,14 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
                 let due = try tree.due(at: now, limit: Self.nodesPerCollection)
                 if !due.isEmpty { commands.append(.collect(due, at: now)) }
                 if let mirror = settings.mirror, try tree.mirror() != mirror {
-                    commands.append(.mirror(mirror))
+                    if let key: [UInt8] = try MirroredKeys(prefix: mirror)?.firstClientKey(in: view) {
+                        settings.notice(
+                            "not starting the mirror of --zookeeper-mirror, because etcd keys such as "
+                                + "\(AuditEvent.quoted(bytes: key)) exist under its prefix; delete them or choose another prefix"
+                        )
+                    } else {
+                        commands.append(.mirror(mirror))
+                    }
                 }
                 let missing =
                     servesClients

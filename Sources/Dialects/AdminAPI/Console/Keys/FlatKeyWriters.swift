@@ -1,4 +1,5 @@
 import Coordination
+import Endpoints
 
 struct EtcdWriter: KeyWriter {
     let call: ConsoleCall
@@ -51,6 +52,9 @@ struct EtcdWriter: KeyWriter {
     }
 
     private func outcome(of command: KeyValueCommand) async throws -> KeyValueOutcome {
+        if try call.server.service.read({ try MirroredKeys(in: $0) })?.areWritten(by: command) == true {
+            throw AdminFailure.conflict(MirroredKeys.refusalReason)
+        }
         let outcome: KeyValueOutcome = try await call.outcome(of: try signed(command.command))
         guard case .refused(let refusal, _) = outcome else { return outcome }
         if case .ledger(let reason) = refusal { throw AdminFailure(refusal: reason) }

@@ -49,6 +49,7 @@ extension UnaryCall {
     private func change(
         _ command: KeyValueCommand, _ judge: @escaping (KeyValueOutcome) -> EtcdFault?
     ) throws(EtcdFault) {
+        try endpoint.refuseMirroredWrite(command)
         submit(try request(for: command.command)) {
             call, answer throws(EtcdFault) in
             guard case .outcome(let outcome as KeyValueOutcome, _) = answer else {
