@@ -5,7 +5,7 @@ import signal
 
 import pytest
 from harness import migration
-from harness.admin import findings
+from harness.admin import admin, findings, refusal
 from harness.four_apis import APIS, Writers, client
 from harness.gateway import GatewayError
 from harness.migration import PATIENCE, migrate
@@ -90,6 +90,26 @@ def test_a_standby_is_promoted_without_its_primary_and_needs_no_password_of_it(t
             assert "accepts writes after revision" in migrate(new, "cutover", "--yes", "--force")
             status, body, _ = standby.ask("etcd", "POST", "/v3/kv/put", {"key": "YQ=="}, primary.etcd_token)
             assert status == 200 and int(json.loads(body)["header"]["revision"]) > 10**12, "the revision has not jumped"
+
+
+def test_a_standby_follows_the_tenant_limits_of_its_primary():
+    def stored(member):
+        rows = admin(member, "settings", "list")["settings"]
+        return {row["name"]: row["value"] for row in rows if row["source"] == "cluster"}
+
+    with Secured(Mix()) as primary:
+        old = primary.members[0]
+        admin(old, "settings", "set", "api-quota-bytes", "consul=100MB")
+        with Standby(addresses(primary)) as standby:
+            new = standby.members[0]
+            admin(old, "settings", "set", "cluster-size", "3")
+            admin(old, "settings", "reset", "api-quota-bytes")
+            admin(old, "settings", "set", "prefix-quota-bytes", "etcd:/logs/=100MB")
+            until(PATIENCE, lambda: stored(new) == {"prefix-quota-bytes": "etcd:/logs/=100MB"}, "the settings differ")
+            assert "from its primary" in refusal(new, "settings", "reset", "prefix-quota-bytes")
+            migrate(new, "cutover", "--yes")
+            admin(new, "settings", "reset", "prefix-quota-bytes")
+            assert stored(new) == {}
 
 
 def test_a_primary_keeps_a_bounded_backlog_and_can_detach_its_standby():

@@ -2,6 +2,8 @@ import AdminAPI
 import AdminCLI
 import CommandSupport
 import Coordination
+import NIOPosix
+import Runtime
 import TextForms
 
 /// Follows another Synod cluster by applying the commands that its `StandbySlot` keeps.
@@ -44,7 +46,20 @@ final class PrimarySource: SourceConnection {
         if !items.isEmpty {
             try target.apply(MigrationBatch(items, position: target.position + Int64(items.count)))
         }
+        if let settings: [AdminSettingList.Setting] = response.settings { try adopt(settings) }
         return last
+    }
+
+    /// A change of a setting is not in the primary's log, so every response carries the current values.
+    private func adopt(_ settings: [AdminSettingList.Setting]) throws {
+        let own: ClusterSettings = try target.server.read { try ClusterSettings(from: $0) }
+        for key in ClusterSettings.Key.followedByStandby {
+            let value: String? = settings.first { $0.name == key.name }?.value
+            guard value != own[key] else { continue }
+            _ = try target.server.call(
+                .command(ClusterSettings.command(setting: key, to: value).command),
+                on: MultiThreadedEventLoopGroup.singleton.any())
+        }
     }
 
     @discardableResult

@@ -42,6 +42,12 @@ extension AdminServer {
     }
 
     private func store(_ value: String?, for key: ClusterSettings.Key) async throws -> AdminJSON {
+        if ClusterSettings.Key.followedByStandby.contains(key),
+            let record: MigrationRecord = try service.read({ try MigrationRecord.read(from: $0) }),
+            record.source.kind == SourceKind.synod.rawValue, ![.finished, .aborted].contains(record.phase)
+        {
+            throw AdminFailure.conflict("this standby takes the setting from its primary; change it there")
+        }
         try await call(.command(ClusterSettings.command(setting: key, to: value).command))
         return try listSettings()
     }

@@ -57,6 +57,8 @@ package struct StandbyLog: AdminMessage {
     /// A `MigrationBatch` in base64.
     package let entries: String
     package var term: Int?
+    /// The cluster settings that the standby follows, without those that are not set.
+    package var settings: [AdminSettingList.Setting]?
 }
 
 /// The response to `migration/record`.

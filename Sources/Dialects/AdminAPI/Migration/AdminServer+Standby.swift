@@ -67,9 +67,15 @@ extension AdminServer {
             }
             let batch = MigrationBatch(
                 try slot.entries(after: after, byteLimit: Self.logResponseBytes, in: reader))
+            let stored = try ClusterSettings(from: reader)
+            let settings: [AdminSettingList.Setting] = ClusterSettings.Key.followedByStandby.compactMap {
+                (key: ClusterSettings.Key) in
+                guard let name: String = key.name, let value: String = stored[key] else { return nil }
+                return AdminSettingList.Setting(name: name, value: value, source: "cluster")
+            }
             return StandbyLog(
                 last: Int(slot.last), entries: String(decoding: Base64.encode(batch.encoded), as: UTF8.self),
-                term: Int(clamping: service.status.term)
+                term: Int(clamping: service.status.term), settings: settings
             ).json
         }
     }
@@ -84,4 +90,9 @@ extension AdminServer {
             ]
         }
     }
+}
+
+extension ClusterSettings.Key {
+    /// The other settings describe a cluster's own members.
+    package static let followedByStandby: [ClusterSettings.Key] = [.apiQuotas, .prefixQuotas, .rateLimits]
 }
