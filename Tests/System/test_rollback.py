@@ -100,6 +100,7 @@ def test_a_restarted_follower_is_witness_enough_for_a_rollback():
         c.start()
         wait_for_line(b, "has forgotten votes")
         wait_for_line(b, "this member has no vote")
+        until(30, lambda: "this member has no vote" in b.gateway.get("/readyz")[1], "/readyz does not name the lost vote")
         assert is_refused(lambda: balance(c))
         a.start()
         expect_full_recovery(cluster)

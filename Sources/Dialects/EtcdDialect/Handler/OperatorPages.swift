@@ -1,6 +1,7 @@
 import Coordination
 import Endpoints
 import HTTP
+import NIOCore
 import NIOHTTP1
 
 /// Serves the pages for operators.
@@ -175,7 +176,12 @@ enum HealthCheck: String {
                 done(nil)
             } catch { done(EtcdFault(reading: error).message) }
         case .linearizableRead:
-            endpoint.submit(.linearizableRead, for: LinearizableProbe(done))
+            let probe = LinearizableProbe(done)
+            let status: ServiceStatus = endpoint.refreshStatus()
+            if status.membersWithoutVote.contains(status.memberID) {
+                probe.blameMissingVote(on: endpoint.eventLoop)
+            }
+            endpoint.submit(.linearizableRead, for: probe)
             endpoint.flush()
         }
     }
@@ -193,6 +199,14 @@ private final class LinearizableProbe: ServiceCaller {
         switch answer {
         case .success: end(nil)
         case .failure(let error): end(EtcdFault(error).message)
+        }
+    }
+
+    /// A member that has lost its vote holds reads until they time out, which is longer than a prober waits. One that
+    /// only abstains, such as with a full disk, still serves them, so the read gets a moment to succeed.
+    func blameMissingVote(on eventLoop: any EventLoop) {
+        eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(500)) { [self] in
+            end("this member has no vote; run synod admin doctor")
         }
     }
 
