@@ -85,6 +85,16 @@ def test_an_agent_corrects_the_catalog_after_a_restore_and_after_foreign_changes
     assert agent.api.get("agent/service/tagged")["Tags"] == ["b"]
 
 
+def test_an_ignored_script_field_is_logged(site):
+    server, client = site.server().start().ready(), site.client().start().registered()
+    for agent in (server, client):
+        register(agent, "plain", Check={"TTL": "1h", "Script": ""})
+        register(agent, "web", Checks=[{"TTL": "1h", "Script": "true"}])
+        agent.api.put("agent/check/register", {"Name": "disk", "TTL": "1h", "Script": "true"})
+        assert '"web"' in agent.log.wait("ignoring Script")
+        agent.log.wait('ignoring Script in the registration of "disk"')
+
+
 def test_heartbeats_and_renewed_ttls_write_nothing_and_a_dead_agent_fails(site):
     server = site.server().start().ready()
     alive, doomed = site.client("alive").start().registered(), site.client("doomed").start().registered()

@@ -41,7 +41,8 @@ def test_a_key_protects_servers_and_agents_and_agents_learn_the_servers(tmp_path
         assert lookup(port, "s1.node.site") == [(7, site.address(1))]
         strangers[0].log.wait("same encrypt key")
         strangers[1].log.wait("refused this agent: set its encrypt key")
-        strangers[2].log.wait("cannot reach")
+        strangers[2].log.wait("cannot reach.*check encrypt")
+        servers[0].log.wait("TLS handshake with .* check encrypt")
         assert servers[1].nodes() == ["client", "s0", "s1", "s2"]
 
         # The only server in its configuration is gone when it starts again.
@@ -49,6 +50,43 @@ def test_a_key_protects_servers_and_agents_and_agents_learn_the_servers(tmp_path
         servers[0].kill()
         client.kill()
         client.start().registered().api.put("kv/a", "b")
+
+
+def test_a_client_agent_keeps_to_its_cluster_until_that_is_gone(tmp_path):
+    with Site(tmp_path) as site:
+        first, other = site.server("first").start().ready(), site.server("other").start().ready()
+        first.api.put("kv/cluster", "first")
+        other.api.put("kv/cluster", "other")
+        client = site.client().start().registered()
+        assert "another cluster" in consul(client, "join", other.address).stderr
+        state = client.folder / "data" / "synod-agent.state"
+        until(20, lambda: '"Cluster"' in state.read_text(), "the cluster is not stored")
+
+        # The same settings give the second cluster the same ID.
+        client.kill()
+        first.wipe()
+        first.start().ready().api.put("kv/cluster", "second")
+        client.start().log.wait("not using the server at .* another cluster")
+        client.log.wait("switched to another cluster")
+        assert client.registered().api.get("kv/cluster?raw") == "second"
+
+
+def test_no_request_of_a_client_agent_reaches_another_cluster(tmp_path):
+    with Site(tmp_path) as site:
+        first, other = site.server("first").start().ready(), site.server("other")
+        first.api.put("kv/cluster", "first")
+        # These names make the agents prefer different servers.
+        urls = [f"http://127.0.0.1:{server.port}" for server in (first, other)]
+        clients = [site.client(name, retry_join=urls).start().registered() for name in "ab"]
+        other.start().ready().api.put("kv/cluster", "other")
+        for client in clients:
+            client.log.wait("not using the server at .* another cluster")
+            assert client.api.get("kv/cluster?raw") == "first"
+        assert other.nodes() == ["other"]
+
+        # A server may have been replaced since the agent's last heartbeat.
+        other.api.headers = {"X-Synod-Agent": "a", "X-Synod-Agent-Cluster": "1"}
+        assert other.api.ask("PUT", "kv/cluster", "a")[:2] == (500, "No cluster leader")
 
 
 def test_certificates_protect_the_server_port_and_a_client_agent_serves_https(tmp_path):

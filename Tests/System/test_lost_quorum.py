@@ -221,6 +221,21 @@ def test_a_member_that_is_behind_confirms_no_deletion_of_what_it_has_not_seen(cl
     assert cluster.of(leader).ask("GET", path)[0] == 404
 
 
+def test_a_member_that_is_behind_decides_no_write_from_its_own_state(cluster):
+    leader, follower, _ = roles(cluster)
+    query = cluster.of(leader).ask("POST", "query", {"Name": "Web", "Service": {"Service": "web"}})[1]["ID"]
+    assert cluster.of(follower).ask("GET", f"query/{query}")[0] == 200
+    cluster.network.isolate(follower)
+    assert cluster.of(leader).ask("DELETE", f"query/{query}")[0] == 200
+    same_name = {"Name": "web", "Service": {"Service": "web"}}
+    status, text, _ = cluster.of(follower).ask("POST", "query", same_name)
+    assert status == 500 and "aliases" not in text
+    for method, path in [("PUT", "agent/force-leave/new"), ("POST", "acl/login"), ("POST", "acl/logout")]:
+        assert cluster.of(follower).ask(method, path, {})[:2] == NO_LEADER
+    cluster.network.heal()
+    until(60, lambda: cluster.of(follower).ask("POST", "query", same_name)[0] == 200, "the member does not come back")
+
+
 @contextlib.contextmanager
 def client_agent(cluster, name):
     agent = Agent(cluster, name)

@@ -31,6 +31,10 @@ final class HandshakeFailures: Sendable {
             return "its certificate is for \(certificate.names), not for \(host)"
         }
         guard words.contains("certificate verify failed") else { return words }
+        if certificate.names == "DNS:\(SharedKeyIdentity.name)" {
+            return
+                "\(words): the other side has a gossip key that this side lacks; check encrypt on both agents"
+        }
         return "\(words): \(certificate.fault(for: host == nil ? .client : .server))"
     }
 

@@ -17,7 +17,11 @@ public final class TLSEncryption: Sendable {
     /// - Parameter notice: is told in a sentence of clients that cannot be encrypted, and of files that cannot be used later on.
     public init(_ settings: TLSSettings, notice: @escaping @Sendable (String) -> Void) throws(TLSFailure) {
         identity = try TLSIdentity(settings, on: .listening, notice: notice)
-        failures = HandshakeFailures(notice)
+        let usesSharedKey: Bool = if case .sharedKey = settings.identity { true } else { false }
+        failures = HandshakeFailures { (line: String) in
+            // A client with another key only sends an alert, because it sees this side's certificate first.
+            notice(usesSharedKey && line.contains(" alert ") ? line + "; check encrypt on both agents" : line)
+        }
     }
 
     /// Before the handlers that the channel has already; called on its event loop.

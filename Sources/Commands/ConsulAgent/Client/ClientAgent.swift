@@ -132,7 +132,7 @@ final class ClientAgent: Sendable {
                 registration.onRound()
                 certificate?.renewIfDue()
             }
-            directory.start(seeds: plan.servers, remembered: local.knownServers)
+            directory.start(seeds: plan.servers, remembered: local.knownServers, cluster: local.knownCluster)
             return registration.started
         }.get()
         for listener in listeners.http { try await listener.accept() }

@@ -40,6 +40,7 @@ final class NodeRegistration: @unchecked Sendable {
         if directory.learned != agent.knownServers, !directory.learned.isEmpty {
             agent.knownServers = directory.learned
         }
+        agent.knownCluster = directory.pin.nonce
         let usable: [RemoteServer] = directory.candidates.filter(\.isUsable)
         // A report that is still awaited is left from an earlier round.
         let follower: RemoteServer? = usable.first { $0.report != nil && !$0.isAwaitingResponse }

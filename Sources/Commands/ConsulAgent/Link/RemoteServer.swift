@@ -9,6 +9,8 @@ final class RemoteServer: @unchecked Sendable {
         case failed(ServerFailure)
         case current(HeartbeatReport)
         case release03(hasLeader: Bool)
+        /// It belongs to another cluster than the agent.
+        case foreign
     }
 
     private static let heartbeatTimeout: TimeAmount = .seconds(5)
@@ -37,12 +39,13 @@ final class RemoteServer: @unchecked Sendable {
     var pool: ConnectionPool { pools[active] }
     var report: HeartbeatReport? { if case .current(let report) = health { report } else { nil } }
     var runsRelease03: Bool { if case .release03 = health { true } else { false } }
+    var isForeign: Bool { if case .foreign = health { true } else { false } }
     var responds: Bool { report != nil || runsRelease03 }
 
     /// Whether it responds and knows a leader.
     var isUsable: Bool {
         switch health {
-        case .unknown, .failed: false
+        case .unknown, .failed, .foreign: false
         case .current(let report): !report.leaderAddress.isEmpty
         case .release03(let hasLeader): hasLeader
         }

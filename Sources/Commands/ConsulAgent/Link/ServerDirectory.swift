@@ -12,6 +12,8 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     private static let roundTimeout: TimeAmount = .seconds(1)
     private static let maxSeeds: Int = 256
     private static let maxIntroduced: Int = 16
+    private static let howToMove: String =
+        "to move this agent there, stop its present servers, or restart it with an empty data directory"
 
     let loop: any EventLoop
     private let node: NodeIdentity
@@ -24,6 +26,7 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     private var seeds: [String] = []
     /// The members of the cluster, as the servers have named them.
     private(set) var learned: [String] = []
+    private(set) var pin = ClusterPin(nonce: nil)
     private var timer: RepeatedTask?
     private var preferred: RemoteServer?
     private(set) var latestReport: HeartbeatReport?
@@ -45,11 +48,16 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
         (self.node, self.tokens, self.routing, self.log, self.loop) = (node, tokens, routing, log, loop)
     }
 
-    /// - Parameter remembered: what `learned` was when the agent last ran.
-    func start(seeds configured: [[ServerRoute]], remembered: [String]) {
+    /// - Parameters:
+    ///   - remembered: what `learned` was when the agent last ran.
+    ///   - cluster: what the nonce of `pin` was then.
+    func start(seeds configured: [[ServerRoute]], remembered: [String], cluster: UInt64?) {
+        pin = ClusterPin(nonce: cluster)
         seeds = configured.map { add($0) }
         learn(remembered)
-        timer = loop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.interval) { [self] _ in runRound()
+        timer = loop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.interval) { [self] _ in
+            pin.onRound()
+            runRound()
         }
     }
 
@@ -68,6 +76,12 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
                 if case .failed(let failure) = health {
                     throw ServerFailure("cannot join \(routes[0].text): \(failure.reason)")
                 }
+                if case .current(let report) = health, let nonce: UInt64 = pin.nonce,
+                    report.formation?.nonce ?? nonce != nonce, polled.contains(where: \.isUsable)
+                {
+                    throw ServerFailure(
+                        "cannot join \(routes[0].text): it belongs to another cluster; \(Self.howToMove)")
+                }
                 servers[routes[0].text] = servers[routes[0].text] ?? server
                 if !seeds.contains(routes[0].text) {
                     seeds = (seeds + [routes[0].text]).suffix(Self.maxSeeds)
@@ -85,7 +99,12 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
         [
             (RemoteAgent.nodeHeader, node.name), (RemoteAgent.tokenHeader, tokens.agent),
             (RemoteAgent.scriptsHeader, "off"),
-        ] + routing.keyHeaders
+        ] + routing.keyHeaders + clusterHeaders
+    }
+
+    /// A server may have been replaced since its last heartbeat, so it checks each request too.
+    private var clusterHeaders: [(name: String, value: String)] {
+        pin.nonce.map { [(RemoteAgent.clusterHeader, String($0, radix: 16))] } ?? []
     }
 
     /// The servers in the order in which they are tried. Agents with different names start at different places.
@@ -95,7 +114,7 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
         let start: Int = node.name.utf8.reduce(0) { ($0 * 31 + Int($1)) % 65_521 } % all.count
         let spread: [RemoteServer] = Array(all[start...] + all[..<start])
         return spread.filter(\.isUsable) + spread.filter { !$0.isUsable && $0.responds }
-            + spread.filter { !$0.responds }
+            + spread.filter { !$0.responds && !$0.isForeign }
     }
 
     var view: ClientAgentAPI.ClusterView {
@@ -187,8 +206,30 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
         }
     }
 
+    /// Returns `foreign` in place of a response from another cluster, unless the agent moves there.
+    private func checkCluster(_ health: RemoteServer.Health, of server: RemoteServer) -> RemoteServer.Health {
+        guard case .current(let report) = health else { return health }
+        let address: String = server.routes[0].text
+        switch pin.onResponse(from: report.formation, hasLeader: !report.leaderAddress.isEmpty) {
+        case .own: return health
+        case .switched:
+            log.warn(
+                "switched to another cluster, that of the server at \(address), because this agent's cluster has been "
+                    + "unavailable for 10 s. Locks in the two do not exclude each other, so keep the former servers off"
+            )
+            return health
+        case .foreign:
+            if !server.isForeign {
+                log.warn(
+                    "not using the server at \(address), because it belongs to another cluster; \(Self.howToMove)"
+                )
+            }
+            return .foreign
+        }
+    }
+
     private func record(_ health: RemoteServer.Health, of server: RemoteServer) {
-        server.health = health
+        server.health = checkCluster(health, of: server)
         server.strikes = server.isUsable ? 0 : server.strikes + 1
         if server.isUsable {
             server.isAbandoned = false

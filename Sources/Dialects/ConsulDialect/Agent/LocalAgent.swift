@@ -139,6 +139,12 @@ package final class LocalAgent: Sendable {
         set { store.set(.servers, to: .texts(newValue)) }
     }
 
+    /// The nonce of the `ClusterFormation` that the agent keeps to, for the next start.
+    package var knownCluster: UInt64? {
+        get { if case .text(let text)? = store[.cluster] { UInt64(text, radix: 16) } else { nil } }
+        set { if let newValue { store.set(.cluster, to: .text(String(newValue, radix: 16))) } }
+    }
+
     /// Whether the servers had ACLs enabled when the agent last heard from them.
     package var serversUseACLs: Bool? {
         get { store[.usesACLs].map { $0 == .flag(true) } }

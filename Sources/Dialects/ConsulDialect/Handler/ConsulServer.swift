@@ -16,6 +16,8 @@ public struct ConsulSettings: Sendable {
     public var requiresCertificates: Bool = false
     /// The settings in force, which the Autopilot configuration shows until a client stores one.
     package var autopilot: @Sendable () -> AutopilotSettings = { AutopilotSettings() }
+    /// Nil where the service does not tell it.
+    package var formation: @Sendable () -> ClusterFormation? = { nil }
     public var authorizer: ClusterAuthorizer = ClusterAuthorizer()
     /// What is served below `/ui/`.
     package var console: (any WebApplication)?

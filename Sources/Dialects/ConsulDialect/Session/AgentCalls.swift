@@ -56,6 +56,10 @@ extension ConsulCall {
         else {
             throw ConsulFault(.forbidden, "\(agent) is a server; a client agent cannot use its node name")
         }
+        if let agentCluster, endpoint.server.settings.formation()?.nonce ?? agentCluster != agentCluster {
+            // The agent learns of this cluster from a heartbeat, and takes other requests to its next server.
+            guard case .agentProtocol(.heartbeat) = route else { throw .noLeader }
+        }
         let speaksForNode: Bool
         switch route {
         case .agentProtocol(let route):
@@ -89,7 +93,10 @@ extension ConsulCall {
             let records: any NodeRecords =
                 localAgent.map { LocalNodeRecords(state: $0.store.local, budget: seen.budget) }
                 ?? CatalogNodeRecords(reader: seen.all, node: request.node)
-            return try request.evaluate(on: records, with: seen.rights, within: seen.budget)
+            let outcome: AgentRequest.Outcome = try request.evaluate(
+                on: records, with: seen.rights, within: seen.budget)
+            request.warning.map(localAgent?.settings.warn ?? settings.log)
+            return outcome
         }
         if case .service = route { return try awaitService(evaluate) }
         guard route.isQuestion else {
@@ -211,13 +218,16 @@ extension ConsulCall {
         if member?.isRunning == false {
             perform { [self] in gossip?.forceLeave(node, prunes: query.contains("prune")) }
         }
-        guard let check: CatalogCheck = try now({ try $0.all.registeredCheck(RemoteAgent.check, on: node) })
-        else {
-            if member?.isPruned == false { return respond(ConsulAnswer()) }
-            throw ConsulFault("agent: No node found with name '\(node)'")
+        // A member that is behind could remove a node that has come back, and so end its sessions.
+        inspectLinearizably { [self] (seen: SeenCatalog) in
+            guard let check: CatalogCheck = try seen.all.registeredCheck(RemoteAgent.check, on: node) else {
+                if member?.isPruned == false { return ConsulAnswer() }
+                throw ConsulFault("agent: No node found with name '\(node)'")
+            }
+            guard !check.showsRunningAgent, member?.isRunning != true else { return ConsulAnswer() }
+            submit(.deregister(node: node, service: nil, check: nil)) { _ in ConsulAnswer() }
+            return nil
         }
-        guard !check.showsRunningAgent, member?.isRunning != true else { return respond(ConsulAnswer()) }
-        submit(.deregister(node: node, service: nil, check: nil)) { _ in ConsulAnswer() }
     }
 
     // MARK: Descriptions

@@ -45,6 +45,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
     /// The node whose agent, which has no data of its own, hands the request on.
     let agent: String?
     let agentSecret: String
+    /// The nonce of the `ClusterFormation` that the agent keeps to.
+    let agentCluster: UInt64?
     /// Whether that agent has to show its token with every request.
     let isAgentUnverified: Bool
     /// Whether that agent would run a program as a check.
@@ -111,6 +113,9 @@ final class ConsulCall: ServiceCaller, TurnReader {
         agent = head.headers.first(name: RemoteAgent.nodeHeader).flatMap { $0.isEmpty ? nil : $0 }
         agentRunsScripts = head.headers.first(name: RemoteAgent.scriptsHeader) == "on"
         isAgentUnverified = agent != nil && head.headers.contains(name: RemoteAgent.unverifiedHeader)
+        agentCluster =
+            agent == nil
+            ? nil : head.headers.first(name: RemoteAgent.clusterHeader).flatMap { UInt64($0, radix: 16) }
         agentSecret = head.headers.first(name: RemoteAgent.tokenHeader) ?? ""
     }
 

@@ -12,6 +12,8 @@ public enum RemoteAgent {
     package static let keyHeader: String = "X-Synod-Agent-Key"
     /// The hosts in the agent's `retry_join`, separated by commas, while it knows no cluster.
     package static let serversHeader: String = "X-Synod-Agent-Servers"
+    /// The nonce of the `ClusterFormation` that the agent keeps to, in hexadecimal.
+    package static let clusterHeader: String = "X-Synod-Agent-Cluster"
     /// Marks a request whose token has been filled in because its client sent none.
     package static let defaultTokenHeader: String = "X-Synod-Default-Token"
     /// Marks the response of a server that has no quorum, so that the agent can repeat the request on another.

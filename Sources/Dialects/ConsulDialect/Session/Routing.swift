@@ -63,7 +63,7 @@ extension ConsulRoute {
     var readsBeforeWriting: Bool {
         switch self {
         case .access(.one), .access(.clone), .operators(.intentions), .operators(.intention),
-            .operators(.exactIntention):
+            .operators(.exactIntention), .queries, .access(.login), .access(.logout), .agentProtocol(.leave):
             true
         default: false
         }

@@ -4,6 +4,7 @@ import ConsulDialect
 import Coordination
 import Listening
 import NIOCore
+import Replica
 import Runtime
 import TLS
 
@@ -117,6 +118,11 @@ struct ConsulListener: FrontDoor {
         configured.ports = (
             port(clients?.localAddresses), port(secureClients?.localAddresses), port(names?.localAddresses)
         )
+        configured.formation = { [member = service as? Server] in
+            member?.formationNonce.map {
+                ClusterFormation(nonce: $0, isDeliberate: FormationStamp(nonce: $0)?.isDeliberate == true)
+            }
+        }
         let hasListener: Bool = clients != nil || secureClients != nil || names != nil
         configured.localAgent = hasListener ? try await makeAgent() : nil
         let server = ConsulServer(service: service, settings: configured)

@@ -20,6 +20,18 @@ struct AgentRequest: Sendable {
     /// Whether the request may set the status of a check that has no TTL, as the agent that runs the check does.
     var isFromCheckRunner: Bool = false
 
+    /// What to log about a registration that has been accepted. Consul accepts and ignores `Script`, so clients send it.
+    var warning: String? {
+        switch route {
+        case .registerService, .registerCheck:
+            guard let fields = try? RequestFields(body: body), fields.hasLegacyScript else { return nil }
+            let name: String = String(((try? fields.text("Name")) ?? "").prefix(128))
+            return
+                "ignoring Script in the registration of \(name.debugDescription); to run a command, use Args"
+        default: return nil
+        }
+    }
+
     func evaluate(on records: some NodeRecords, with rights: AccessRights, within budget: RequestBudget)
         throws
         -> Outcome

@@ -80,6 +80,14 @@ extension RequestFields {
         return check
     }
 
+    /// Whether this check, or a check of this service or of its sidecar, has the field that `Args` has replaced.
+    var hasLegacyScript: Bool {
+        value["Script"]?.isZeroValue == false
+            || ["Check", "Checks", "Connect", "SidecarService"].flatMap(all).contains {
+                RequestFields($0).hasLegacyScript
+            }
+    }
+
     /// Accepting another namespace would merge what the client means to keep apart.
     private func refuseEnterpriseFields() throws(ConsulFault) {
         for name in ["Namespace", "Partition"] {

@@ -54,6 +54,7 @@ extension ConsulCall {
             report.leaderAddress = endpoint.leaderAddress
         }
         report.servers = status.members.map { .init(name: $0.name, address: ConsulEndpoint.address(of: $0)) }
+        report.formation = settings.formation()
         (report.datacenter, report.domain) = (settings.datacenter, settings.dns.domainText)
         (report.usesACLs, report.aclPolicy) = (settings.access.isOn, settings.access.policy)
         try now { (seen: SeenCatalog) in

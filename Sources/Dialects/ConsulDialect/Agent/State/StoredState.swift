@@ -5,6 +5,7 @@ struct StoredState: Sendable {
         case adopts = "Adopts"
         case tokens = "Tokens"
         case servers = "Servers"
+        case cluster = "Cluster"
         case usesACLs = "ACLs"
     }
 

@@ -94,6 +94,8 @@ package struct HeartbeatReport: Sendable {
     /// Empty if the server knows no leader.
     package var leaderAddress: String = ""
     package var servers: [Server] = []
+    /// Nil from a server of release 0.4.
+    package var formation: ClusterFormation?
     package var datacenter: String = ""
     package var domain: String = ""
     package var usesACLs: Bool = false
@@ -114,6 +116,8 @@ package struct HeartbeatReport: Sendable {
             "Datacenter": .text(datacenter), "Domain": .text(domain), "ACLs": .flag(usesACLs),
             "ACLPolicy": .text(aclPolicy), "ACLIndex": .number(aclIndex), "Node": .text(node.rawValue),
             "Reason": .text(reason), "NodeHasID": .flag(nodeHasID), "NodeIndex": .number(nodeIndex),
+            "Formation": .text(formation.map { String($0.nonce, radix: 16) } ?? ""),
+            "IsDeliberate": .flag(formation?.isDeliberate == true),
         ])
     }
 }
@@ -132,6 +136,9 @@ extension HeartbeatReport {
         (leaderAddress, datacenter, domain) = (try text("Leader"), try text("Datacenter"), try text("Domain"))
         (aclPolicy, reason) = (try text("ACLPolicy"), try text("Reason"))
         (aclIndex, nodeIndex) = (try fields.number("ACLIndex") ?? 0, try fields.number("NodeIndex") ?? 0)
+        formation = UInt64(try text("Formation"), radix: 16).map {
+            ClusterFormation(nonce: $0, isDeliberate: flag("IsDeliberate"))
+        }
         servers = try fields.all("Servers").prefix(Self.maxServers).map(RequestFields.init).map {
             Server(name: try $0.text("Name") ?? "", address: try $0.text("Address") ?? "")
         }
