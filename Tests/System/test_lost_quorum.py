@@ -236,6 +236,14 @@ def test_a_member_that_is_behind_decides_no_write_from_its_own_state(cluster):
     until(60, lambda: cluster.of(follower).ask("POST", "query", same_name)[0] == 200, "the member does not come back")
 
 
+def test_a_member_that_is_behind_answers_only_stale_queries_from_its_own_state(cluster):
+    _, follower, _ = roles(cluster)
+    cluster.network.isolate(follower)
+    for path in ["connect/intentions/check?source=a&destination=b&", "connect/ca/configuration?", "operator/autopilot/configuration?"]:
+        assert cluster.of(follower).ask("GET", path)[0] == 500
+        assert cluster.of(follower).ask("GET", path + "stale")[0] == 200
+
+
 @contextlib.contextmanager
 def client_agent(cluster, name):
     agent = Agent(cluster, name)

@@ -55,7 +55,8 @@ public struct ClientError: Error, Hashable, Sendable, CustomStringConvertible {
 
     public var description: String { "\(code): \(message)" }
 
-    /// Whether the cause is an outage or a lost lease or lock, so that starting over can succeed.
+    /// Whether the cause is an outage or a lost lease or lock, so that starting over can succeed. After
+    /// `outcomeUnknown`, that can repeat a write.
     public var isTransient: Bool { [.unavailable, .outcomeUnknown, .expired, .superseded].contains(code) }
 
     static let closed = ClientError(.closed, "the client was closed")

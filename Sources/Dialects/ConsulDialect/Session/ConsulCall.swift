@@ -407,6 +407,11 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
+    /// For a query that cannot block: `inspectLinearizably`, unless the client accepts a stale response.
+    func inspectAsRequested(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) throws(ConsulFault) {
+        if try ReadOptions(query).isStale { inspect(body) } else { inspectLinearizably(body) }
+    }
+
     // MARK: Changing
 
     /// - Parameter body: the answer; nil where it has asked for something else first.

@@ -138,7 +138,7 @@ extension ConsulCall {
         let settings = endpoint.server.access.settings
         let standard = !settings.isOn || settings.allowsByDefault
         try rights().demand(.read, .intentions, pair.1)
-        inspect { reader in
+        try inspectAsRequested { reader in
             let found = try Self.matching(pair.1, "DestinationName", in: reader).first {
                 [pair.0, Self.everybody].contains(Self.text($0, "SourceName"))
             }

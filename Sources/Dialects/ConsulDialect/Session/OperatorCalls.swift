@@ -109,7 +109,7 @@ extension ConsulCall {
         let current: [JSONValue.Member] = AutopilotConfiguration.fields(of: settings)
         guard method == .PUT else {
             try rights().demand(.read, .operators)
-            return inspect { [self] reader in
+            return try inspectAsRequested { [self] reader in
                 let kept = try reader.all.document(.setting, name)
                 let begun = try reader.all.node(nodeName)?.created ?? 1
                 var members = current

@@ -189,7 +189,7 @@ extension ConsulCall {
                 ConsulAnswer()
             }
         }
-        inspect { reader in
+        try inspectAsRequested { reader in
             let kept = try reader.all.document(.setting, name)
             var members: [JSONValue.Member] = [
                 .init(name: "Provider", value: .text("consul")),
