@@ -12,7 +12,7 @@ public struct FamilyTable: Sendable {
     /// command asks for several rows.
     @inline(__always)
     private func withKey<R>(
-        _ key: [UInt8], _ end: [UInt8] = [], _ body: (UnsafeRawBufferPointer) throws -> R
+        _ key: some Collection<UInt8>, _ end: [UInt8] = [], _ body: (UnsafeRawBufferPointer) throws -> R
     ) rethrows -> R {
         let count = prefix.count + key.count + end.count
         return try withUnsafeTemporaryAllocation(byteCount: count, alignment: 1) { bytes in
@@ -41,6 +41,21 @@ public struct FamilyTable: Sendable {
         of key: [UInt8], in reader: any OrderedReader, _ body: (UnsafeRawBufferPointer) throws -> R
     ) throws -> R? {
         try withKey(key) { try reader.value(of: $0, in: .family) }.map(body)
+    }
+
+    /// The result points into the store, and is valid as long as that of `OrderedReader.value(of:in:)`.
+    func borrowedValue(of key: UnsafeRawBufferPointer, in reader: any OrderedReader) throws
+        -> UnsafeRawBufferPointer?
+    {
+        try withKey(key) { try reader.value(of: $0, in: .family) }
+    }
+
+    func put(_ value: [UInt8], forBytes key: UnsafeRawBufferPointer, in transaction: any OrderedTransaction)
+        throws
+    {
+        try value.withUnsafeBytes { value in
+            try withKey(key) { try transaction.put(value, for: $0, in: .family) }
+        }
     }
 
     public func put(_ value: [UInt8], for key: [UInt8], in transaction: any OrderedTransaction) throws {
@@ -160,9 +175,11 @@ public struct FamilyTable: Sendable {
         let common = prefix + common
         cursor.confine(toPrefix: common)
         var stands = try cursor.seek(atOrAfter: prefix + start)
-        while stands, common.withUnsafeBytes({ cursor.key.starts(withBytes: $0) }),
-            try body(UnsafeRawBufferPointer(rebasing: cursor.key[prefix.count...]), cursor.value)
-        {
+        while stands {
+            let key: UnsafeRawBufferPointer = cursor.key
+            guard common.withUnsafeBytes({ key.starts(withBytes: $0) }),
+                try body(UnsafeRawBufferPointer(rebasing: key[prefix.count...]), cursor.value)
+            else { return }
             stands = try cursor.next()
         }
     }

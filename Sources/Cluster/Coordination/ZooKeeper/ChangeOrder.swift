@@ -21,7 +21,9 @@ public struct ChangeOrder: Hashable, Sendable {
     }
 
     /// It has taken effect, or the tree has refused it: so had those before it their turn.
-    public mutating func onTurn(_ number: Int64) { standing.removeAll { $0 < number } }
+    public mutating func onTurn(_ number: Int64) {
+        standing.removeFirst(standing.firstIndex { $0 >= number } ?? standing.count)
+    }
 
     /// It will never have a turn, as its client knows by now.
     public mutating func onKeptOut(_ number: Int64) { standing.removeAll { $0 == number } }

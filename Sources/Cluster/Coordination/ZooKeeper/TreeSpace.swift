@@ -214,20 +214,23 @@ public struct TreeSpace: Space {
     /// Writes what the execution has come to. What only was checked leaves no trace.
     private mutating func commit(_ execution: TreeExecution, in turn: inout Turn) throws {
         guard !execution.changes.isEmpty else { return }
-        for (kind, change, node) in execution.changes {
-            let isNew: Bool = kind == .created && execution.changes.count == 1
+        for each in execution.changes {
+            let path: [UInt8] = each.change.key
+            let isNew: Bool = each.kind == .created && execution.changes.count == 1
             try turn.journal(
-                change.kind, change.key, of: .tree, replacing: isNew ? nil : TreePath.key(of: change.key),
+                each.change.kind, path, of: .tree, replacing: isNew ? nil : TreePath.key(of: path),
                 in: TreeTable.nodes)
-            if kind == .deleted, node.hasTally { try turn.journalSequenceCounter(of: change.key, node) }
+            if each.kind == .deleted, each.node.hasTally {
+                try turn.journalSequenceCounter(of: path, each.node)
+            }
         }
         try execution.draft.write(in: &turn)
         try execution.quotas.write(to: turn.transaction, within: turn.allowance)
         var mirror = try state.mirror.isEmpty ? nil : TreeMirror(at: state.mirror, from: turn.transaction)
-        for (kind, change, node) in execution.changes {
-            try Self.keep(kind, change.key, node, in: turn.transaction)
-            try turn.record(change)
-            try mirror?.follow(kind, change.key, node, in: &turn)
+        for each in execution.changes {
+            try Self.keep(each.kind, each.change.key, each.node, in: turn.transaction)
+            try turn.record(each.change)
+            try mirror?.follow(each.kind, each.change.key, each.node, in: &turn)
         }
         state.revision = execution.revision
         state.ephemerals += execution.ephemerals

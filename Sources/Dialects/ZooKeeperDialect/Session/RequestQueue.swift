@@ -40,7 +40,8 @@ struct RequestQueue {
         fileprivate var answerBytes: Int?
     }
 
-    private var items: [Item?] = []
+    /// Those before `start` have been answered, and hold no reply any more.
+    private var items: [Item] = []
     private var start = 0
     /// The number of `items[start]`.
     private var first: UInt32 = 0
@@ -63,21 +64,21 @@ struct RequestQueue {
 
     /// The number of the first one that is not begun.
     var next: UInt32? { isEnding || begun == count ? nil : first &+ UInt32(truncatingIfNeeded: begun) }
-    var stateOfNext: State { items[start + begun]!.state }
+    var stateOfNext: State { items[start + begun].state }
 
     /// That one has got on to this.
     mutating func begin(_ state: State) {
         if case .asked = state {
             asked += 1
-            items[start + begun]!.isAsked = true
+            items[start + begun].isAsked = true
         }
-        items[start + begun]!.state = state
+        items[start + begun].state = state
         begun += 1
     }
 
     /// Nil where nothing was asked under this number.
     func question(_ number: UInt32) -> Question? {
-        guard let place = place(of: number), case .asked(let question)? = items[place]?.state else {
+        guard let place = place(of: number), case .asked(let question) = items[place].state else {
             return nil
         }
         return question
@@ -88,12 +89,12 @@ struct RequestQueue {
         _ number: UInt32, _ reply: ZooKeeperReply, revision: Int64, endsConnection: Bool = false
     ) {
         guard let place = place(of: number) else { return }
-        if exchange(&items[place]!.isAsked, with: false) { asked -= 1 }
+        if exchange(&items[place].isAsked, with: false) { asked -= 1 }
         let bytes = reply.contentBytes
-        items[place]!.state = .answered(reply, revision: revision)
-        items[place]!.answerBytes = bytes
+        items[place].state = .answered(reply, revision: revision)
+        items[place].answerBytes = bytes
         answeredBytes += bytes
-        items[place]!.endsConnection = endsConnection
+        items[place].endsConnection = endsConnection
         isEnding = isEnding || endsConnection
     }
 
@@ -102,11 +103,11 @@ struct RequestQueue {
         return distance < count ? start + distance : nil
     }
 
-    var firstAnswered: Item? { isEmpty || items[start]!.answerBytes == nil ? nil : items[start] }
+    var firstAnswered: Item? { isEmpty || items[start].answerBytes == nil ? nil : items[start] }
 
     mutating func removeFirst() {
-        answeredBytes -= items[start]!.answerBytes ?? 0
-        items[start] = nil
+        answeredBytes -= items[start].answerBytes ?? 0
+        items[start].state = .reading
         start += 1
         first &+= 1
         begun -= 1

@@ -77,7 +77,7 @@ struct JuteWriter {
     }
 
     /// What has its form already.
-    mutating func append(_ written: [UInt8]) { bytes.append(contentsOf: written) }
+    mutating func append(_ written: some Collection<UInt8>) { bytes.append(contentsOf: written) }
 
     /// As many numbers at once as make up a record of fixed size: room is looked for once instead of for each.
     mutating func block(_ count: Int, _ fill: (inout JuteBlock) -> Void) {

@@ -4,6 +4,15 @@ import Testing
 
 @Suite("Paths of the tree, and where their nodes stand in the store") struct TreePathTests {
     @Test(
+        "the key in temporary memory has a zero byte in place of the last slash",
+        arguments: [0, 1, 1000])
+    func temporaryKey(depth: Int) {
+        let parent = String(repeating: "/a", count: depth)
+        let key = TreePath.withKey(of: Array("\(parent)/name".utf8)) { [UInt8]($0) }
+        #expect(key == Array("\(parent)\0name".utf8))
+    }
+
+    @Test(
         "what ZooKeeper takes for a path",
         arguments: [
             "/", "/a", "/a/b", "/...", "/a..", "/..a/.b", "/a b", "/a.", "/ä/字", "/~", "/a/b:1@c;d=\\",

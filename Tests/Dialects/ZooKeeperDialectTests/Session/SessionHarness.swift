@@ -166,7 +166,7 @@ extension ZooKeeperReply {
 
 extension NameList {
     fileprivate var each: [[UInt8]] {
-        let names = try? read(bytes) { reader throws(RequestFault) in
+        let names = try? read(Array(bytes)) { reader throws(RequestFault) in
             var names: [[UInt8]] = []
             while reader.remaining > 0 { names.append(try reader.path()) }
             return names

@@ -97,6 +97,17 @@ import Testing
         }
     }
 
+    @Test(
+        "a list of names has the bytes of a vector of strings, wherever its memory has to grow",
+        arguments: [0, 1, 248, 251, 252, 253, 2000])
+    func nameList(length: Int) {
+        let names = [[UInt8](repeating: 0x61, count: length), [], bytes("b")]
+        var (list, vector) = (JuteWriter(), JuteWriter())
+        list.names(NameList(names))
+        vector.vector(names) { $0.buffer($1) }
+        #expect(list.bytes == vector.bytes)
+    }
+
     @Test("null is not empty")
     func null() throws {
         var writer = JuteWriter()

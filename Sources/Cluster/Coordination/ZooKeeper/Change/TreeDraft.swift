@@ -45,22 +45,23 @@ struct TreeDraft {
 
     /// The node is as `record` has it, with its data.
     mutating func put(_ record: NodeRecord, at path: [UInt8]) throws {
+        func replace(_ entry: inout Entry) {
+            let granted: Permissions? = entry.node?.granted
+            let isStillGranted: Bool = granted != nil && entry.node?.record.access == record.access
+            entry.node = Node(
+                record: record, dataCount: record.data?.count ?? 0, isWhole: true,
+                granted: isStillGranted ? granted : nil)
+            entry.isChanged = true
+        }
+        if entries.change(path, replace) { return }
         var entry = try entry(at: path, isWhole: false)
-        var node = Node(record: record, dataCount: record.data?.count ?? 0, isWhole: true)
-        if entry.node?.record.access == record.access { node.granted = entry.node?.granted }
-        entry.node = node
-        entry.isChanged = true
+        replace(&entry)
         entries.set(entry, for: path)
     }
 
     /// Many operations of one command may be about a node with a long list of access. What is soon found out is not kept.
-    mutating func remember(_ granted: Permissions, at path: [UInt8]) {
-        guard var entry = entries[path], let access = entry.node?.record.access, access.count > 4
-        else {
-            return
-        }
-        entry.node?.granted = granted
-        entries.set(entry, for: path)
+    mutating func remember(_ granted: Permissions, by access: [AccessEntry], at path: [UInt8]) {
+        if access.count > 4 { _ = entries.change(path) { $0.node?.granted = granted } }
     }
 
     mutating func remove(_ path: [UInt8]) throws {
@@ -108,11 +109,12 @@ struct TreeDraft {
         _ entry: Entry, at path: [UInt8], to transaction: any OrderedTransaction, _ last: inout Stretch?
     ) throws {
         guard entry.isChanged else { return }
-        let key = TreePath.key(of: path)
-        if let node = entry.node {
-            try TreeTable.nodes.put(node.record.encoded, for: key, in: transaction)
-            if !entry.isStored { try StretchCounts<TreeNodeKeys>.onCreated(key, in: transaction, &last) }
+        if let row: [UInt8] = entry.node?.record.encoded {
+            try TreePath.withKey(of: path) { try TreeTable.nodes.put(row, forBytes: $0, in: transaction) }
+            guard !entry.isStored else { return }
+            try StretchCounts<TreeNodeKeys>.onCreated(TreePath.key(of: path), in: transaction, &last)
         } else if entry.isStored {
+            let key = TreePath.key(of: path)
             try TreeTable.nodes.remove(key, in: transaction)
             try StretchCounts<TreeNodeKeys>.onDeleted(key, in: transaction, &last)
         }

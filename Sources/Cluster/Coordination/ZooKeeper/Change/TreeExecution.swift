@@ -1,6 +1,13 @@
 /// Executes the operations of one command on a draft, in the order of ZooKeeper's checks, as clients tell refusals apart by
 /// which comes first. (`PrepRequestProcessor`.)
 struct TreeExecution {
+    /// A change, with the node as it has become or as it was before its deletion.
+    struct NodeChange {
+        let kind: TreeChange.Kind
+        let change: Change
+        let node: NodeRecord
+    }
+
     private let actor: TreeActor
     /// Milliseconds since 1970.
     private let time: Int64
@@ -9,7 +16,7 @@ struct TreeExecution {
     var draft: TreeDraft
     var quotas: QuotaDraft
     /// What has come of it, in order, each with its node.
-    private(set) var changes: [(kind: TreeChange.Kind, change: Change, node: NodeRecord)] = []
+    private(set) var changes: [NodeChange] = []
     /// Of `changes`, as history has them.
     private(set) var recordedBytes = 0
     private(set) var ephemerals: Int64 = 0
@@ -69,7 +76,7 @@ struct TreeExecution {
         tally.revision = revision
         try draft.put(tally, of: parentPath)
         note(.created, path, record)
-        try account(path, record, nodes: 1, bytes: bytes)
+        try account(path, owner: record.owner, nodes: 1, bytes: bytes)
         try followLimits(path, record.data ?? [])
         return .created(path, NodeStat(record, dataCount: record.data?.count ?? 0, ChildTally()))
     }
@@ -101,7 +108,7 @@ struct TreeExecution {
             try draft.put(tally, of: parentPath)
         }
         note(.deleted, path, node.record)
-        try account(path, node.record, nodes: -1, bytes: -Int64(node.dataCount))
+        try account(path, owner: node.record.owner, nodes: -1, bytes: -Int64(node.dataCount))
         try followLimits(path, nil)
     }
 
@@ -121,7 +128,7 @@ struct TreeExecution {
         record.modTime = max(time, record.createTime)
         try draft.put(record, at: path)
         note(.dataChanged, path, record)
-        try account(path, nil, nodes: 0, bytes: growth)
+        try account(path, owner: nil, nodes: 0, bytes: growth)
         try followLimits(path, data ?? [])
         return .changed(try stat(path, record))
     }
@@ -162,7 +169,7 @@ struct TreeExecution {
     private mutating func node(at path: [UInt8], allowing permission: Permissions) throws -> TreeDraft.Node {
         guard let node = try draft.node(at: path) else { throw TreeRefusal.noNode }
         let granted = node.granted ?? actor.permissions(by: node.record.access)
-        if node.granted == nil { draft.remember(granted, at: path) }
+        if node.granted == nil { draft.remember(granted, by: node.record.access, at: path) }
         guard granted.contains(permission) else { throw TreeRefusal.noAuthority }
         return node
     }
@@ -183,7 +190,7 @@ struct TreeExecution {
 
     private mutating func note(_ kind: TreeChange.Kind, _ path: [UInt8], _ record: NodeRecord) {
         let change = TreeChange(kind, path, record.access, at: revision).change
-        changes.append((kind, change, record))
+        changes.append(NodeChange(kind: kind, change: change, node: record))
         recordedBytes += change.byteCount
     }
 
@@ -200,11 +207,11 @@ struct TreeExecution {
         try draft.put(record, at: path)
     }
 
-    /// `record`: of a node that has come or gone.
+    /// `owner`: of a node that has come or gone.
     private mutating func account(
-        _ path: [UInt8], _ record: NodeRecord?, nodes: Int64, bytes: Int64
+        _ path: [UInt8], owner: SessionID?, nodes: Int64, bytes: Int64
     ) throws {
-        if record?.owner != nil { ephemerals += nodes }
+        if owner != nil { ephemerals += nodes }
         dataBytes += bytes
         try quotas.add(nodes: nodes, bytes: bytes, at: path)
     }

@@ -22,13 +22,16 @@ enum BuiltInNodes {
     /// Of a node whose children nobody has changed.
     static func tally(of path: [UInt8]) -> ChildTally {
         var tally = ChildTally()
-        if path.count <= system.count { tally.count = Int64(children(of: path).count) }
+        tally.count = Int64(children(of: path).count)
         return tally
     }
 
     /// Their names, in order.
     static func children(of path: [UInt8]) -> [ArraySlice<UInt8>] {
-        all.filter { $0 != TreePath.root && TreePath.parent(of: $0) == path }.map { TreePath.name(of: $0) }
+        guard path.count <= system.count else { return [] }
+        return all.filter { $0 != TreePath.root && TreePath.parent(of: $0) == path }.map {
+            TreePath.name(of: $0)
+        }
     }
 
     static func descendants(of path: [UInt8]) -> [[UInt8]] {

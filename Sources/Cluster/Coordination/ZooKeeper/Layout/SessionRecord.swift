@@ -29,18 +29,18 @@ struct SessionRecord: Hashable, Sendable {
     }
 
     init?(of session: SessionID, in reader: any OrderedReader) throws {
-        let record = try TreeTable.sessions.withValue(of: session.tableKey, in: reader) { bytes in
-            try StoreError.reading("a session") {
-                var reader = TreeRowReader(bytes)
-                var record = SessionRecord(milliseconds: try reader.reckoned(), password: [])
-                record.attachment = try reader.reckoned()
-                record.lastChange = try reader.signedNumber()
-                record.password = [UInt8](reader.rest())
-                return record
-            }
+        let row: UnsafeRawBufferPointer? = try session.withTableKey {
+            try TreeTable.sessions.borrowedValue(of: $0, in: reader)
         }
-        guard let record else { return nil }
-        self = record
+        guard let row else { return nil }
+        self = try StoreError.reading("a session") {
+            var reader = TreeRowReader(row)
+            var record = SessionRecord(milliseconds: try reader.reckoned(), password: [])
+            record.attachment = try reader.reckoned()
+            record.lastChange = try reader.signedNumber()
+            record.password = [UInt8](reader.rest())
+            return record
+        }
     }
 
     func write(of session: SessionID, to transaction: any OrderedTransaction) throws {
@@ -49,6 +49,6 @@ struct SessionRecord: Hashable, Sendable {
         encoder.write(attachment)
         encoder.write(lastChange)
         encoder.writeRest(password)
-        try TreeTable.sessions.put(encoder.bytes, for: session.tableKey, in: transaction)
+        try session.withTableKey { try TreeTable.sessions.put(encoder.bytes, forBytes: $0, in: transaction) }
     }
 }

@@ -14,6 +14,16 @@ public enum TreePath {
         return key
     }
 
+    /// Calls `body` with `key(of:)` in temporary memory, which saves an allocation.
+    @inline(__always)
+    static func withKey<R>(of path: [UInt8], _ body: (UnsafeRawBufferPointer) throws -> R) rethrows -> R {
+        try withUnsafeTemporaryAllocation(byteCount: path.count, alignment: 1) { key in
+            key.copyBytes(from: path)
+            if let last: Int = path.lastIndex(of: slash) { key[last] = 0 }
+            return try body(UnsafeRawBufferPointer(key))
+        }
+    }
+
     /// What the keys of its children begin with. Of the root it is the root's own key.
     static func childPrefix(of path: [UInt8]) -> [UInt8] { path == root ? [0] : path + [0] }
 

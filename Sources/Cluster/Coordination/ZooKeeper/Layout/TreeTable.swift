@@ -53,10 +53,11 @@ extension SessionID {
     /// The session of which the lease counts the time, as `short` names it.
     package init(of lease: LeaseID) { self.init(lease.rawValue >> 24) }
 
-    var tableKey: [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.appendBigEndian(rawValue)
-        return bytes
+    var tableKey: [UInt8] { withTableKey { [UInt8]($0) } }
+
+    @inline(__always)
+    func withTableKey<R>(_ body: (UnsafeRawBufferPointer) throws -> R) rethrows -> R {
+        try withUnsafeBytes(of: rawValue.bigEndian, body)
     }
 }
 

@@ -45,12 +45,13 @@ public struct TreeReader {
     func record(
         at path: [UInt8], withData: Bool
     ) throws -> (record: NodeRecord, dataCount: Int, isStored: Bool)? {
-        var record = NodeRecord()
-        let dataCount = try TreeTable.nodes.withValue(of: TreePath.key(of: path), in: reader) {
-            try record.decode($0, withData: withData)
+        let row: UnsafeRawBufferPointer? = try TreePath.withKey(of: path) {
+            try TreeTable.nodes.borrowedValue(of: $0, in: reader)
         }
-        if let dataCount { return (record, dataCount, true) }
-        return BuiltInNodes.record(at: path).map { ($0, 0, false) }
+        guard let row else { return BuiltInNodes.record(at: path).map { ($0, 0, false) } }
+        var record = NodeRecord()
+        let dataCount: Int = try record.decode(row, withData: withData)
+        return (record, dataCount, true)
     }
 
     func tally(of path: [UInt8], _ record: NodeRecord) throws -> ChildTally {
@@ -77,6 +78,7 @@ public struct TreeReader {
             let name = UnsafeRawBufferPointer(rebasing: key[prefix.count...])
             // The root's own key is what those of its children begin with.
             guard !name.isEmpty else { return true }
+            if others.isEmpty { return try body(name) }
             try visitOthers(before: name)
             if goesOn { goesOn = try body(name) }
             return goesOn

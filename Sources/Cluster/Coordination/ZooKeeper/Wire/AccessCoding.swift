@@ -5,6 +5,10 @@ import Automata
 
 extension CommandEncoder {
     mutating func write(_ access: [AccessEntry]) {
+        if access == AccessEntry.open { writeRest(encodedOpenAccess) } else { writeEntries(access) }
+    }
+
+    fileprivate mutating func writeEntries(_ access: [AccessEntry]) {
         write(access) {
             $0.write(UInt64(UInt32(bitPattern: $1.permissions.rawValue)))
             $0.write($1.identity)
@@ -17,10 +21,10 @@ extension CommandEncoder {
     }
 }
 
-/// What most nodes have is read without making it anew.
+/// What most nodes have is read and written without making it anew.
 private let encodedOpenAccess = {
     var encoder = CommandEncoder(capacity: 16)
-    encoder.write(AccessEntry.open)
+    encoder.writeEntries(AccessEntry.open)
     return encoder.bytes
 }()
 
