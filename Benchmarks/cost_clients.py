@@ -1,4 +1,4 @@
-"""The requests that cost.py counts. Each client creates 100 keys, and reads and overwrites them in turn."""
+"""The requests that cost.py counts. Each client creates 100 keys, and reads and overwrites them in turn; ZooKeeper also adds new ones."""
 
 import base64
 import http.client
@@ -11,7 +11,7 @@ from harness import four_apis
 from harness.cells import SERVICE
 from harness.http2 import Connection, field
 from harness.report import expect
-from harness.session import Session
+from harness.session import ANYONE, Session
 
 KEYS = 100
 VALUE = b"v" * 256
@@ -62,13 +62,19 @@ class ZooKeeper(Client):
     def __init__(self, member: Any) -> None:
         self.session = Session(f"127.0.0.1:{member.ports['zookeeper']}")
         self.session.create("/cost")
+        self.session.create("/created")
+        self.creates = itertools.count()
         for number in range(KEYS):
             self.session.create(f"/cost/{key(number)}", VALUE)
         self.reads = {
             "get": lambda numbers: self.send("getData", [(f"/cost/{key(number)}", False) for number in numbers]),
             f"list of {KEYS} children": lambda numbers: self.send("getChildren", [("/cost", False)] * len(numbers))}
         self.writes = {
-            "set": lambda numbers: self.send("setData", [(f"/cost/{key(number)}", VALUE, -1) for number in numbers])}
+            "set": lambda numbers: self.send("setData", [(f"/cost/{key(number)}", VALUE, -1) for number in numbers]),
+            "create": self.create}
+
+    def create(self, numbers: range) -> None:
+        self.send("create", [(f"/created/{next(self.creates):06}", VALUE, ANYONE, 0) for _ in numbers])
 
     def send(self, name: str, arguments: list[tuple[Any, ...]]) -> None:
         connection = self.session.connection
