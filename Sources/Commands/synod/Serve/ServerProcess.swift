@@ -132,7 +132,8 @@ struct ServerProcess: Sendable {
         do {
             // A survivor that has set its data aside must not import another product's old files again.
             let isRecovering: Bool = try RecoveryOrder.follow(&options, log)
-            for frontend in settings.frontends where !isRecovering {
+            for var frontend in settings.frontends where !isRecovering {
+                frontend.logEvents(to: { [log] (event: String) in log(.info, LogLine(event)) })
                 try frontend.inherit(options) { log(.warning, LogLine($0)) }
             }
             if options.join != nil || listMayNameClientAgents, !DataDirectory.isClaimed(options.dataDirectory)
