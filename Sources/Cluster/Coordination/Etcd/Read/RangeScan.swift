@@ -7,6 +7,8 @@ package struct RangeScan {
     /// What has not been planned yet.
     private var rest: RangeQuery
     private var plannedCount: Int64 = 0
+    /// The view's revision. To find it, a reader steps back over every change in memory that is newer than the view.
+    private var viewRevision: Int64?
     package private(set) var isComplete: Bool = false
 
     package init(_ query: RangeQuery) { rest = query }
@@ -18,7 +20,8 @@ package struct RangeScan {
             isComplete = true
             return try reader.plan(rest)
         }
-        let current: Int64 = try reader.revision()
+        let current: Int64 = try viewRevision ?? reader.revision()
+        viewRevision = current
         var walk = try VersionWalk(
             over: rest.range, at: try reader.readRevision(of: rest, current: current), in: reader.reader)
         var (records, keys, size): ([RangePlan.Record], [RangeEntry], Int) = ([], [], 0)
