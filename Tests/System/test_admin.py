@@ -11,7 +11,7 @@ import threading
 import pytest
 from harness import places
 from harness.admin import admin, findings, refusal, run
-from harness.cells import PlainSession
+from harness.cells import Cell, PlainSession
 from harness.certificates import Authority
 from harness.consul import Client
 from harness.gateway import GatewayError
@@ -55,6 +55,24 @@ def test_status_and_doctor_follow_a_frozen_member_and_a_lost_quorum():
         assert admin(first, "status", code=1)["health"] == "unavailable"
         assert ("error", "quorum") in findings(first)
         assert admin(first, "du")["apis"][0]["api"] == "etcd"
+
+
+def test_doctor_names_a_voter_without_a_chubby_listener():
+    cell = Cell(3)
+    first, _, third = cell.members
+    third.flags = ["--listen-chubby="]
+
+    def reported():
+        found = admin(first, "doctor", code=None)["findings"]
+        return [(each["severity"], each["problem"].split(",")[0]) for each in found if each["check"] == "chubby-listener"]
+
+    with cell:
+        wait_until_healthy(first)
+        admin(first, "leader", "transfer", first.name)
+        cell.run("put", "/ls/local/greeting", "hello")
+        until(30, lambda: reported() == [("warning", "m3 does not serve Chubby")], "the follower is not named")
+        admin(first, "leader", "transfer", third.name)
+        until(30, lambda: reported() == [("error", "m3 does not serve Chubby")], "the leader is not named")
 
 
 def test_members_are_added_promoted_and_removed_and_the_leadership_moves():

@@ -42,6 +42,9 @@ package struct MemberConfiguration: Sendable {
     package var compactsAutomatically: Bool = false
     /// The listeners that other machines can reach and that ask for no credentials.
     package var openListeners: [(name: String, address: String)] = []
+    package var servesChubby: Bool = false
+    /// Whether a Chubby listener has an address other than loopback.
+    package var servesChubbyRemotely: Bool = false
     /// Why the latest scheduled backup failed; nil if it succeeded.
     package var backupFailure: String?
     /// Why the latest attempt to archive changes failed; nil if it succeeded.

@@ -99,7 +99,7 @@ import Testing
             var written = try type.init(json: json(text)).json.encoded
             for field in [
                 "notes", "valuesNotKept", "until", "servers", "heldLeases", "term", "connectedMembers",
-                "lacksVote", "settings",
+                "lacksVote", "settings", "chubby",
             ] {
                 written.replace(#","\#(field)":null"#, with: "")
             }

@@ -76,6 +76,39 @@ import Testing
         #expect(try verdict(survey(failures: [3: ("", false)])) == "degraded 2 member-down")
     }
 
+    @Test(
+        "a voter that serves Chubby less widely than another member is named",
+        arguments: [
+            (["none", "none", "none"], true, []),
+            (["loopback", "loopback", "loopback"], true, []),
+            (["network", "network", "network"], true, []),
+            (["loopback", "loopback", "none"], true, ["warning m3"]),
+            (["none", "network", "loopback"], true, ["error m1", "warning m3"]),
+            (["none", "loopback", "loopback"], false, ["warning m1"]),
+            (["0.4", "network", "0.4"], true, []),
+            (["none", "0.4", "0.4"], true, []),
+            (["network", "network", "learner"], true, []),
+        ] as [([String], Bool, [String])])
+    func chubbyListeners(kinds: [String], hasData: Bool, expected: [String]) {
+        let base = survey()
+        let members = zip(base.members, kinds).map { entry, kind in
+            let member = ServiceMember(
+                id: entry.member.id, name: entry.member.name, peerURLs: [], clientURLs: [],
+                isLearner: kind == "learner")
+            var report = entry.report
+            report?.chubby =
+                kind == "0.4"
+                ? nil
+                : ChubbyReport(
+                    hasListener: ["loopback", "network"].contains(kind),
+                    acceptsRemoteClients: kind == "network", hasData: hasData)
+            return ClusterSurvey.Member(member: member, report: report)
+        }
+        let found = ClusterSurvey(status: base.status, members: members).findings
+            .filter { $0.check == "chubby-listener" }
+        #expect(found.map { "\($0.severity) \($0.problem.prefix(2))" } == expected)
+    }
+
     @Test("members whose files are deleted form no quorum")
     func deletedFiles() throws {
         let found = survey { id, report in

@@ -34,6 +34,9 @@ struct ServerAdminHost: AdminHost {
         configuration.openListeners = listeners().filter { $0.name != "metrics" && $0.isExposed }.map {
             ($0.name, $0.address)
         }
+        let chubby: [ListenerSummary] = doors.summaries(of: server).filter { $0.name == "chubby" }
+        configuration.servesChubby = !chubby.isEmpty
+        configuration.servesChubbyRemotely = chubby.contains { !$0.isLocal }
         configuration.separatePeer = server.separatePeer?.rawValue
         configuration.backupFailure = backups.failure
         configuration.trialRestoreFailure = backups.trialFailure

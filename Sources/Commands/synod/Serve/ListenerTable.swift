@@ -22,11 +22,11 @@ struct ListenerSummary: Sendable {
 
     static let certificate: String = "client certificate"
 
+    /// Whether only this machine can connect.
+    var isLocal: Bool { ["127.", "localhost:", "[::1]:", "unix"].contains { address.hasPrefix($0) } }
+
     /// Whether other machines can connect without credentials.
-    var isExposed: Bool {
-        authentication.isEmpty
-            && !["127.", "localhost:", "[::1]:", "unix"].contains { address.hasPrefix($0) }
-    }
+    var isExposed: Bool { authentication.isEmpty && !isLocal }
 
     /// One summary for each address.
     static func rows(

@@ -9,7 +9,7 @@ extension ClusterSurvey {
     var findings: [Finding] {
         let own: [Finding] =
             linkFindings + members.flatMap(findings(about:)) + quorumFindings + alarmFindings
-            + (migration?.findings ?? []) + setupFindings
+            + (migration?.findings ?? []) + chubbyFindings + setupFindings
         let (checks, blamesCertificate): ([String], Bool) = (
             Finding.availabilityChecks, hasCertificateFailure
         )
@@ -167,6 +167,28 @@ extension ClusterSurvey {
                     remedy: "If the lag does not shrink, check its disk, CPU and network."))
         }
         return findings
+    }
+
+    /// Only the leader can be the Chubby master, so every voter must listen as widely as any member does.
+    private var chubbyFindings: [Finding] {
+        let reports: [ChubbyReport] = members.compactMap { $0.report?.chubby }
+        guard reports.contains(where: \.hasListener) else { return [] }
+        let hasRemoteClients: Bool = reports.contains(where: \.acceptsRemoteClients)
+        return members.compactMap { (entry: Member) -> Finding? in
+            guard !entry.member.isLearner, let own: ChubbyReport = entry.report?.chubby,
+                hasRemoteClients ? !own.acceptsRemoteClients : !own.hasListener
+            else { return nil }
+            let (name, isLeader): (String, Bool) = (entry.member.label, entry.member.id == status.leaderID)
+            let cause: String = own.hasListener ? "serves Chubby only on loopback" : "does not serve Chubby"
+            // Members on one machine compete for the default port, which is harmless while nobody uses the cell.
+            return Finding(
+                isLeader && own.hasData ? .error : .warning, "chubby-listener",
+                "\(name) \(cause), so Chubby clients of other members find no master while it is the leader"
+                    + (isLeader ? ", as it is now." : "."),
+                remedy:
+                    "Restart it with a --listen-chubby address that clients can reach, and with chubby in any --apis. If you do not use Chubby, turn it off on all members."
+            )
+        }
     }
 
     private var setupFindings: [Finding] {

@@ -20,7 +20,11 @@ struct MemberReport: Sendable {
             backupIntervalSeconds: number("backup_interval_seconds"),
             lastBackupUnixSeconds: number("backup_last_success_timestamp_seconds"), findings: findings,
             notes: notes, connectedMembers: status.reachedMembers.map { String($0, radix: 16) },
-            lacksVote: status.membersWithoutVote.contains(status.memberID))
+            lacksVote: status.membersWithoutVote.contains(status.memberID),
+            chubby: ChubbyReport(
+                hasListener: configuration.servesChubby,
+                acceptsRemoteClients: configuration.servesChubbyRemotely,
+                hasData: number("storage_usage_bytes", label: "chubby") > 0))
     }
 
     func readings(_ name: String) -> [(label: String, value: Double)] {

@@ -13,6 +13,17 @@ struct MemberSummary: AdminMessage {
     var connectedMembers: [String]?
     /// Whether this member counts itself as a voter without a vote.
     var lacksVote: Bool?
+    /// Nil from a member of release 0.4, which may or may not serve Chubby.
+    var chubby: ChubbyReport?
+}
+
+/// How one member serves Chubby's clients.
+struct ChubbyReport: AdminMessage {
+    let hasListener: Bool
+    /// Whether a listener has an address other than loopback.
+    let acceptsRemoteClients: Bool
+    /// Whether a client has ever used the cell.
+    let hasData: Bool
 }
 
 /// The response to `MemberRequest.cellWaits`.
