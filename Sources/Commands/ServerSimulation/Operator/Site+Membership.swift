@@ -11,6 +11,16 @@ extension Site {
         return server
     }
 
+    /// The other servers keep their flags, which therefore do not name the new one.
+    func addUnlistedServer() async -> ServerUnit {
+        let server: ServerUnit = newServer()
+        server.clusterFlags = [joinFlag]
+        servers.append(server)
+        server.start()
+        await awaitHealth()
+        return server
+    }
+
     /// etcd's way: a command adds the member, which then starts with the whole list.
     private func addServerByCommand() async {
         await awaitHealth()

@@ -42,7 +42,7 @@ extension Site {
 
     /// A majority is lost for good. The same server may have to save the cluster once more.
     func loseMajority() async {
-        let survivor: ServerUnit = anyServer()
+        let survivor: ServerUnit = World.oneIn(3) ? await addUnlistedServer() : anyServer()
         await loseAll(but: survivor)
         guard World.oneIn(3) else { return }
         await awaitHealth()
@@ -51,8 +51,14 @@ extension Site {
 
     private func loseAll(but survivor: ServerUnit) async {
         let earliest: [ListChecker.Knowledge] = await knowledge(at: survivor)
+        // Automation may put empty machines in their place, which must not bootstrap beside the survivor.
+        let areReplaced: Bool = World.random.coin()
         for server: ServerUnit in servers where server !== survivor { server.kill() }
-        await World.wait(World.span(milliseconds: 0...3000))
+        for server: ServerUnit in servers where server !== survivor && areReplaced {
+            server.machine.remove("data")
+            server.start()
+        }
+        await World.wait(World.span(milliseconds: areReplaced ? 3000...8000 : 0...3000))
         await stopEverything()
         workload.rewind(between: earliest, and: workload.knowledge)
         await forceNewCluster(from: survivor)
