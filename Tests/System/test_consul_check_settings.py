@@ -150,6 +150,22 @@ def test_a_registration_that_cannot_be_honored_is_refused(agent, fields, message
     assert "web" not in agent.api.get("agent/services")
 
 
+@pytest.mark.parametrize("scope", ["Namespace", "Partition"])
+def test_another_namespace_is_not_merged_into_the_default_one(agent, scope, monkeypatch):
+    node = {"Node": "other", "Address": "127.0.0.9"}
+    for path, body in [
+        ("txn", [{"KV": {"Verb": "set", "Key": "shared", scope: "team"}}]),
+        ("txn", [{"Service": {"Verb": "set", "Node": "other", "Service": {"Service": "web", scope: "team"}}}]),
+        ("catalog/register", {**node, "Service": {"Service": "web", scope: "team"}}),
+        ("catalog/deregister", {**node, scope: "team"}),
+    ]:
+        status, text, _ = agent.api.ask("PUT", path, body)
+        assert status == 400 and "Enterprise" in text
+    for value, status in [("team", 400), ("default", 404)]:
+        monkeypatch.setattr(agent.api, "headers", {f"X-Consul-{scope}": value})
+        assert agent.api.ask("GET", "kv/shared")[0] == status
+
+
 def test_null_is_an_empty_tag_or_value_and_the_default_namespace_is_accepted(agent):
     agent.api.put("agent/service/register", {"Name": "web", "Tags": [None], "Meta": {"a": None}, "Namespace": "default"})
     service = agent.api.get("agent/service/web")

@@ -6,14 +6,17 @@ extension ConsulCall {
 
     func fields() throws(ConsulFault) -> RequestFields { try RequestFields(body: body) }
 
-    private func refuseOtherDatacenter(_ fields: RequestFields) throws(ConsulFault) {
+    private func refuseOtherScope(_ fields: RequestFields) throws(ConsulFault) {
         let wanted = try fields.text("Datacenter") ?? ""
         guard wanted.isEmpty || wanted == datacenter else { throw ConsulFault("No path to datacenter") }
+        for part: JSONValue in [fields.value] + ["Service", "Check", "Checks"].flatMap(fields.all) {
+            try RequestFields(part).refuseEnterpriseFields()
+        }
     }
 
     func register() throws(ConsulFault) {
         let fields = try fields()
-        try refuseOtherDatacenter(fields)
+        try refuseOtherScope(fields)
         var registration = CatalogRegistration(try fields.node(meta: "NodeMeta"))
         let name = registration.node.name
         guard !name.isEmpty else { throw ConsulFault("Must provide node") }
@@ -72,7 +75,7 @@ extension ConsulCall {
 
     func deregister() throws(ConsulFault) {
         let fields = try fields()
-        try refuseOtherDatacenter(fields)
+        try refuseOtherScope(fields)
         let node = try fields.text("Node") ?? ""
         guard !node.isEmpty else { throw ConsulFault("Must provide node") }
         func id(_ name: String) throws(ConsulFault) -> String? {

@@ -32,6 +32,7 @@ extension ConsulCall {
                     .badRequest, "The request has more than \(Self.maxQueryParameters) query parameters.")
             }
             try query.refuseEnterpriseParameters()
+            if let enterpriseFault { throw enterpriseFault }
             try authorizeAgent(route)
             guard try admit(route) else {
                 endpoint.eventLoop.assumeIsolated().scheduleTask(in: Self.lockRequestDelay) { [self] in

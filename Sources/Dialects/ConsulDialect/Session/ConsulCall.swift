@@ -42,6 +42,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     let presentedSecret: String
     /// Whether this process asks for it, by what stands in its files.
     let isOwn: Bool
+    let enterpriseFault: ConsulFault?
     /// The node whose agent, which has no data of its own, hands the request on.
     let agent: String?
     let agentSecret: String
@@ -117,6 +118,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
             agent == nil
             ? nil : head.headers.first(name: RemoteAgent.clusterHeader).flatMap { UInt64($0, radix: 16) }
         agentSecret = head.headers.first(name: RemoteAgent.tokenHeader) ?? ""
+        enterpriseFault = head.headers.enterpriseFault
     }
 
     static func secret(_ query: QueryParameters, _ headers: HTTPHeaders) -> String {

@@ -43,6 +43,7 @@ extension ConsulCall {
         for element in elements {
             for kind in ["KV", "Node", "Service", "Check"] {
                 guard let value = element[kind], value != .null else { continue }
+                try RequestFields(kind == "KV" ? value : value[kind] ?? .null).refuseEnterpriseFields()
                 parts.append(try kind == "KV" ? Self.keyPart(value) : Self.placePart(kind, value))
             }
         }

@@ -89,7 +89,7 @@ extension RequestFields {
     }
 
     /// Accepting another namespace would merge what the client means to keep apart.
-    private func refuseEnterpriseFields() throws(ConsulFault) {
+    func refuseEnterpriseFields() throws(ConsulFault) {
         for name in ["Namespace", "Partition"] {
             guard let given: String = try text(name), !given.isEmpty, given != "default" else { continue }
             throw ConsulFault(

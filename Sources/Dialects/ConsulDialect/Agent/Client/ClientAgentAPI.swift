@@ -114,6 +114,7 @@ package final class ClientAgentAPI: Sendable {
                 ? ConsulFault(.ok, "") : ConsulFault(.methodNotAllowed, "method \(method) not allowed")
         }
         try query.refuseEnterpriseParameters()
+        if let fault: ConsulFault = request.head.headers.enterpriseFault { throw fault }
     }
 
     private static func response(
