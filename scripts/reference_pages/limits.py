@@ -128,7 +128,7 @@ def storage(flags: Flags) -> list[Limit]:
             size(constant(COORDINATION + "Ledger/HistoryWindow.swift", "least")),
         ),
         Limit(
-            "Audit log lines for refusals, for failed logins and for ACL changes, each per second",
+            "Audit log lines for refused administrative operations, for failed logins and for ACL changes, each per second",
             count(constant("Dialects/Endpoints/Administration/AuditLog.swift", "entriesPerSecond")),
         ),
         Limit(

@@ -224,7 +224,7 @@ def page() -> str:
         "## Consul metrics",
         "`/v1/agent/metrics` responds with JSON. With `?format=prometheus`, the dots in a name become "
         "underscores, and the page\n"
-        "also has `process_*`, `synod_client_*` and `synod_limit*`.",
+        "also has `process_*`, `synod_client_connections`, `synod_client_buffered_bytes`, `synod_limit*` and `synod_output_*`.",
         rows(described(consul, metric_descriptions.CONSUL)),
         "A client agent has these gauges instead:",
         table(["Metric", "Description"], [[f"`{name}`", text] for name, text in metric_descriptions.CLIENT_AGENT.items()]),

@@ -95,7 +95,7 @@ COMMANDS = {
             "listen-dns",
             "Consul DNS",
             "DNS over UDP and TCP",
-            "ACLs, through the servers' default token. No TLS",
+            "ACLs, through `--client-token` or the servers' default token. No TLS",
             (AGENT_PLAN, r'text\("listen-dns", "([^"]+)"\)'),
         ),
         METRICS,

@@ -47,7 +47,7 @@ package struct AgentPlan: Sendable {
             ACL token with which the agent registers its node and sends heartbeats. It needs \
             node:write on the node.
             """),
-        .option("client-token", .text, "ACL token for HTTP requests that have no token."),
+        .option("client-token", .text, "ACL token for DNS, and for HTTP requests that have no token."),
         .option(
             "ca-file", .text,
             """

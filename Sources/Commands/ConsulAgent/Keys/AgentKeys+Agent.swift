@@ -90,7 +90,7 @@ extension AgentKeys {
             .noEffect(
                 unless: ["0s"],
                 reason: "with any value but 0s, a check's output reaches the catalog within 5 minutes"),
-            "With `0s`, each change to a check's output reaches the catalog at once."),
+            "With `0s`, each change to a TTL check's output reaches the catalog at once."),
         .init(
             ["enable_agent_tls_for_checks"], .bool,
             .refused(remedy: "remove it, and add your CA certificate to the system's trust store"),

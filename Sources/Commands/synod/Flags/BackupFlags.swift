@@ -78,7 +78,7 @@ let restoreFlags: [ServerFlag] =
             name: "zoo-cfg", section: .member, kind: .text, standard: "",
             help: """
                 Path to the zoo.cfg that the restored member will start from. The member's name, directories \
-                and cluster are read from this file instead of flags.
+                and cluster are read from this file, unless a flag gives them.
                 """),
         ServerFlag(
             name: "data-log-dir", section: .member, kind: .text, standard: "",

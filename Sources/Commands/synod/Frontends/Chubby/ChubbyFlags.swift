@@ -17,7 +17,7 @@ let chubbyFlags: [ServerFlag] = [
     ServerFlag(
         name: "advertise-chubby", section: .chubby, kind: .text, standard: "",
         help: """
-            Address (IP:PORT) to which other members redirect Chubby clients while this member is the \
+            Address (HOST:PORT) to which other members redirect Chubby clients while this member is the \
             master. By default, the first address of --listen-chubby is used.
             """),
     ServerFlag(

@@ -133,7 +133,7 @@ final class ZooKeeperListeners: FrontDoor {
             "zookeeper-admin", admin?.localAddresses,
             requiresTLS ? .on : settings.adminEncryption == nil ? .off : .optional,
             requiresCertificate ? [ListenerSummary.certificate] : [], servesData: false)
-            + ListenerSummary.rows("zookeeper-admin", metrics?.localAddresses, .off, [], servesData: false)
+            + ListenerSummary.rows("zookeeper-metrics", metrics?.localAddresses, .off, [], servesData: false)
     }
 
     /// Operators ask how a server stands that has no leader yet, and clients wait for one.
