@@ -2,6 +2,13 @@ import Automata
 
 // Who leads, and when that may change.
 extension Site {
+    func leader() async -> ServerUnit? {
+        for server: ServerUnit in servers where await metric("etcd_server_is_leader", of: server) == 1 {
+            return server
+        }
+        return nil
+    }
+
     func preferLeader() async {
         let preferred: ServerUnit = anyServer()
         hasPreferredLeader = true

@@ -3,7 +3,8 @@ import Automata
 // The power of one machine or of all fails, at a moment when a server may rely on something that is not durable yet.
 extension Site {
     func failPower() async {
-        let first: ServerUnit = anyServer()
+        // This one tends to return last, so the others must do without what only it has stored.
+        let first: ServerUnit = await (World.random.coin() ? leader() : nil) ?? anyServer()
         let moment = Condition()
         var hasCome: Bool = false
         var eventsLeft: Int = 1

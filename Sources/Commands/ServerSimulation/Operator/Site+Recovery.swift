@@ -42,23 +42,29 @@ extension Site {
 
     /// A majority is lost for good. The same server may have to save the cluster once more.
     func loseMajority() async {
-        let survivor: ServerUnit = World.oneIn(3) ? await addUnlistedServer() : anyServer()
-        await loseAll(but: survivor)
+        let isNewest: Bool = World.oneIn(3)
+        let survivor: ServerUnit = isNewest ? await addUnlistedServer() : anyServer()
+        await loseAll(but: survivor, areReplaced: isNewest || World.random.coin())
         guard World.oneIn(3) else { return }
         await awaitHealth()
-        await loseAll(but: survivor)
+        await loseAll(but: survivor, areReplaced: false)
     }
 
-    private func loseAll(but survivor: ServerUnit) async {
+    /// - Parameter areReplaced: Automation starts empty machines in their place, which must not bootstrap beside the survivor.
+    private func loseAll(but survivor: ServerUnit, areReplaced: Bool) async {
         let earliest: [ListChecker.Knowledge] = await knowledge(at: survivor)
-        // Automation may put empty machines in their place, which must not bootstrap beside the survivor.
-        let areReplaced: Bool = World.random.coin()
-        for server: ServerUnit in servers where server !== survivor { server.kill() }
-        for server: ServerUnit in servers where server !== survivor && areReplaced {
-            server.machine.remove("data")
-            server.start()
+        let lost: [ServerUnit] = servers.filter { $0 !== survivor }
+        for server: ServerUnit in lost { server.kill() }
+        await World.wait(World.span(milliseconds: 0...3000))
+        if areReplaced {
+            // An empty server listens for a second, so it must still hear a survivor that pauses for less.
+            faults.inject(.freeze, at: survivor, in: self, for: World.span(milliseconds: 700...900))
+            for server: ServerUnit in lost {
+                server.machine.remove("data")
+                server.start()
+            }
+            await World.wait(World.span(milliseconds: 3000...8000))
         }
-        await World.wait(World.span(milliseconds: areReplaced ? 3000...8000 : 0...3000))
         await stopEverything()
         workload.rewind(between: earliest, and: workload.knowledge)
         await forceNewCluster(from: survivor)
