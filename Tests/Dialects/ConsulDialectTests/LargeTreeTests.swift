@@ -5,7 +5,7 @@ import Testing
 @testable import ConsulDialect
 
 /// A cluster in which one member understands only the first version of Consul's commands.
-private final class MixedCluster: CoordinationService {
+final class MixedCluster: CoordinationService {
     private let base: MemoryService
 
     init(_ base: MemoryService) { self.base = base }

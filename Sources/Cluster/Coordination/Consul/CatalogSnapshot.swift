@@ -55,7 +55,7 @@ extension CommandDecoder {
 }
 
 extension CatalogReader {
-    /// Everything that clients have put there. Sessions end with a restoration, and are no part of it.
+    /// Everything that clients have put there, except for sessions, which a `SessionRestore` creates again.
     public func snapshot() throws -> [SnapshotRow] {
         var rows: [SnapshotRow] = []
         for (number, table) in Self.pictured {

@@ -1,6 +1,6 @@
 import Coordination
 
-/// The sessions in a snapshot of HashiCorp's Consul, with their locks and prepared queries.
+/// The sessions in a snapshot, with their locks and prepared queries.
 ///
 /// A restore ends all sessions, so commands create them again within the same log entry; see `SessionRestore`.
 struct ImportedSessions: Sendable {
@@ -32,11 +32,15 @@ struct ImportedSessions: Sendable {
 
     /// Consul writes sessions before the keys and queries that refer to them.
     mutating func add(_ fields: RequestFields) throws(ConsulFault) {
-        guard let id = UniqueID(try fields.text("ID") ?? ""), positions[id] == nil else {
+        try add(CatalogSession(snapshot: fields), id: fields.text("ID") ?? "")
+    }
+
+    mutating func add(_ session: CatalogSession, id: String) throws(ConsulFault) {
+        guard let id = UniqueID(id), positions[id] == nil else {
             throw ConsulFault("the session has no valid and unique ID")
         }
         positions[id] = entries.count
-        entries.append(Entry(id: id, session: try CatalogSession(snapshot: fields)))
+        entries.append(Entry(id: id, session: session))
     }
 
     /// Returns false if the snapshot has no such session.

@@ -63,7 +63,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     private var sharedRead: SharedRead?
     private var onOutcome: ((CatalogOutcome) throws -> ConsulAnswer?)?
     /// Submitted instead if a member does not understand the pending command.
-    private var fallback: CatalogCommand?
+    private var fallback: ((ConsulCall) -> Void)?
     /// The answer to a request that is no command.
     private var onDone: (() -> ConsulAnswer)?
     private var inspection: ((SeenCatalog) throws -> ConsulAnswer?)?
@@ -433,16 +433,20 @@ final class ConsulCall: ServiceCaller, TurnReader {
         let request: ServiceRequest = request(for: deletion)
         perform { [self] in
             if !isOver { onOutcome = body }
-            (fallback, submittedAt) = (deletion.keyByKey, .now())
+            fallback = { $0.endpoint.submit($0.request(for: deletion.keyByKey), for: $0) }
+            submittedAt = .now()
             endpoint.submit(request, for: self)
         }
     }
 
-    /// - Parameter body: is called for each step of the outcome.
-    func submit(_ restore: SessionRestore, _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?) {
+    /// Calls `body` for each step of the outcome, or else `fallback` while a member runs an older release.
+    func submit(
+        _ restore: SessionRestore, fallback: @escaping (ConsulCall) -> Void,
+        _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?
+    ) {
         let request: ServiceRequest = request(for: restore)
         perform { [self] in
-            if !isOver { onOutcome = body }
+            if !isOver { (onOutcome, self.fallback) = (body, fallback) }
             endpoint.submit(request, for: self)
         }
     }
@@ -459,8 +463,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
         awaitsLinearizableRead = false
-        if let command: CatalogCommand = fallback.take(), case .failure(.notUnderstoodByAll) = answer {
-            return endpoint.submit(request(for: command), for: self)
+        if let fallback: (ConsulCall) -> Void = fallback.take(), case .failure(.notUnderstoodByAll) = answer {
+            return fallback(self)
         }
         if let start: NIODeadline = submittedAt.take() {
             endpoint.server.writeLatencies.record(.now() - start, isKey: path.hasPrefix("/v1/kv/"))

@@ -13,7 +13,8 @@ extension ConsulCall {
                 // It would keep the event loop for long.
                 guard allowance == nil else { throw WorkAllowance.Spent() }
                 let rows = try reader.all.snapshot()
-                guard SnapshotArchive.isRestorable(rows) else {
+                let sessions: JSONValue = SnapshotArchive.sessionList(try reader.all.sessions())
+                guard SnapshotArchive.isRestorable(rows, sessions: sessions) else {
                     throw ConsulFault(
                         "the snapshot could not be restored, because it would exceed \(SnapshotArchive.limitText). "
                             + "Use synod backup, which has no limit")
@@ -21,7 +22,7 @@ extension ConsulCall {
                 let index = max(
                     try reader.all.keysIndex(), try reader.all.servicesIndex(),
                     try reader.all.documentsIndex())
-                let archive = SnapshotArchive.encoded(rows, index: index)
+                let archive = SnapshotArchive.encoded(rows, sessions: sessions, index: index)
                 var answer = ConsulAnswer(body: .raw(archive))
                 answer.type = "application/x-gzip"
                 return Finding(
@@ -38,17 +39,27 @@ extension ConsulCall {
                 let call = kept.value
                 guard !call.isOver else { return }
                 switch contents {
-                case .success(let contents):
-                    let picture = UniqueID(
-                        high: .random(in: 0...UInt64.max), low: .random(in: 0...UInt64.max))
-                    let sessions: [SnapshotRow] = contents.sessions.flatMap(\.creation).map(
-                        SessionRestore.row)
-                    call.send((contents.rows + sessions)[...], of: picture, from: 0, contents)
+                case .success(let contents): call.restore(contents)
                 case .failure(let fault): call.fail(ConsulFault(fault.text))
                 }
                 call.endpoint.flush()
             }
         }
+    }
+
+    private func restore(_ contents: SnapshotArchive.Contents) {
+        let picture = UniqueID(high: .random(in: 0...UInt64.max), low: .random(in: 0...UInt64.max))
+        let sessions: [SnapshotRow] = contents.sessions.flatMap(\.creation).map(SessionRestore.row)
+        send((contents.rows + sessions)[...], of: picture, from: 0, contents)
+    }
+
+    private func restoreWithoutSessions(_ contents: SnapshotArchive.Contents) {
+        guard let rows: [SnapshotRow] = contents.rowsWithoutSessions else {
+            return fail(ConsulFault(ServiceError.notUnderstoodByAll))
+        }
+        let reason: String = "sessions and their locks, because a member runs an older release"
+        restore(SnapshotArchive.Contents(rows: rows, skipped: [reason: contents.sessions.count]))
+        endpoint.flush()
     }
 
     private func send(
@@ -82,7 +93,7 @@ extension ConsulCall {
         if contents.sessions.isEmpty {
             submit(.restore(part), handler)
         } else {
-            submit(SessionRestore(part), handler)
+            submit(SessionRestore(part), fallback: { $0.restoreWithoutSessions(contents) }, handler)
         }
     }
 

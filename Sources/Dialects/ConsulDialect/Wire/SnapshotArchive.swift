@@ -23,12 +23,13 @@ package enum SnapshotArchive {
     // MARK: Writing
 
     /// Whether this server could restore a snapshot of these rows.
-    static func isRestorable(_ rows: [SnapshotRow]) -> Bool {
+    static func isRestorable(_ rows: [SnapshotRow], sessions: JSONValue) -> Bool {
         // The rest is for the other files, and for what gzip adds to data that it cannot compress.
-        rows.reduce(0) { $0 + 9 + $1.key.count + $1.value.count } <= mostBytes - (1 << 20)
+        rows.reduce(sessions.encoded().count) { $0 + 9 + $1.key.count + $1.value.count } <= mostBytes
+            - (1 << 20)
     }
 
-    static func encoded(_ rows: [SnapshotRow], index: Int64) -> [UInt8] {
+    static func encoded(_ rows: [SnapshotRow], sessions: JSONValue = .list([]), index: Int64) -> [UInt8] {
         var content = mark
         for row in rows {
             content.append(row.table)
@@ -40,7 +41,7 @@ package enum SnapshotArchive {
         let meta = JSONValue.object([
             "Version": .number(1), "ID": .text("2-\(index)-\(Timestamp.now)000"), "Index": .number(index),
             "Term": .number(2), "Peers": .text(""), "Configuration": .object(["Servers": .list([])]),
-            "ConfigurationIndex": .number(1), "Size": .number(content.count),
+            "ConfigurationIndex": .number(1), "Size": .number(content.count), sessionsField: sessions,
         ]).encoded()
         let files = [("meta.json", meta), ("state.bin", content)]
         let sums = files.map { "\(hash(of: $0.1))  \($0.0)\n" }.joined()
@@ -84,24 +85,36 @@ package enum SnapshotArchive {
     /// What a snapshot says of itself, be it of a Synod or of a Consul, once its sums are right.
     package static func summary(of archive: [UInt8]) throws(Fault) -> JSONValue {
         let files = try verifiedFiles(in: archive, limit: largestBytes)
-        do { return try JSONReader.value(in: files["meta.json"] ?? []) } catch {
+        let meta: JSONValue
+        do { meta = try JSONReader.value(in: files["meta.json"] ?? []) } catch {
             throw Fault(text: "failed to read snapshot metadata: \(error)")
         }
+        guard case .members(let members) = meta else { return meta }
+        return .members(members.filter { $0.name != sessionsField })
     }
 
     struct Contents: Sendable {
         var rows: [SnapshotRow]
         var sessions: [ImportedSessions.Entry] = []
-        /// How many records of a snapshot of HashiCorp's Consul are not restored, by their description.
+        /// How many records are not restored, by their description.
         var skipped: [String: Int] = [:]
+        /// What to restore from a snapshot of Synod while a member runs a release that cannot restore `sessions`.
+        var rowsWithoutSessions: [SnapshotRow]?
     }
 
     /// Reads a snapshot of Synod or of HashiCorp's Consul.
     ///
     /// - Parameter needsTokens: refuses a snapshot of Consul without ACL tokens, which would lock every client out.
     static func contents(of archive: [UInt8], needsTokens: Bool = false) throws(Fault) -> Contents {
-        let content: [UInt8] = try verifiedFiles(in: archive, limit: mostBytes)["state.bin"] ?? []
-        if content.starts(with: mark) { return Contents(rows: try rows(in: content)) }
+        let files: [String: [UInt8]] = try verifiedFiles(in: archive, limit: mostBytes)
+        let content: [UInt8] = files["state.bin"] ?? []
+        if content.starts(with: mark) {
+            let saved: [SnapshotRow] = try rows(in: content)
+            let meta: JSONValue? = try? JSONReader.value(in: files["meta.json"] ?? [])
+            do { return try Contents(saved: saved, meta: meta) } catch {
+                throw Fault(text: "the snapshot's list of sessions is damaged")
+            }
+        }
         let imported: ConsulStateImport
         do { imported = try ConsulStateImport(content) } catch { throw Fault(text: error.text) }
         do { try CatalogReader.check(imported.rows) } catch {
