@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from harness.admin import admin, findings, refusal
+from harness.admin import admin, findings, refusal, run
 from harness.consul import Agents
 from harness.gateway import GatewayError
 from harness.servers import Cluster, until
@@ -209,6 +209,24 @@ def test_a_new_cluster_can_be_forced_at_the_first_start_after_a_recovery():
         kept.flags = [*kept.flags, "--force-new-cluster"]
         kept.start()
         eventually(lambda: names(kept) == [kept.name], "the flag is ignored")
+
+
+def test_recovery_asks_for_no_other_servers_if_all_rejoin():
+    with Cluster("synod", 3) as cluster:
+        kept, *emptied = cluster.members
+        put(kept)
+        for member in cluster.members:
+            member.kill()
+        kept.start()
+        for member in emptied:
+            shutil.rmtree(member.directory)
+            member.start()
+
+        def actions():
+            return [member["action"] for member in admin(kept, "recover", "--dry-run")["members"]]
+
+        eventually(lambda: actions() == ["keep", "rejoin", "rejoin"], "the plan is wrong")
+        assert run("recover", "--yes", f"--data-dir={kept.directory}").stdout.endswith("recovered with 3 voters.\n")
 
 
 def test_recovery_keeps_the_survivor_with_the_most_data():

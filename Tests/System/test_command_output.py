@@ -17,9 +17,9 @@ SAVERS = ["backup", "admin", "consul"]
 
 @pytest.fixture(scope="module")
 def cell():
-    consul = f"127.0.0.1:{free_port()}"
-    with Cell(1, f"--listen-consul={consul}") as cell:
-        cell.consul = consul
+    consul, admin = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
+    with Cell(1, f"--listen-consul={consul}", f"--listen-admin={admin}") as cell:
+        cell.consul, cell.admin = consul, admin
         cell.run("put", "/ls/local/file", "contents")
         yield cell
 
@@ -148,3 +148,10 @@ def test_a_consul_watch_ends_when_its_handler_cannot_print(cell):
             until(WAIT, lambda: watch.poll() == 141, "the watch goes on")
         finally:
             watch.kill()
+
+
+@pytest.mark.parametrize("flags", [[], ["--user=root:secret"]])
+def test_backup_names_the_command_for_the_admin_port(cell, flags, tmp_path):
+    done = subprocess.run([places.synod(), "backup", tmp_path / "file", f"--endpoint={cell.admin}", *flags],
+                          capture_output=True, text=True, timeout=WAIT)
+    assert done.returncode == 1 and "this is the admin port. Use synod admin backup" in done.stderr

@@ -25,9 +25,9 @@ extension AdminInvocation {
         progress("waiting for the survivors to restart")
         let voters: Int = try awaitRecovery(plan.body)
         if !wantsJSON {
-            print(
-                "recovered with \(voters) \(voters == 1 ? "voter" : "voters"). Start the other servers empty, with --join."
-            )
+            let hasDropped: Bool = plan.members.contains { $0.action == .drop }
+            let advice: String = hasDropped ? " Start the other servers empty, with --join." : ""
+            print("recovered with \(voters) \(voters == 1 ? "voter" : "voters").\(advice)")
         }
         return 0
     }

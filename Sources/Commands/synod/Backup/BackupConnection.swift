@@ -34,12 +34,17 @@ struct BackupConnection {
             let headers = try token().map { [("Authorization", $0)] } ?? []
             try call.send(.GET, Self.path, headers: headers, into: write)
         } catch let failure as MemberCall.Failure {
-            let reason =
-                failure.status == 404
-                ? "the server has no backup endpoint, so it is etcd or an older version of Synod. For an admin port, use synod admin backup"
-                : failure.reason
-            throw UsageError(message: "cannot take a backup from \(call.url.text): \(reason)")
+            throw UsageError(message: "cannot take a backup from \(call.url.text): \(Self.explain(failure))")
         }
+    }
+
+    private static func explain(_ failure: MemberCall.Failure) -> String {
+        // The admin API refuses the body of a login, and lists its routes for any other path.
+        if ["the admin API", "/admin/v1"].contains(where: { failure.reason.contains($0) }) {
+            return "this is the admin port. Use synod admin backup FILE --endpoint=URL, or name etcd's port"
+        }
+        guard failure.status == 404 else { return failure.reason }
+        return "the server has no backup endpoint, so it is etcd or an older version of Synod"
     }
 
     /// Nil where nobody is named, and in a cluster that asks nobody who they are.
