@@ -66,7 +66,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
     private var fallback: ((ConsulCall) -> Void)?
     /// The answer to a request that is no command.
     private var onDone: (() -> ConsulAnswer)?
-    private var inspection: ((SeenCatalog) throws -> ConsulAnswer?)?
+    var inspection: ((SeenCatalog) throws -> ConsulAnswer?)?
     private var watcher: WatcherID?
     private var timer: Scheduled<Void>?
     /// The index that was found first, where the answer has waited.
@@ -389,29 +389,6 @@ final class ConsulCall: ServiceCaller, TurnReader {
         if let fault = error as? ConsulFault { return fail(fault) }
         endpoint.service.note(failedReading: error)
         fail(ConsulFault("the store cannot be read"))
-    }
-
-    /// Looks at what this process has applied.
-    ///
-    /// - Parameter body: the answer; nil where it has asked for something else first.
-    func inspect(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) {
-        perform { [self] in
-            inspection = body
-            endpoint.awaitView(self)
-        }
-    }
-
-    /// As `inspect`, once this process has applied every write that was acknowledged before the call.
-    func inspectLinearizably(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) {
-        perform { [self] in
-            inspection = body
-            endpoint.submit(.linearizableRead, for: self, tag: Self.readTag)
-        }
-    }
-
-    /// For a query that cannot block: `inspectLinearizably`, unless the client accepts a stale response.
-    func inspectAsRequested(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) throws(ConsulFault) {
-        if try ReadOptions(query).isStale { inspect(body) } else { inspectLinearizably(body) }
     }
 
     // MARK: Changing
