@@ -102,8 +102,11 @@ extension Site {
     func expectWALsToRotate() async {
         guard let limit: Int = plan.walSegmentBytes else { return }
         for server: ServerUnit in servers {
+            // A reused segment can have old bytes beyond the limit, and then only its successor shows the rotation.
+            let segment: String = lastSegment(of: server)
             await World.expect("\(server.name) starts a new WAL segment", within: .seconds(30)) {
-                Self.contents(server.machine.path(lastSegment(of: server))).usedBytes <= limit
+                lastSegment(of: server) != segment
+                    || Self.contents(server.machine.path(segment)).usedBytes <= limit
             }
         }
     }
