@@ -13,7 +13,7 @@ package struct MirroredKeys {
     /// Nil for an empty prefix, which means that there is no mirror.
     package init?(prefix: [UInt8]) {
         guard !prefix.isEmpty else { return nil }
-        let slash: UInt8 = UInt8(ascii: "/")
+        let slash = UInt8(ascii: "/")
         range = KeyRange(key: prefix + [slash], end: prefix + [slash + 1])
     }
 

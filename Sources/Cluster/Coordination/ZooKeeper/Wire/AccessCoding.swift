@@ -21,7 +21,7 @@ extension CommandEncoder {
     }
 }
 
-/// What most nodes have is read and written without making it anew.
+/// The encoded open ACL, which most nodes have, is computed once for all reads and writes.
 private let encodedOpenAccess = {
     var encoder = CommandEncoder(capacity: 16)
     encoder.writeEntries(AccessEntry.open)

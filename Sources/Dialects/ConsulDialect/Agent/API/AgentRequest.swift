@@ -25,7 +25,7 @@ struct AgentRequest: Sendable {
         switch route {
         case .registerService, .registerCheck:
             guard let fields = try? RequestFields(body: body), fields.hasLegacyScript else { return nil }
-            let name: String = String(((try? fields.text("Name")) ?? "").prefix(128))
+            let name = String(((try? fields.text("Name")) ?? "").prefix(128))
             return
                 "ignoring Script in the registration of \(name.debugDescription); to run a command, use Args"
         default: return nil
