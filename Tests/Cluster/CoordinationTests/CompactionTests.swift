@@ -1,5 +1,6 @@
-import Coordination
 import Testing
+
+@testable import Coordination
 
 @Suite("Compaction") struct CompactionTests {
     @Test("a revision can be compacted once, from 0 up to the current one")
@@ -102,6 +103,35 @@ import Testing
         #expect(try harness.read { try $0.hash(at: 0) } == whole.read { try $0.hash(at: 0) })
         #expect(try harness.storedVersions() == whole.storedVersions())
         #expect(try harness.list("0", "") == whole.list("0", ""))
+    }
+
+    @Test("a removal that release 0.4 has begun is finished, and brings no deleted key back")
+    func begunByEarlierRelease() throws {
+        let harness = try SpaceHarness()
+        try harness.put("a", "2")
+        try harness.apply(.compact(revision: 2))
+        try harness.removeAllCompacted()
+        for key in ["a", "b", "a"] { try harness.put(key) }
+        try harness.delete("a")
+        try harness.put("c")
+        try harness.apply(.compact(revision: 7))
+        let hash = try harness.read { try $0.hash(at: 0) }
+        // That release removes the later versions of a key along with the one that its walk has reached.
+        try harness.store.write { transaction in
+            for position in [HistoryPosition(revision: 3), HistoryPosition(revision: 5)] {
+                var indexKey = IndexKey.prefix(of: bytes("a"))
+                IndexKey.append(position, to: &indexKey)
+                try transaction.remove(indexKey, in: .index)
+                try position.withHistoryKey { _ = try transaction.remove($0, in: .history) }
+            }
+            var progress = CompactionProgress()
+            (progress.target, progress.next, progress.isFinished) = (7, HistoryPosition(revision: 4), false)
+            try progress.write(to: transaction)
+        }
+        try harness.removeAllCompacted(limit: 1)
+        #expect(try harness.storedVersions() == 2)
+        #expect(try harness.list("a", "") == ["b=@4", "c=@7"])
+        #expect(try harness.read { try $0.hash(at: 0) } == hash)
     }
 
     @Test("a removal that the store rolls back is done again")

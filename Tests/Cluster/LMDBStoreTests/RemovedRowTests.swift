@@ -65,6 +65,26 @@ import Testing
         #expect(passedByWrites <= 10 * removed)
     }
 
+    @Test("a step of compaction passes only the removed rows of its own keys", arguments: [false, true])
+    func boundedStep(isFlushed: Bool) throws {
+        let (keys, rounds) = (100, 20)
+        let store = try LMDBStore.open(directory.store)
+        var ledger = try store.read { try Ledger(Ledger.families, from: $0) }
+        let commands: [KeyValueCommand] =
+            (0..<keys * rounds).map { .put(PutOperation(key: bytes("key\($0 % keys)"), value: [])) }
+            + [.compact(revision: Int64(keys * rounds + 1))]
+        try store.write { try apply(commands.map(\.command), to: &ledger, in: $0) }
+        if isFlushed { try store.synchronize() }
+        var (removed, mostPassed, isLeft) = (0, 0, true)
+        while isLeft {
+            let before = try rowsPassed(in: store)
+            isLeft = try store.write { try ledger.removeCompacted(limit: 8, in: $0, removed: &removed) }
+            mostPassed = max(mostPassed, try rowsPassed(in: store) - before)
+        }
+        #expect(removed == keys * (rounds - 1))
+        #expect(mostPassed <= 4 * rounds)
+    }
+
     @Test("reading and deleting a range just before compacted keys", arguments: [false, true])
     func neighboringRange(hasKey: Bool) throws {
         let store = try LMDBStore.open(directory.store)

@@ -1,15 +1,16 @@
 /// One bounded step of the physical removal of compacted versions.
 ///
 /// It walks history, not the index, so that the work is proportional to what happened since the last compaction and
-/// not to the number of keys. For each event up to the compact revision C:
+/// not to the number of keys. For each event up to the compact revision C, one search finds the version that a read of
+/// its key at C returns:
 ///
-/// - If its key has newer versions up to C, the event goes together with all of them but the newest. They are
-///   neighbors in the index, so one search and one changed page serve many versions.
-/// - Otherwise it is what a read at C finds. The key's older versions go, and so does the event if it is a deletion
-///   before C. A deletion at C stays for watchers that start at C.
+/// - If that is a newer version, the event goes.
+/// - Otherwise the key's older versions go, and so does the event if it is a deletion before C. A deletion at C stays
+///   for watchers that start at C.
 ///
-/// Only the second case looks at older versions, so it happens once for each key. The search has to step over the
-/// rows that were removed since the last flush, and doing it for every event would take quadratic time.
+/// A removed row stays in memory until the next flush, and a cursor has to step over it. Nothing newer than the event at
+/// hand is ever removed, so neither the walk nor the search meets such rows. Only the second case does, once for each key.
+/// It removes at most one version, the one that the previous compaction kept.
 ///
 /// An event at C itself never goes: the next compaction begins with it. So the last event of all is never removed, and
 /// history tells the store's revision.
@@ -23,9 +24,8 @@ struct CompactedRemoval {
 
     private let transaction: any OrderedTransaction
     private let target: Int64
+    /// An event of etcd counts two units, and a change of another API one.
     private let limit: Int
-    /// Looking at a version counts one unit, and removing it another.
-    private var work: Int = 0
     private var indexKey: [UInt8] = []
     private(set) var removed: Int = 0
 
@@ -37,83 +37,49 @@ struct CompactedRemoval {
 
     /// Deals with the events from `next` on, which it moves; true when none is left.
     mutating func run(from next: inout HistoryPosition) throws -> Bool {
-        while work < limit {
-            guard let event: Event = try event(from: &next) else { return work < limit }
-            if try !removeIfReplaced(event) {
-                guard try removeOlderVersions(than: event) else { return false }
-                if event.isDeletion, event.position.revision < target {
-                    try remove(event.position, of: event)
-                }
-            }
-            next = Self.position(after: event.position)
-        }
-        return false
+        let (events, isLast): ([Event], Bool) = try readEvents(from: &next)
+        for event: Event in events { try removeUnreadableVersions(at: event) }
+        return isLast
     }
 
-    /// Moves `next` to etcd's next event, past the changes of other APIs. Nil if there is none within the limit.
-    private mutating func event(from next: inout HistoryPosition) throws -> Event? {
+    /// Reads etcd's events up to the limit, and moves `next` past them and the changes of other APIs between them.
+    private func readEvents(from next: inout HistoryPosition) throws -> (events: [Event], isLast: Bool) {
+        var events: [Event] = []
+        var work: Int = 0
         let cursor: any OrderedCursor = try transaction.sharedCursor(in: .history)
-        var stands: Bool = try next.withHistoryKey { try cursor.seek(atOrAfter: $0) }
-        while stands, work < limit {
+        var hasRow: Bool = try next.withHistoryKey { try cursor.seek(atOrAfter: $0) }
+        while hasRow {
             let position = try HistoryPosition(historyKey: cursor.key)
             guard position.revision <= target else { break }
+            guard work < limit else { return (events, false) }
             work += 1
             let record: UnsafeRawBufferPointer = cursor.value
             if ChangeRecord.isUnmarked(record) {
-                next = position
+                work += 1
                 var prefix: [UInt8] = []
                 IndexKey.append(prefixOf: try ChangeRecord.key(of: record), to: &prefix)
-                return Event(
-                    position: position, prefix: prefix,
-                    isDeletion: try ChangeRecord.kind(of: record) == .delete)
+                let isDeletion: Bool = try ChangeRecord.kind(of: record) == .delete
+                events.append(Event(position: position, prefix: prefix, isDeletion: isDeletion))
             }
-            next = Self.position(after: position)
-            stands = try cursor.next()
+            next = HistoryPosition(revision: position.revision, sub: position.sub + 1)
+            hasRow = try cursor.next()
         }
-        return nil
+        return (events, true)
     }
 
-    /// Returns false if the event is its key's newest version up to the compact revision. What the limit leaves of the
-    /// newer versions is met again in history.
-    private mutating func removeIfReplaced(_ event: Event) throws -> Bool {
-        var versions: [HistoryPosition] = [event.position]
-        let cursor: any OrderedCursor = try cursor(for: event)
-        var stands: Bool = try cursor.seek(before: indexKey)
-        while stands, let position = try position(at: cursor, of: event), position.revision <= target {
-            versions.append(position)
-            guard work + 2 * versions.count <= limit else { break }
-            stands = try cursor.previous()
-        }
-        guard versions.count > 1 else { return false }
-        work += 2 * (versions.count - 1) - 1
-        // In the order of the index, where each removal then needs no search.
-        for position: HistoryPosition in versions.dropLast().reversed() where position.revision < target {
-            try remove(position, of: event)
-        }
-        return true
-    }
-
-    /// False when the limit was reached first: the event is then to be looked at again.
-    private mutating func removeOlderVersions(than event: Event) throws -> Bool {
-        var versions: [HistoryPosition] = []
-        let cursor: any OrderedCursor = try cursor(for: event)
-        var stands: Bool = try cursor.seek(atOrAfter: indexKey)
-        while stands, let position = try position(at: cursor, of: event) {
-            if position < event.position, position.revision < target { versions.append(position) }
-            if work + versions.count > limit { break }
-            stands = try cursor.next()
-        }
-        work += versions.count
-        for position: HistoryPosition in versions { try remove(position, of: event) }
-        return work <= limit
-    }
-
-    /// A cursor for the versions of the event's key. Leaves the event's index key in `indexKey`.
-    private mutating func cursor(for event: Event) throws -> any OrderedCursor {
-        setIndexKey(event.position, of: event)
+    private mutating func removeUnreadableVersions(at event: Event) throws {
         let cursor: any OrderedCursor = try transaction.cursor(in: .index)
         cursor.confine(toPrefix: event.prefix)
-        return cursor
+        setIndexKey(HistoryPosition(revision: target, sub: .max), of: event)
+        var hasRow: Bool = try cursor.seek(atOrAfter: indexKey)
+        var older: [HistoryPosition] = []
+        while hasRow, let position: HistoryPosition = try position(at: cursor, of: event) {
+            if event.position < position { return try remove(event.position, of: event) }
+            if position < event.position { older.append(position) }
+            hasRow = try cursor.next()
+        }
+        for position: HistoryPosition in older { try remove(position, of: event) }
+        if event.isDeletion { try remove(event.position, of: event) }
     }
 
     /// Nil if the cursor stands on another key.
@@ -123,7 +89,9 @@ struct CompactedRemoval {
             ? try IndexKey.position(of: key) : nil
     }
 
+    /// Keeps a version at the compact revision.
     private mutating func remove(_ position: HistoryPosition, of event: Event) throws {
+        guard position.revision < target else { return }
         removed += 1
         setIndexKey(position, of: event)
         try transaction.remove(indexKey, in: .index)
@@ -134,9 +102,5 @@ struct CompactedRemoval {
         indexKey.removeAll(keepingCapacity: true)
         indexKey.append(contentsOf: event.prefix)
         IndexKey.append(position, to: &indexKey)
-    }
-
-    private static func position(after position: HistoryPosition) -> HistoryPosition {
-        HistoryPosition(revision: position.revision, sub: position.sub + 1)
     }
 }

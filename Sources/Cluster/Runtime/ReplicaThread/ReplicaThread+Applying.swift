@@ -81,7 +81,8 @@ extension ReplicaThread {
         instruments.entriesApplied.add(batch.entries)
         if TimeSpan.milliseconds(100) < took { instruments.slowApplies.add(1) }
         instruments.count(batch)
-        compactionPace.noteApplied(changes: batch.consequences.changes.count)
+        compactionPace.noteApplied(
+            changes: batch.consequences.changes.count, hasCompactionLeft: member.glance.hasCompactionLeft)
         if let commands: AppliedCommands = batch.appliedCommands { options.archive?(commands) }
         if !batch.consequences.incidents.isEmpty, member.glance.isLeading {
             say(batch.consequences.incidents)
