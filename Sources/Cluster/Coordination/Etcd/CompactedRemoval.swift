@@ -1,31 +1,35 @@
 /// One bounded step of the physical removal of compacted versions.
 ///
 /// It walks history, not the index, so that the work is proportional to what happened since the last compaction and
-/// not to the number of keys. For each event up to the compact revision C, one search finds the version that a read of
+/// not to the number of keys. For each event up to the compact revision C, a search finds the version that a read of
 /// its key at C returns:
 ///
-/// - If that is a newer version, the event goes.
+/// - If that is a newer version, the event goes together with the versions between the two. They are neighbors in the
+///   index, so one search and one changed page serve all of them.
 /// - Otherwise the key's older versions go, and so does the event if it is a deletion before C. A deletion at C stays
 ///   for watchers that start at C.
 ///
-/// A removed row stays in memory until the next flush, and a cursor has to step over it. Nothing newer than the event at
-/// hand is ever removed, so neither the walk nor the search meets such rows. Only the second case does, once for each key.
-/// It removes at most one version, the one that the previous compaction kept.
+/// A removed row stays in memory until the next flush, and a cursor has to step over it. Only the second case passes
+/// such rows in the index, once for each key, and the walk through history counts them as work.
 ///
 /// An event at C itself never goes: the next compaction begins with it. So the last event of all is never removed, and
 /// history tells the store's revision.
 struct CompactedRemoval {
     private struct Event {
-        let position: HistoryPosition
-        /// What the index keys of all versions of its key begin with.
-        let prefix: [UInt8]
-        let isDeletion: Bool
+        var position: HistoryPosition
+        /// What the versions of its key begin with in the index.
+        var prefix: [UInt8]
+        var isDeletion: Bool
     }
+
+    /// Stepping over the removed rows of this many revisions counts as one unit.
+    private static let revisionsPerUnit: Int64 = 32
 
     private let transaction: any OrderedTransaction
     private let target: Int64
-    /// An event of etcd counts two units, and a change of another API one.
     private let limit: Int
+    /// A version of etcd counts two units, and a change of another API one.
+    private var work: Int = 0
     private var indexKey: [UInt8] = []
     private(set) var removed: Int = 0
 
@@ -35,51 +39,86 @@ struct CompactedRemoval {
         self.limit = limit
     }
 
+    /// The most versions of a key that one search takes, unless they are all of one revision.
+    private var versionsPerSearch: Int { max(1, min(limit / 2, 128)) }
+
     /// Deals with the events from `next` on, which it moves; true when none is left.
     mutating func run(from next: inout HistoryPosition) throws -> Bool {
-        let (events, isLast): ([Event], Bool) = try readEvents(from: &next)
-        for event: Event in events { try removeUnreadableVersions(at: event) }
-        return isLast
+        while work < limit {
+            guard let event: Event = try nextEvent(from: &next) else { return work < limit }
+            let replaced: [HistoryPosition] = try replacedVersions(from: event)
+            for position in try replaced.isEmpty ? olderVersions(than: event) : replaced {
+                try remove(position, of: event)
+            }
+            if replaced.isEmpty, event.isDeletion { try remove(event.position, of: event) }
+            work += 2 * max(1, replaced.count)
+        }
+        return false
     }
 
-    /// Reads etcd's events up to the limit, and moves `next` past them and the changes of other APIs between them.
-    private func readEvents(from next: inout HistoryPosition) throws -> (events: [Event], isLast: Bool) {
-        var events: [Event] = []
-        var work: Int = 0
-        let cursor: any OrderedCursor = try transaction.sharedCursor(in: .history)
+    /// Moves `next` past etcd's next event. Nil if there is none, or none within the limit.
+    private mutating func nextEvent(from next: inout HistoryPosition) throws -> Event? {
+        let span: Int64 = Int64(min(limit - work, 1 << 20)) * Self.revisionsPerUnit
+        let end = HistoryPosition(revision: min(next.revision + span, target + 1))
+        let cursor: any OrderedCursor = try transaction.cursor(in: .history)
+        end.withHistoryKey { cursor.confine(before: [UInt8]($0)) }
         var hasRow: Bool = try next.withHistoryKey { try cursor.seek(atOrAfter: $0) }
         while hasRow {
             let position = try HistoryPosition(historyKey: cursor.key)
-            guard position.revision <= target else { break }
-            guard work < limit else { return (events, false) }
-            work += 1
+            guard position.revision <= target, work < limit else { return nil }
+            work += Int(min(position.revision - next.revision, span) / Self.revisionsPerUnit)
+            next = HistoryPosition(revision: position.revision, sub: position.sub + 1)
             let record: UnsafeRawBufferPointer = cursor.value
             if ChangeRecord.isUnmarked(record) {
-                work += 1
                 var prefix: [UInt8] = []
                 IndexKey.append(prefixOf: try ChangeRecord.key(of: record), to: &prefix)
-                let isDeletion: Bool = try ChangeRecord.kind(of: record) == .delete
-                events.append(Event(position: position, prefix: prefix, isDeletion: isDeletion))
+                return Event(
+                    position: position, prefix: prefix,
+                    isDeletion: try ChangeRecord.kind(of: record) == .delete)
             }
-            next = HistoryPosition(revision: position.revision, sub: position.sub + 1)
+            work += 1
             hasRow = try cursor.next()
         }
-        return (events, true)
+        // The cursor has stopped at a removed row beyond `end`.
+        if end.revision <= target { (next, work) = (max(next, end), limit) }
+        return nil
     }
 
-    private mutating func removeUnreadableVersions(at event: Event) throws {
+    /// The event and some of its key's next versions, all of which a newer one up to the compact revision has replaced.
+    /// It is empty if a read at the compact revision finds the event.
+    private mutating func replacedVersions(from event: Event) throws -> [HistoryPosition] {
         let cursor: any OrderedCursor = try transaction.cursor(in: .index)
         cursor.confine(toPrefix: event.prefix)
-        setIndexKey(HistoryPosition(revision: target, sub: .max), of: event)
-        var hasRow: Bool = try cursor.seek(atOrAfter: indexKey)
-        var older: [HistoryPosition] = []
+        var newest: Int64 = target
+        searching: while true {
+            var versions: [HistoryPosition] = []
+            setIndexKey(HistoryPosition(revision: newest, sub: .max), of: event)
+            var hasRow: Bool = try cursor.seek(atOrAfter: indexKey)
+            while hasRow, let position = try position(at: cursor, of: event), event.position < position {
+                if versions.count == versionsPerSearch, versions[0].revision > event.position.revision {
+                    // The oldest go first, so that no later search has to pass them.
+                    newest = event.position.revision + (versions[0].revision - position.revision) / 2
+                    continue searching
+                }
+                versions.append(position)
+                hasRow = try cursor.next()
+            }
+            versions.append(event.position)
+            if newest == target { versions.removeFirst() }
+            return versions
+        }
+    }
+
+    private mutating func olderVersions(than event: Event) throws -> [HistoryPosition] {
+        let cursor: any OrderedCursor = try transaction.cursor(in: .index)
+        cursor.confine(toPrefix: event.prefix)
+        setIndexKey(event.position, of: event)
+        var (older, hasRow): ([HistoryPosition], Bool) = ([], try cursor.seek(atOrAfter: indexKey))
         while hasRow, let position: HistoryPosition = try position(at: cursor, of: event) {
-            if event.position < position { return try remove(event.position, of: event) }
             if position < event.position { older.append(position) }
             hasRow = try cursor.next()
         }
-        for position: HistoryPosition in older { try remove(position, of: event) }
-        if event.isDeletion { try remove(event.position, of: event) }
+        return older
     }
 
     /// Nil if the cursor stands on another key.
