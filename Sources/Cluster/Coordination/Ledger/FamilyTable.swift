@@ -4,9 +4,14 @@
 /// The entries of all such tables stand in `StoreTable.family`, behind the space's id and the table's number (1 byte
 /// each).
 public struct FamilyTable: Sendable {
-    private let prefix: [UInt8]
+    private static var prefixBytes: Int { 2 }
 
-    public init(_ number: UInt8, of space: SpaceID) { prefix = [space.rawValue, number] }
+    // An array would be reference-counted by all threads, for every row.
+    private let space: UInt8
+    private let number: UInt8
+    private var prefix: [UInt8] { [space, number] }
+
+    public init(_ number: UInt8, of space: SpaceID) { (self.space, self.number) = (space.rawValue, number) }
 
     /// Calls `body` with the key as `StoreTable.family` has it, with the end behind it. It is made on the stack, as every
     /// command asks for several rows.
@@ -14,17 +19,19 @@ public struct FamilyTable: Sendable {
     private func withKey<R>(
         _ key: some Collection<UInt8>, _ end: [UInt8] = [], _ body: (UnsafeRawBufferPointer) throws -> R
     ) rethrows -> R {
-        let count = prefix.count + key.count + end.count
+        let count = Self.prefixBytes + key.count + end.count
         return try withUnsafeTemporaryAllocation(byteCount: count, alignment: 1) { bytes in
-            bytes.copyBytes(from: prefix)
-            UnsafeMutableRawBufferPointer(rebasing: bytes[prefix.count...]).copyBytes(from: key)
+            (bytes[0], bytes[1]) = (space, number)
+            UnsafeMutableRawBufferPointer(rebasing: bytes[Self.prefixBytes...]).copyBytes(from: key)
             UnsafeMutableRawBufferPointer(rebasing: bytes[(count - end.count)...]).copyBytes(from: end)
             return try body(UnsafeRawBufferPointer(bytes))
         }
     }
 
     /// Whether a key of `StoreTable.family` is of this table.
-    func has(_ key: UnsafeRawBufferPointer) -> Bool { prefix.withUnsafeBytes { key.starts(withBytes: $0) } }
+    func has(_ key: UnsafeRawBufferPointer) -> Bool {
+        key.count >= Self.prefixBytes && key[0] == space && key[1] == number
+    }
 
     /// Whether any table of the family has an entry.
     static func holdsAny(of space: SpaceID, in reader: any OrderedReader) throws -> Bool {
@@ -84,7 +91,7 @@ public struct FamilyTable: Sendable {
                 _, _ in true
             }
     ) throws {
-        let skipped: Int = prefix.count
+        let skipped: Int = Self.prefixBytes
         try transaction.removeRows(
             beginningWith: prefix + common, from: prefix + (start ?? common), in: .family
         ) { key, value in
@@ -100,9 +107,9 @@ public struct FamilyTable: Sendable {
         let cursor = try reader.sharedCursor(in: .family)
         // The least key after it.
         guard try withKey(key, [0], { try cursor.seek(before: $0) }),
-            prefix.withUnsafeBytes({ cursor.key.starts(withBytes: $0) })
+            has(cursor.key)
         else { return nil }
-        return try body(UnsafeRawBufferPointer(rebasing: cursor.key[prefix.count...]), cursor.value)
+        return try body(UnsafeRawBufferPointer(rebasing: cursor.key[Self.prefixBytes...]), cursor.value)
     }
 
     /// Calls `body` with the entries whose keys begin with `start`, in order, until it returns false. It must not
@@ -178,7 +185,7 @@ public struct FamilyTable: Sendable {
         while stands {
             let key: UnsafeRawBufferPointer = cursor.key
             guard common.withUnsafeBytes({ key.starts(withBytes: $0) }),
-                try body(UnsafeRawBufferPointer(rebasing: key[prefix.count...]), cursor.value)
+                try body(UnsafeRawBufferPointer(rebasing: key[Self.prefixBytes...]), cursor.value)
             else { return }
             stands = try cursor.next()
         }
