@@ -336,7 +336,7 @@ let tests: [Module] = [
             Hosting HostingTLS Automata Multicast GlobalSnapshot GroupCommunication RollbackRecovery SpaceTime
             Paxos PeerLinks NIOCore NIOPosix
             """),
-    Module("LMDBStoreTests", uses: "LMDBStore LayeredStore Automata Coordination CLMDB"),
+    Module("LMDBStoreTests", uses: "LMDBStore LayeredStore Automata Coordination CLMDB Member Paxos"),
     Module(
         "RuntimeTests",
         uses: """

@@ -69,8 +69,8 @@ def test_a_lock_in_it_is_released_and_keeps_its_lock_index(cluster: Agents) -> N
     assert [entry["LockIndex"] for entry in api.get("kv/locks/?recurse")] == [0, 2]
 
 
-@pytest.mark.parametrize("count, lists_deletions", [(10, True), (KEYS, False)])
-def test_a_query_for_changes_gets_the_whole_tree_after_it(cluster: Agents, count: int, lists_deletions: bool) -> None:
+@pytest.mark.parametrize("count, lists_deletions", [(10, True), (KEYS, True), (25_000, False)])
+def test_a_query_for_changes_gets_the_deletions_or_the_whole_tree(cluster: Agents, count: int, lists_deletions: bool) -> None:
     api, prefix = cluster.of(cluster.members[0]), f"changes{count}/"
     api.put(f"kv/{prefix}kept", "v")
     fill(api, f"{prefix}tree/", count)
@@ -80,7 +80,7 @@ def test_a_query_for_changes_gets_the_whole_tree_after_it(cluster: Agents, count
     assert [entry.get("Deleted", False) for entry in entries] == ([True] * count if lists_deletions else [False])
 
 
-def test_it_is_deleted_key_by_key_while_a_member_is_down() -> None:
+def test_it_is_deleted_while_a_member_is_down() -> None:
     with Agents(3) as agents:
         leader = agents.leader()
         api, stopped = agents.of(leader), next(member for member in agents.members if member is not leader)

@@ -26,6 +26,9 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         public init() {}
     }
 
+    /// Every read searches all layers, so repeated attempts at a staged command must not keep adding them.
+    private static let mostLayersForStaging: Int = 8
+
     let options: Options
     let file: any DataFile
     private let state: Mutex<State>
@@ -40,10 +43,13 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
     private var transaction: LayeredTransaction?
     private var isWriting = false
     let room: RoomKeeper
+    let identity = StoreIdentity()
 
     private struct State {
-        /// Newest first; all but the newest are sealed.
+        /// Newest first. Only the newest is written to.
         var layers = [MemoryLayer()]
+        /// How many of them no flush has taken yet. Only staging makes that more than one.
+        var unsealedLayers: Int = 1
         /// The last transaction that is committed.
         var committed: UInt64 = 0
         /// What a restart finds, which must stay as it is until that is another state.
@@ -130,19 +136,24 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
     }
 
     private func writeAlone<R>(_ body: (any OrderedTransaction) throws -> R) throws -> R {
-        let transaction = transaction ?? LayeredTransaction(file)
+        let transaction = transaction ?? LayeredTransaction(file, of: identity)
         self.transaction = transaction
         let (layers, committed) = state.withLock { ($0.layers, $0.committed) }
         try transaction.beginWriting(layers, at: committed + 1)
         do {
             let result = try body(transaction)
-            try room.admit(layers, grows: transaction.grows)
+            try room.admit(transaction.layers, grows: transaction.grows)
             layers[0].countTransaction()
             layers[0].publishSize()
+            let published: MemoryLayer? = transaction.publishedLayer
+            published?.publishSize()
             try state.withLock { state in
                 // It rests on what was read, which nobody can rely on any more.
                 if let failure = state.syncFailure { throw failure }
                 state.committed = committed + 1
+                guard let published else { return }
+                state.layers.insert(published, at: 0)
+                state.unsealedLayers += 1
             }
             transaction.commit()
             return result
@@ -151,6 +162,26 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
             layers[0].publishSize()
             throw error
         }
+    }
+
+    /// Begins a transaction on the committed state that another thread can use while the writer goes on.
+    package func beginStaging() throws -> any StagingTransaction & Sendable {
+        let staging = LayerStagingTransaction(self)
+        try writing.withLock { _ in
+            // It overwrites the versions that have its number, so no other transaction may have that number.
+            let (layers, number): ([MemoryLayer], UInt64) = state.withLock { state in
+                state.committed += 1
+                let seen: [MemoryLayer] = state.layers
+                // Its searches would have to step over all that the writer adds to a layer that it sees.
+                if state.unsealedLayers < Self.mostLayersForStaging {
+                    state.layers.insert(MemoryLayer(), at: 0)
+                    state.unsealedLayers += 1
+                }
+                return (seen, state.committed)
+            }
+            try staging.beginWriting([MemoryLayer()] + layers, at: number)
+        }
+        return staging
     }
 
     // MARK: Durability
@@ -193,8 +224,9 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
     func seal() -> [MemoryLayer] {
         writing.withLock { _ in
             state.withLock { state in
-                if !state.layers[0].isEmpty {
+                if !state.layers[0].isEmpty || state.unsealedLayers > 1 {
                     state.layers.insert(MemoryLayer(), at: 0)
+                    state.unsealedLayers = 1
                     generation.add(1, ordering: .releasing)
                 }
                 return Array(state.layers.dropFirst())
@@ -204,7 +236,7 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
 
     /// The file has all that the sealed layers hold but `rest`.
     func replaceSealed(by rest: [MemoryLayer]) {
-        state.withLock { $0.layers.replaceSubrange(1..., with: rest) }
+        state.withLock { $0.layers.replaceSubrange($0.unsealedLayers..., with: rest) }
         room.noteWrittenOut()
     }
 
@@ -228,6 +260,13 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
 
     var newestLayerBytes: Int { state.withLock { $0.layers[0].size } }
 
+    /// Leaves out the writes of one staged command, which would otherwise stop all others until they are flushed.
+    private var backlogBytes: Int {
+        state.withLock { state in
+            state.layers.reduce(0) { $0 + $1.size } - state.layers.reduce(0) { max($0, $1.stagedBytes) }
+        }
+    }
+
     private var memoryLimit: Int {
         guard file.usedBytes >= options.largeFileBytes else { return options.memoryBytes }
         return 2 * min(options.memoryBytes, .max / 2)
@@ -235,12 +274,12 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
 
     /// Whether so much has been written since the last `synchronize` that the caller should let it come to an end
     /// before writing more.
-    public var isBehind: Bool { bytesWrittenSincePoint >= memoryLimit / 2 }
+    public var isBehind: Bool { backlogBytes >= memoryLimit / 2 }
 
-    var isNearlyBehind: Bool { bytesWrittenSincePoint >= memoryLimit / 8 * 3 }
+    var isNearlyBehind: Bool { backlogBytes >= memoryLimit / 8 * 3 }
 
     /// Whether the next write synchronises before it begins.
-    public var isFull: Bool { bytesWrittenSincePoint >= memoryLimit }
+    public var isFull: Bool { backlogBytes >= memoryLimit }
 
     /// Whether the disk refused room that the store wanted to set aside. The caller should refuse what makes
     /// the store grow and go on with what makes it shrink. It ends by itself with a write or a `synchronize`

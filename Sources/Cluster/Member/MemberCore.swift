@@ -71,6 +71,8 @@ public struct MemberCore: Automaton, Sendable {
     /// Commands of etcd users that wait for their origin list; see `OriginEnvelope`.
     var unlisted: [(wrapped: Payload, command: Payload, client: ClientToken)] = []
     var unlistedBytes: Int = 0
+    var stagingQueue = StagingQueue()
+    var stagingProgress: StagingProgress?
     var reads = ReadTable()
     var revisionWaiters = RevisionWaiters()
     var newReaders: [ReadTable.Waiter] = []
@@ -154,6 +156,8 @@ public struct MemberCore: Automaton, Sendable {
             .requested(.linearizableRead, let client) where participation == .withdrawn:
             outputs.append(.answer(client, .failure(.noLeader)))
         case .requested(let request, let client): onRequest(request, client, &outputs)
+        case .largeCommandRequested(let payload, let client): onLargeCommand(payload, client, &outputs)
+        case .prepared(let result, let attempt): onPrepared(result, attempt, &outputs)
         case .changeRequested(let change, let client): onChangeMembers(change, client, &outputs)
         case .received(let message, let sender): onMessage(message, sender, &outputs)
         case .gathered:
@@ -258,6 +262,7 @@ public struct MemberCore: Automaton, Sendable {
 
     private mutating func onBeat(_ reading: StoreReading?, _ outputs: inout [MemberOutput]) {
         endLate(&outputs)
+        advanceStaging(&outputs)
         let late = Instant(nanoseconds: now.nanoseconds - min(now.nanoseconds, 500_000_000))
         if leader != nil {
             proposeHeld(&outputs)

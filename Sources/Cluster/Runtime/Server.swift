@@ -17,6 +17,7 @@ import WriteAheadLog
 ///     store thread     makes the store durable, and anew               (`StoreMaintenance`)
 ///     scrub thread     verifies the store on the disk                  (`StoreScrubber`)
 ///     apply thread     batches that take long                          (`ApplyThread`)
+///     stage thread     a large command, ahead of its place in the log   (`CommandPreparer`)
 ///     backup thread    backups for commands on this machine            (`LocalBackups`)
 ///     join thread      adds servers, and records a new address         (`MemberAdmission`, `AddressPublisher`)
 ///     leave thread     `synod leave` on this machine                   (`LeaveSocket`)

@@ -237,6 +237,7 @@ WAITING = Group(
         Entry("consul-check-settings", "System/test_consul_check_settings.py", "consul"),
         Entry("consul-keys", "System/test_consul_keys.py", "consul"),
         Entry("consul-sharing", "System/test_consul_sharing.py", "consul"),
+        Entry("staged-commands", "System/test_staged_commands.py", "consul"),
         Entry("consul-large-trees", "System/test_consul_large_trees.py", "consul"),
         Entry("setting-forms", "System/test_setting_forms.py", "operations"),
         Entry("discovery", "System/discovery.py", "cluster"),

@@ -4,12 +4,10 @@ import Automata
 ///
 /// It raises `CatalogState.goneFloor`, as `KeyOperation.deleteTree` does for a still larger tree, and has that operation's
 /// encoding. Every release can read the rows that it leaves. But they differ, so it has a command version of its own,
-/// which releases before 0.4 do not understand.
+/// which releases before 0.4 do not understand. Only members of release 0.4 propose it.
 package struct BulkTreeDeletion: SpaceCommand {
     package static var space: SpaceID { .catalog }
     package static var currentVersion: UInt8 { 2 }
-    /// A smaller tree is deleted key by key, which leaves the index of other prefixes as it is.
-    package static let leastKeys: Int = 5000
     /// The first byte of the change's key, in place of a `CatalogKind`. The prefix follows it.
     fileprivate static let changeMark: UInt8 = 0x80
 
@@ -37,24 +35,5 @@ package struct BulkTreeDeletion: SpaceCommand {
 extension CatalogSpace: RangeChangeSpace {
     static func range(ofChange key: UnsafeRawBufferPointer) -> KeyRange? {
         key.first == BulkTreeDeletion.changeMark ? CatalogKind.key.range(of: [UInt8](key.dropFirst())) : nil
-    }
-}
-
-extension ServiceStatus {
-    /// A member that is down may be about to start with an older release, which would exit at the command.
-    package var allowsBulkTreeDeletion: Bool {
-        members.allSatisfy { $0.id == memberID || reachedMembers.contains($0.id) }
-    }
-}
-
-extension CatalogReader {
-    /// Whether the tree is worth a `BulkTreeDeletion`.
-    package func isLargeTree(_ prefix: [UInt8]) throws -> Bool {
-        var missing: Int = BulkTreeDeletion.leastKeys
-        try CatalogTable.keys.visit(from: prefix, in: reader) { _, _ in
-            missing -= 1
-            return missing > 0
-        }
-        return missing == 0
     }
 }

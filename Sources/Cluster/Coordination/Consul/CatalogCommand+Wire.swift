@@ -8,6 +8,13 @@ extension CatalogCommand {
             updateCheck, fire, setQuery, removeQuery, changeDocuments, restore
     }
 
+    static func mayDeleteOrRestore(_ payload: UnsafeRawBufferPointer) -> Bool {
+        switch payload.first.flatMap(Tag.init) {
+        case .key?, .transaction?, .restore?: true
+        default: false
+        }
+    }
+
     public init(decoding payload: UnsafeRawBufferPointer, version: UInt8) throws {
         var decoder = CommandDecoder(payload)
         guard let tag = Tag(rawValue: try decoder.byte()) else { throw CommandDecodingError.malformed }

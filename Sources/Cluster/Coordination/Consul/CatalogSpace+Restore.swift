@@ -186,6 +186,7 @@ extension CatalogSpace {
         }
         try restoreKeys(staged, in: &turn)
         for name in try all(CatalogTable.nodes, in: store, { try CatalogNode(tableValue: $1).name }) {
+            try turn.allowance?.spend(10)
             _ = try onDeregister(name, service: nil, check: nil, in: &turn)
         }
         try restoreRows(staged.nodes + staged.servicesAndChecks, of: staged, in: &turn)
@@ -206,6 +207,7 @@ extension CatalogSpace {
         throws
     {
         for number in numbers {
+            try turn.allowance?.spend(10)
             let (key, record) = try staged.read(number, in: turn)
             // The key of a service or check begins with the name of its node.
             let node = String(decoding: key.prefix { $0 != 0 }, as: UTF8.self)

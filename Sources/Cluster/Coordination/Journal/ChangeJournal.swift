@@ -4,7 +4,7 @@ import Automata
 ///
 /// The journal is in the store, so it is written in the transaction of its changes and travels with a checkpoint. It is not
 /// replicated state: each member has its own retention and its own rows, and no digest or backup includes them.
-/// A row's key is the number of bytes that had been appended before it.
+/// A row's key is the number of bytes that had been appended before it, or left free before the rows of a staged command.
 package struct ChangeJournal: Sendable {
     package struct Retention: Hashable, Sendable {
         package let milliseconds: Int64
@@ -22,12 +22,16 @@ package struct ChangeJournal: Sendable {
     /// A reader has to go through this much of the journal's end to bring the stored index up to date.
     private static let bytesBetweenIndexes: UInt64 = 32 << 10
     private static let rowsPerRemoval: Int = 256
+    /// The offsets that a staged command leaves free, for each revision that it leaves to other APIs.
+    private static let bytesPerReservedRevision: UInt64 = 16 << 10
 
     private let retention: Retention
     /// Nil until it has been read from the store.
     private var index: JournalIndex?
     /// Whether a journal that is turned off has no rows left.
     private var isRemoved: Bool = false
+    /// What the latest staged command has added beyond the limit. The following transactions remove it bit by bit.
+    private var stagedExcessBytes: Int64 = 0
 
     package init(_ retention: Retention) { self.retention = retention }
 
@@ -41,6 +45,21 @@ package struct ChangeJournal: Sendable {
             after: revision, at: unixMilliseconds, valueAllowance: retention.bytes / 4 * 3, end: index?.end)
     }
 
+    /// The same for a command that is prepared for `revision` while the store is at `current`.
+    ///
+    /// - Returns: an empty index for its rows, unless the journal is off.
+    func beginStaging(_ turn: inout Turn, at revision: Int64, after current: Int64, unixMilliseconds: Int64)
+        throws -> JournalIndex?
+    {
+        guard retention != .off else { return nil }
+        let start: UInt64 =
+            try (index ?? JournalIndex(from: turn.transaction)).end
+            + min(UInt64(revision - 1 - current), 1 << 16) * Self.bytesPerReservedRevision
+        turn.journalDraft = JournalDraft(
+            after: revision - 1, at: unixMilliseconds, valueAllowance: retention.bytes / 4 * 3, end: start)
+        return JournalIndex(startingAt: start, after: revision - 1)
+    }
+
     /// Writes what the turn has collected, and removes some of what is too old or too much.
     package mutating func finish(_ turn: inout Turn, through revision: Int64, at unixMilliseconds: Int64)
         throws
@@ -48,9 +67,18 @@ package struct ChangeJournal: Sendable {
         let transaction: any OrderedTransaction = turn.transaction
         guard var draft: JournalDraft = turn.journalDraft.take() else { return try remove(in: transaction) }
         var current: JournalIndex = try index.take() ?? JournalIndex(from: transaction)
+        if let staged: JournalIndex = draft.stagedRows {
+            // Only reading the rows notes a gap before them.
+            if current.through == revision - 1 {
+                current.append(staged)
+            } else {
+                try current.addRows(in: transaction)
+            }
+            stagedExcessBytes = staged.bytes
+        }
         let before: UInt64 = current.end
         if draft.writtenRows > 0 { try current.addRows(in: transaction) }
-        for row in draft.finish(through: revision, isFirst: current.isEmpty) {
+        for row in draft.finish(through: revision, isFirst: current.isEmpty) where draft.stagedRows == nil {
             try Self.table.put(row, for: Self.key(current.end), in: transaction)
             try row.withUnsafeBytes { try current.add($0, at: current.end) }
         }
@@ -63,12 +91,13 @@ package struct ChangeJournal: Sendable {
         if hasExpired || isFull {
             var trim = JournalTrim(current, addedBytes: Int(current.end - before), in: transaction)
             if hasExpired { try trim.removeRows(before: expiry) }
-            if isFull { try trim.shrink(toBytes: Int64(retention.bytes)) }
+            if isFull { try trim.shrink(toBytes: Int64(retention.bytes), tolerating: stagedExcessBytes) }
             current = trim.index
         }
         if hasExpired || isFull || current.end - current.storedEnd > Self.bytesBetweenIndexes {
             try current.write(to: transaction)
         }
+        stagedExcessBytes = max(0, min(stagedExcessBytes, current.bytes - Int64(retention.bytes)))
         index = current
     }
 

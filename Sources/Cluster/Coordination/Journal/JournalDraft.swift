@@ -18,6 +18,8 @@ package struct JournalDraft: Sendable {
     /// The offset of the journal's next row; nil if only the store knows it.
     private(set) var end: UInt64?
     private(set) var writtenRows: Int = 0
+    /// The index of the rows that a staged command has brought along. The transaction has no others then.
+    var stagedRows: JournalIndex?
 
     init(after revision: Int64, at unixMilliseconds: Int64, valueAllowance: Int, end: UInt64?) {
         self.end = end
@@ -79,6 +81,17 @@ package struct JournalDraft: Sendable {
         end = try ChangeJournal.append(finished, at: end, in: transaction)
         writtenRows += finished.count
         finished.removeAll(keepingCapacity: true)
+    }
+
+    mutating func writeAllRows(through revision: Int64, in transaction: any OrderedTransaction) throws {
+        finished = finish(through: revision, isFirst: false)
+        try writeFullRows(in: transaction)
+    }
+
+    /// Whether the journal has not grown into the offsets of these staged rows.
+    func isFollowed(by staged: JournalIndex?) -> Bool {
+        guard let staged, let end else { return false }
+        return end <= staged.start
     }
 
     /// There is at least one row if the revision has advanced, so that the journal has no gap. An empty journal gets one

@@ -63,6 +63,24 @@ struct JournalIndex: Sendable {
 
     private init() {}
 
+    /// For the rows of a staged command alone, which begin at `offset` and follow `revision`.
+    init(startingAt offset: UInt64, after revision: Int64) {
+        (start, end, through) = (offset, offset, revision)
+    }
+
+    /// Adds such rows without reading them.
+    mutating func append(_ staged: JournalIndex) {
+        func add(_ added: Part, to part: inout Part) {
+            if part.bytes == 0, added.bytes > 0 { part.cursor = added.cursor }
+            part.bytes += added.bytes
+        }
+        for index: Int in shares.indices {
+            add(staged.shares[index].changes, to: &shares[index].changes)
+            add(staged.shares[index].values, to: &shares[index].values)
+        }
+        (last, end, through) = (staged.last, staged.end, staged.through)
+    }
+
     var bytes: Int64 { shares.reduce(0) { $0 + $1.bytes } }
     var isEmpty: Bool { through == 0 }
 

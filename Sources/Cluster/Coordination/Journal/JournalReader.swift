@@ -28,6 +28,10 @@ package struct JournalReader {
         let range: Range<Int>
     }
 
+    /// A smaller gap comes from changes that the journal does not record.
+    private static let leastSkippedRevisions: Int64 = 1024
+    private static let longestStagingMilliseconds: Int64 = 300_000
+
     private let reader: any OrderedReader
 
     package init(_ reader: any OrderedReader) { self.reader = reader }
@@ -119,10 +123,19 @@ package struct JournalReader {
         var found: Int64? = index.shares.map(\.changes.floor)
             .filter { $0.unixMilliseconds <= time || $0.revision <= 1 }.map(\.revision).max()
         guard let floor: Int64 = found else { return nil }
+        var following: Int64 = 0
         _ = try walkBack { (row: JournalRow) in
-            try row.visit { if $0.unixMilliseconds <= time { found = max(found ?? 0, $0.revision) } }
+            var changes: [(revision: Int64, isLater: Bool)] = []
+            try row.visit { changes.append(($0.revision, $0.unixMilliseconds > time)) }
+            for (revision, isLater) in changes.reversed() {
+                // A staged command and the writes that waited for it carry the times of their requests, but took
+                // effect after this change. Skipped revisions mark that place.
+                if isLater, following - revision > Self.leastSkippedRevisions { found = floor }
+                if !isLater { found = max(found ?? 0, revision) }
+                following = revision
+            }
             if row.unixMilliseconds <= time { found = max(found ?? 0, row.through) }
-            return found == floor && row.after > floor
+            return row.unixMilliseconds > time - Self.longestStagingMilliseconds && row.after > floor
         }
         return found
     }

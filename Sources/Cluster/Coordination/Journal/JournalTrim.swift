@@ -30,8 +30,10 @@ struct JournalTrim {
     }
 
     /// It goes a little below the limit, so that few transactions have to trim.
-    mutating func shrink(toBytes limit: Int64) throws {
-        while index.bytes > limit - limit / 64, budget > 0 || index.bytes > limit + limit / 8 {
+    ///
+    /// - Parameter excess: further bytes above the limit that may be left to later transactions.
+    mutating func shrink(toBytes limit: Int64, tolerating excess: Int64) throws {
+        while index.bytes > limit - limit / 64, budget > 0 || index.bytes - excess > limit + limit / 8 {
             let shares: [JournalIndex.Share] = index.shares
             let trimmable: [Int] = shares.indices.filter {
                 shares[$0].changes.bytes > 0 && shares[$0].changes.cursor < index.last

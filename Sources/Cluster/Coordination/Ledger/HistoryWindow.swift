@@ -29,13 +29,17 @@ extension HistoryWindow {
     /// Removes what a family's part of history has given up, for about `limit` changes that are looked at; false when nothing is
     /// left. See `Space.removeCompacted`.
     ///
-    /// - Parameter progress: has one row, up to which revision that is done. It is each member's own.
+    /// - Parameter progress: tells up to which revision that is done. It is each member's own.
     static func removePassed(
         of space: SpaceID, before floor: Int64, progress: FamilyTable, limit: Int,
         in transaction: any OrderedTransaction, removed: inout Int
     ) throws -> Bool {
-        var next = try Self.revision(in: progress, transaction)
-        guard next < floor else { return false }
+        var next = HistoryPosition(revision: try number(at: [], in: progress, transaction))
+        guard next.revision < floor else { return false }
+        // Within a large revision, a second row under that revision tells how many of its changes are done.
+        let partKey: [UInt8] = encoded(next.revision)
+        next.sub = UInt32(clamping: try number(at: partKey, in: progress, transaction))
+        if next.sub > 0 { try progress.remove(partKey, in: transaction) }
         var work = 0
         while work < max(limit, 1) {
             let look = try changes(of: space, from: next, before: floor, in: transaction)
@@ -45,40 +49,50 @@ extension HistoryWindow {
             removed += look.own.count
             work += changesPerLook
             next = look.next
-            if look.next == floor { break }
+            if next.revision == floor { break }
         }
-        var row: [UInt8] = []
-        row.appendBigEndian(next)
-        try progress.put(row, for: [], in: transaction)
-        return next < floor
+        try progress.put(encoded(next.revision), for: [], in: transaction)
+        if next.sub > 0 {
+            try progress.put(encoded(Int64(next.sub)), for: encoded(next.revision), in: transaction)
+        }
+        return next.revision < floor
+    }
+
+    private static func encoded(_ number: Int64) -> [UInt8] {
+        withUnsafeBytes(of: number.bigEndian) { [UInt8]($0) }
     }
 
     /// 0 before anything is removed.
-    private static func revision(in progress: FamilyTable, _ reader: any OrderedReader) throws -> Int64 {
-        try progress.withValue(of: [], in: reader) { row in
+    private static func number(at key: [UInt8], in progress: FamilyTable, _ reader: any OrderedReader) throws
+        -> Int64
+    {
+        try progress.withValue(of: key, in: reader) { row in
             guard row.count == 8 else { throw StoreError(.damaged, "a revision is not stored as 8 bytes") }
             return row.bigEndian(Int64.self, at: 0)
         } ?? 0
     }
 
-    /// Some changes in order, whole revisions: where the family's stand, and with which revision to go on.
+    /// Some changes in order: where the family's stand, and where to go on. Only a large revision is divided.
     private static func changes(
-        of space: SpaceID, from start: Int64, before end: Int64, in reader: any OrderedReader
-    ) throws -> (own: [HistoryPosition], next: Int64) {
+        of space: SpaceID, from start: HistoryPosition, before end: Int64, in reader: any OrderedReader
+    ) throws -> (own: [HistoryPosition], next: HistoryPosition) {
         var found: [HistoryPosition] = []
         var seen = 0
-        var last = start
+        var last = start.revision
         let cursor = try reader.sharedCursor(in: .history)
-        var stands = try HistoryPosition(revision: start).withHistoryKey { try cursor.seek(atOrAfter: $0) }
+        var stands = try start.withHistoryKey { try cursor.seek(atOrAfter: $0) }
         while stands {
             let position = try HistoryPosition(historyKey: cursor.key)
             guard position.revision < end else { break }
-            if seen >= changesPerLook, position.revision > last { return (found, position.revision) }
+            if seen >= changesPerLook, position.revision > last {
+                return (found, HistoryPosition(revision: position.revision))
+            }
+            if seen >= 2 * changesPerLook { return (found, position) }
             last = position.revision
             seen += 1
             if cursor.value.first == space.rawValue { found.append(position) }
             stands = try cursor.next()
         }
-        return (found, end)
+        return (found, HistoryPosition(revision: end))
     }
 }

@@ -5,16 +5,16 @@
 /// The value itself is small and restored from the store; everything else lives in the tables (see `StoreTable`).
 public struct Ledger: Sendable {
     /// That of the last change; a new store is at revision 1.
-    public private(set) var revision: Int64
+    public internal(set) var revision: Int64
     private var state: LedgerState
     public let families: [any Space.Type]
-    private var spaces: [any Space]
+    var spaces: [any Space]
     /// Of each of them.
     private let ids: [SpaceID]
     /// Those that have a say in what clients may do; see `Space.refusal`.
     private let judges: [Int]
     /// The latest version of the commands of each that has been applied, as far as the store tells; 0 for none.
-    private var applied: [UInt8]
+    var applied: [UInt8]
     private var isSettled = false
     package internal(set) var migration: MigrationState
     /// See `JumpRecord.termBase`.
@@ -94,8 +94,11 @@ public struct Ledger: Sendable {
         if space == .ledger, MigrationCommand.versions.contains(version) {
             return try apply(try MigrationCommand(payload: payload), in: &turn)
         }
+        if space == .ledger, version == StagingCommand.currentVersion {
+            return try apply(try StagingCommand(decoding: payload, version: version), in: &turn)
+        }
         if migration.affectsCommands, try concernsData(payload, version: version, of: space) {
-            if try migration.isReadOnly(stateMachine(of: payload, version: version, of: space)) {
+            if try migration.isReadOnly(Self.stateMachine(of: payload, version: version, of: space)) {
                 return refuse(payload, version: version, of: space, .readOnly)
             }
             // The standby has no alarms of ours, so it must not get what they refuse.
@@ -104,8 +107,12 @@ public struct Ledger: Sendable {
             }
             if !isRefused, migration.standby?.isLost == false {
                 try migration.standby?.append(
-                    Command(space: space, version: version, payload: [UInt8](payload)), in: turn)
+                    MigrationItem(Command(space: space, version: version, payload: [UInt8](payload))),
+                    in: turn)
             }
+        }
+        if let prepared: PreparedCommand = turn.prepared.take(), publish(prepared, in: &turn) {
+            return prepared.outcome
         }
         return try execute(payload, version: version, of: space, in: &turn)
     }
@@ -123,7 +130,7 @@ public struct Ledger: Sendable {
     }
 
     /// The one that executes the command, inside any envelope.
-    private func stateMachine(of payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID) throws
+    static func stateMachine(of payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID) throws
         -> SpaceID
     {
         try ActingCommand.open(payload, version: version, of: space) { payload, version, space, _ in
@@ -154,7 +161,7 @@ public struct Ledger: Sendable {
         }
     }
 
-    private mutating func execute(
+    mutating func execute(
         _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, in turn: inout Turn
     ) throws -> any SpaceOutcome {
         turn.begin(after: revision, state)

@@ -17,6 +17,8 @@ public struct Turn {
     public private(set) var recordedBytes: Int = 0
     /// Nil unless the member keeps a change journal.
     package var journalDraft: JournalDraft?
+    /// The result of the turn's only command, if it has been prepared and nothing has conflicted with it since.
+    package var prepared: PreparedCommand?
     var state = LedgerState()
     var counted = CountedLast()
     private var revisionBefore: Int64 = 0
@@ -59,15 +61,17 @@ public struct Turn {
         try record.withUnsafeBytes { record in
             try nextPosition.withHistoryKey { try transaction.append(record, for: $0, in: .history) }
         }
-        consequences.changes.append(change)
-        consequences.changes[consequences.changes.count - 1].revision = nextRevision
+        if !consequences.omitsChanges {
+            consequences.changes.append(change)
+            consequences.changes[consequences.changes.count - 1].revision = nextRevision
+        }
         recordedBytes += record.count
         sub += 1
     }
 
     /// Allocates the memory for a large number of changes at once.
     mutating func expect(changes count: Int) {
-        guard count > consequences.changes.count else { return }
+        guard count > consequences.changes.count, !consequences.omitsChanges else { return }
         consequences.changes.reserveCapacity(consequences.changes.count + count)
     }
 
@@ -137,6 +141,8 @@ public struct Consequences: Sendable {
     public var incidents: [Incident] = []
     /// Every change, in order.
     public var changes: [Change] = []
+    /// The changes of a staged command are too many to pass around, and must be read from history.
+    package internal(set) var omitsChanges: Bool = false
     public var leases: [LeaseChange] = []
     /// A member has published itself.
     public var hasChangedMembers = false

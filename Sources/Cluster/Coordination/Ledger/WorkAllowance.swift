@@ -12,7 +12,12 @@ public final class WorkAllowance {
 
     public private(set) var units: Int
 
+    private var grantMore: (() -> Int?)?
+
     public init(units: Int) { self.units = units }
+
+    /// For work that may take any time but can be canceled. `grantMore` returns further units, or nil to end the work.
+    package init(grantMore: @escaping () -> Int?) { (units, self.grantMore) = (0, grantMore) }
 
     /// Allows this much, whatever was spent, for work that comes after what spent it.
     public func renew(units: Int) { self.units = units }
@@ -20,7 +25,12 @@ public final class WorkAllowance {
     @inline(__always)
     func spend(_ count: Int = 1) throws {
         units -= count
-        if units < 0 { throw Spent() }
+        if units < 0 { try onSpent() }
+    }
+
+    private func onSpent() throws {
+        guard let more: Int = grantMore?() else { throw Spent() }
+        units = more
     }
 
     @inline(__always)

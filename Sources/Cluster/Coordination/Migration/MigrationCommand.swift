@@ -33,7 +33,8 @@ package struct MigrationItem: CodedMessage {
 
     /// Whether this release can apply the item. A primary may run a later one.
     package var isKnownCommand: Bool {
-        version > 0 && CommandVersions().understands(version: UInt8(clamping: version), of: spaceID)
+        guard version > 0 else { return spaceID == .ledger }
+        return CommandVersions().understands(version: UInt8(clamping: version), of: spaceID)
     }
 
     package mutating func fields(_ coder: inout some FieldCoder) {

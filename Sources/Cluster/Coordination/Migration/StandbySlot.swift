@@ -53,8 +53,8 @@ package struct StandbySlot: CodedMessage {
         return items
     }
 
-    mutating func append(_ command: Command, in turn: Turn) throws {
-        let entry: [UInt8] = MigrationItem(command).encoded
+    mutating func append(_ item: MigrationItem, in turn: Turn) throws {
+        let entry: [UInt8] = item.encoded
         last += 1
         bytes += Int64(entry.count)
         try turn.transaction.put(entry, for: MetaKey.standbyEntry.bytes(of: last), in: .meta)

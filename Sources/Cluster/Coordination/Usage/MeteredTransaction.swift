@@ -67,3 +67,23 @@ package final class MeteredTransaction: OrderedTransaction {
         change.addRows(-1, key: key, value: value, in: table)
     }
 }
+
+extension MeteredTransaction: StagingTransaction, PublishingTransaction {
+    private struct MeteredWrites: StagedWrites {
+        let writes: (any StagedWrites)?
+        let change: StorageUsage
+    }
+
+    package func finish() -> any StagedWrites {
+        MeteredWrites(writes: (base as? any StagingTransaction)?.finish(), change: change)
+    }
+
+    package func publish(_ staged: any StagedWrites) -> Bool {
+        guard let staged = staged as? MeteredWrites, let writes: any StagedWrites = staged.writes,
+            staged.change.hasPrefixes(of: change),
+            (base as? any PublishingTransaction)?.publish(writes) == true
+        else { return false }
+        change.add(staged.change)
+        return true
+    }
+}

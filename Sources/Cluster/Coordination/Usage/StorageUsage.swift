@@ -48,6 +48,8 @@ package struct StorageUsage: Sendable {
         return usage
     }
 
+    func hasPrefixes(of other: StorageUsage) -> Bool { prefixes.map(\.label) == other.prefixes.map(\.label) }
+
     package subscript(account: SpaceID) -> Int { amounts(of: account).used }
 
     /// The watch history and the tombstones that the account's writes and deletes have left behind.
@@ -138,7 +140,11 @@ package struct StorageUsage: Sendable {
     private static func family(of space: SpaceID) -> (any Space.Type)? { families[Int(space.rawValue)] }
 
     /// The account that is charged for a state machine.
-    package static func account(of space: SpaceID) -> SpaceID { family(of: space)?.account ?? space }
+    package static func account(of space: SpaceID) -> SpaceID { accountsBySpace[Int(space.rawValue)] }
+
+    private static let accountsBySpace: [SpaceID] = (0...UInt8.max).map(SpaceID.init).map {
+        family(of: $0)?.account ?? $0
+    }
 
     package static func accounts(of families: [any Space.Type]) -> [SpaceID] {
         families.map { $0.id }.filter { account(of: $0) == $0 }

@@ -89,7 +89,9 @@ struct LayersCursor {
         node = nil
         for layer in layers {
             let list = layer.list(of: table)
-            if !list.isEmpty { cursors.append(LayerCursor(list, at: transaction, isWriter: isWriter)) }
+            guard !list.isEmpty else { continue }
+            // A staging transaction shares the other layers with the store's writer.
+            cursors.append(LayerCursor(list, at: transaction, isWriter: isWriter && layer === layers[0]))
         }
     }
 

@@ -40,13 +40,19 @@ class LayeredView: OrderedReader, @unchecked Sendable {
         period += 1
     }
 
+    /// No cursor stands anywhere afterward.
+    fileprivate final func addNewest(_ layer: MemoryLayer) {
+        layers.insert(layer, at: 0)
+        for table: StoreTable in StoreTable.allCases { releaseCursors(of: table) }
+    }
+
     final func end() {
         file.end()
         layers = []
     }
 
     func value(of key: UnsafeRawBufferPointer, in table: StoreTable) throws -> UnsafeRawBufferPointer? {
-        if let version = version(of: key, in: table, layers[...]) {
+        if let version = version(of: key, in: table, fromLayer: 0) {
             return version.isRemoval ? nil : version.value
         }
         return try file.value(of: key, in: table)
@@ -55,10 +61,10 @@ class LayeredView: OrderedReader, @unchecked Sendable {
     /// Of the newest of the layers that have one.
     @inline(__always)
     fileprivate final func version(
-        of key: UnsafeRawBufferPointer, in table: StoreTable, _ layers: ArraySlice<MemoryLayer>
+        of key: UnsafeRawBufferPointer, in table: StoreTable, fromLayer first: Int
     ) -> RowNode? {
-        for layer in layers {
-            let list = layer.list(of: table)
+        for index: Int in first..<layers.count {
+            let list = layers[index].list(of: table)
             guard !list.isEmpty, let node = list.firstNotBefore(key, at: transactionNumber),
                 compareBytes(node.key, key) == 0
             else { continue }
@@ -106,32 +112,52 @@ class LayeredView: OrderedReader, @unchecked Sendable {
 }
 
 /// The store's one transaction that writes: into the newest layer, where nobody sees it before it is committed.
-final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Sendable {
-    private var recent = RecentRows()
+class LayeredTransaction: LayeredView, PublishingTransaction, @unchecked Sendable {
+    private let owner: StoreIdentity
+    /// Staged writes that this transaction has published. Its later writes go to the same layer.
+    final private(set) var publishedLayer: MemoryLayer?
+    private final var recent = RecentRows()
     /// Whether it has put anything.
-    private(set) var grows = false
+    final private(set) var grows = false
 
     override var isWriter: Bool { true }
 
-    func beginWriting(_ layers: [MemoryLayer], at transaction: UInt64) throws {
+    init(_ file: any DataFile, of owner: StoreIdentity) {
+        self.owner = owner
+        super.init(file)
+    }
+
+    final func publish(_ writes: any StagedWrites) -> Bool {
+        guard let staged = writes as? StagedLayer, staged.owner === owner, publishedLayer == nil else {
+            return false
+        }
+        addNewest(staged.layer)
+        recent.forget()
+        (publishedLayer, grows) = (staged.layer, true)
+        return true
+    }
+
+    final func beginWriting(_ layers: [MemoryLayer], at transaction: UInt64) throws {
         try begin(layers, at: transaction)
         grows = false
     }
 
     /// What was written is there for whoever sees this transaction.
-    func commit() {
+    final func commit() {
         layers[0].commit()
+        if publishedLayer.take() != nil { layers[1].commit() }
         end()
     }
 
-    func abort() {
+    final func abort() {
         layers[0].rollBack()
+        if publishedLayer != nil { layers[1].rollBack() }
         // The next transaction has the same number.
         recent.forget()
         commit()
     }
 
-    override func value(
+    final override func value(
         of key: UnsafeRawBufferPointer, in table: StoreTable
     ) throws -> UnsafeRawBufferPointer? {
         if let node = recent.version(of: key, in: table, for: transactionNumber) {
@@ -139,22 +165,25 @@ final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Send
         }
         let version =
             layers[0].list(of: table).version(of: key, for: transactionNumber)
-            ?? version(of: key, in: table, layers.dropFirst())
+            ?? version(of: key, in: table, fromLayer: 1)
         guard let version else { return try file.value(of: key, in: table) }
         remember(version, table)
         return version.isRemoval ? nil : version.value
     }
 
-    func put(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable) throws {
+    final func put(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable)
+        throws
+    {
         insert(value, for: key, in: table, isLikelyLast: false)
     }
 
-    func append(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable) throws
+    final func append(_ value: UnsafeRawBufferPointer, for key: UnsafeRawBufferPointer, in table: StoreTable)
+        throws
     {
         insert(value, for: key, in: table, isLikelyLast: true)
     }
 
-    func remove(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws -> Bool {
+    final func remove(_ key: UnsafeRawBufferPointer, in table: StoreTable) throws -> Bool {
         guard !key.isEmpty, try value(of: key, in: table) != nil else { return false }
         releaseCursors(of: table)
         remember(layers[0].insert(nil, for: key, in: table, by: transactionNumber), table)
@@ -162,7 +191,7 @@ final class LayeredTransaction: LayeredView, OrderedTransaction, @unchecked Send
     }
 
     /// Needs no lookup for each row. A removal is linked in behind the cursor, which therefore never meets it.
-    func removeRows(
+    final func removeRows(
         beginningWith prefix: [UInt8], from start: [UInt8], in table: StoreTable,
         while shouldRemove: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool
     ) throws {

@@ -25,6 +25,8 @@ final class MemoryLayer: @unchecked Sendable {
     /// `amount` and `history` before the present transaction.
     private var kept = (amount: Amount(), history: Amount())
     private let publishedSize = Atomic<Int>(0)
+    /// The part of `size` that was staged. It is set before any other thread sees the layer.
+    var stagedBytes: Int = 0
 
     init() {
         lists = StoreTable.allCases.map { _ in RowList() }
@@ -37,6 +39,7 @@ final class MemoryLayer: @unchecked Sendable {
         amount.add(versions: -sealed.history.versions, bytes: -sealed.history.contentBytes)
         transactions = sealed.transactions
         publishSize()
+        stagedBytes = min(sealed.stagedBytes, size)
     }
 
     /// About what it takes in memory, without what has room for more; any thread.

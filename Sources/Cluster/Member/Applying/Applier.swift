@@ -29,6 +29,9 @@ public struct Applier: Sendable {
     /// What the store says. The next batch writes `lineage` if that differs.
     private var storedLineage: StoreLineage
     package var recording: ChangeRecording = ChangeRecording()
+    package private(set) var staged: StagedCommand?
+    /// The result of the current attempt at `staged`.
+    private(set) var prepared: PreparedCommand?
 
     public init(_ families: [any Space.Type] = Ledger.families, from reader: any OrderedReader) throws {
         ledger = try Ledger(families, from: reader)
@@ -75,6 +78,14 @@ public struct Applier: Sendable {
         settings = other.settings
         (lineage, storedLineage) = (other.lineage, other.storedLineage)
         recording.forgetStore()
+        forgetStaged()
+    }
+
+    /// No batch may be under way.
+    mutating func forgetStaged() { (staged, prepared) = (nil, nil) }
+
+    package mutating func onPrepared(_ result: PreparedCommand?, attempt: Slot) {
+        if attempt == staged?.attempt { prepared = result }
     }
 
     // MARK: batches
@@ -84,7 +95,8 @@ public struct Applier: Sendable {
         in transaction: any OrderedTransaction, within allowance: WorkAllowance? = nil
     ) throws -> AppliedBatch {
         var batch = AppliedBatch(self, position: offset)
-        var turn = Turn(in: transaction, within: allowance)
+        let tracked: TrackedTransaction? = staged.map { TrackedTransaction(transaction, account: $0.account) }
+        var turn = Turn(in: tracked ?? transaction, within: allowance)
         try batch.ledger.settle(in: &turn)
         batch.recording.begin(&turn, after: ledger.revision)
         if recording.keepsCommands { batch.previousLink = try CommandLink(from: transaction) }
@@ -99,11 +111,21 @@ public struct Applier: Sendable {
                 if turn.consequences.comparisons.contains(.compare) { break filling }
                 let slot = first.advanced(by: batch.position)
                 let entry = entries[batch.position]
+                // An announcement ends its batch, and the staged command has a batch to itself.
+                let isStaged: Bool = staged?.isProposed(in: entry) ?? false
+                if batch.staged?.id != staged?.id || isStaged && batch.entries > 0 { break filling }
                 batch.position += 1
                 // What a checkpoint has brought is not applied again.
                 guard applied < slot else { continue }
                 precondition(slot == batch.reached.next, "slot \(slot) follows \(batch.reached)")
+                if isStaged { (turn.prepared, batch.staged) = (prepared, nil) }
                 try execute(entry, at: slot, in: &turn, &batch)
+                if let tracked {
+                    let (revision, conflicts) = (
+                        batch.ledger.revision, exchange(&tracked.hasWrittenInputs, with: false)
+                    )
+                    batch.staged?.onApplied(at: slot, reaching: revision, conflicts: conflicts)
+                }
                 batch.reached = slot
                 batch.entries += 1
             }
@@ -141,7 +163,10 @@ public struct Applier: Sendable {
             turn.responseBudget = awaited.contains(id) ? ResponseBudget() : .unwanted
             let time: Int64 = batch.recording.begin(payload, of: id, in: &turn)
             let outcome = try EntryPayload.withCommand(in: payload) { command, version, space in
-                try batch.ledger.apply(command, version: version, of: space, in: &turn)
+                if space == StagingCommand.space, version == StagingCommand.currentVersion {
+                    try batch.follow(StagingCommand(decoding: command, version: version), id, at: slot)
+                }
+                return try batch.ledger.apply(command, version: version, of: space, in: &turn)
             }
             batch.results.append(.init(id: id, slot: slot, outcome: outcome))
             if recording.keepsCommands {
@@ -163,6 +188,8 @@ public struct Applier: Sendable {
         ledger = batch.ledger
         applied = batch.reached
         recording = batch.recording
+        if batch.staged?.attempt != staged?.attempt { prepared = nil }
+        staged = batch.staged
         // The store may have been confirmed while another thread made the batch.
         (lineage.inheritedAlarms, storedLineage) = (batch.lineage.inheritedAlarms, batch.lineage)
         if let members = batch.members { self.members = members }
@@ -221,6 +248,7 @@ public struct AppliedBatch: Sendable {
     fileprivate var ledger: Ledger
     fileprivate var lineage: StoreLineage
     fileprivate var recording: ChangeRecording
+    fileprivate var staged: StagedCommand?
     fileprivate var reached: Slot
     fileprivate var queueIndex = 0
     fileprivate var position: Int
@@ -231,7 +259,18 @@ public struct AppliedBatch: Sendable {
         reached = applier.applied
         lineage = applier.lineage
         recording = applier.recording
+        staged = applier.staged
         self.position = position
+    }
+
+    /// The latest announcement counts, so that members agree on it whatever they have forgotten.
+    fileprivate mutating func follow(_ command: StagingCommand, _ id: ProposalID, at slot: Slot) {
+        switch command {
+        case .announce(let entry):
+            staged = try? StagedCommand(Payload(entry), announcedAs: id, at: slot, after: ledger.revision)
+        case .ready(let attempt): staged?.onReady(id.process, attempt: Slot(attempt))
+        case .skip: break
+        }
     }
 
     fileprivate mutating func noteAlarms() {

@@ -8,7 +8,7 @@ package struct ChangeRecording: Sendable {
     /// The host's wall clock, for changes that bring no time of their own. The host sets it before each batch.
     package var unixMilliseconds: Int64 = 0
     package let keepsCommands: Bool
-    private var journal: ChangeJournal?
+    private(set) var journal: ChangeJournal?
     private var origins = OriginResolver()
 
     /// - Parameter retention: nil leaves the journal in the store untouched.

@@ -29,6 +29,8 @@ public struct MemberGlance: Sendable {
     public fileprivate(set) var isCompactionDue = false
     /// The host reads it for every batch. Reading a computed property of the member from another module copies the member.
     package fileprivate(set) var hasCompactionLeft: Bool = false
+    /// The attempt at a staged command that the host is to run; see `Applier.prepareStaged`.
+    package fileprivate(set) var stagingAttempt: Slot?
 
     public init() {}
 }
@@ -49,7 +51,8 @@ extension MemberCore {
         glance.importedSpace = applier.ledger.migration.importedSpace
         glance.needsMigrationFollower = applier.ledger.migration.needsFollower
         glance.sourceClusterID = applier.ledger.migration.sourceClusterID
-        glance.pendingProposals = proposals.count
+        glance.pendingProposals = proposals.count + stagingQueue.count
+        glance.stagingAttempt = applier.staged?.attempt
         glance.leases = leases.count
         let mayWrite =
             !isBatchAway && !isStoreSuspended

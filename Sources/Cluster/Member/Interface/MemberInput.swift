@@ -8,6 +8,10 @@ public enum MemberInput: Sendable {
     /// The first input after creation or recovery.
     case start
     case requested(ServiceRequest, by: ClientToken)
+    /// A command that `SizeProbe` has found to be large. A host that sends this must follow `MemberGlance.stagingAttempt`.
+    case largeCommandRequested(Payload, by: ClientToken)
+    /// The host has finished an attempt at the staged command, with or without a result.
+    case prepared(PreparedCommand?, attempt: Slot)
     /// A change for which clients have no words: another member in the place of one, or a voter in one step. Simulator and
     /// tests ask for it, since the cluster must take all that the protocol allows.
     case changeRequested(ConfigurationChange, by: ClientToken)

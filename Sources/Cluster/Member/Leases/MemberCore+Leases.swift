@@ -70,8 +70,10 @@ extension MemberCore {
         }
         // A member without the lease's state machine would exit, or would keep the data that ends with the
         // lease. The lease stays due, and expires once that member is upgraded or removed.
+        // An expiry also waits for a staged command of its API.
         let expired = leases.takeExpired(leaseLeader, now: now).filter {
-            !vocabulary.isKnownToBeUnsupported(version: 1, of: $0.space, in: replica.configuration)
+            $0.space != heldAccount
+                && !vocabulary.isKnownToBeUnsupported(version: 1, of: $0.space, in: replica.configuration)
         }
         guard !expired.isEmpty else { return }
         for command in LedgerCommand.expiries(of: expired) { propose(command, .expireLeases) }

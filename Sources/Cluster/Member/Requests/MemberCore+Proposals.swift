@@ -41,10 +41,12 @@ extension MemberCore {
     private mutating func onCommand(
         _ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]
     ) {
-        let waiting: Int = proposals.count + unlisted.count
-        guard waiting < settings.pendingRequestLimit, !backlog.isFull,
-            waiting == 0 || proposals.bytes + unlistedBytes + payload.count <= settings.pendingBytesLimit
-        else { return outputs.append(.answer(client, .failure(.tooManyRequests))) }
+        guard isWithinPendingLimits(payload) else {
+            return outputs.append(.answer(client, .failure(.tooManyRequests)))
+        }
+        if let held: SpaceID = heldAccount, (try? Ledger.account(of: payload)) == held {
+            return stagingQueue.add(.init(payload: payload, client: client), isLarge: false)
+        }
         guard payload.count <= settings.limits.commandBytes else {
             return outputs.append(.answer(client, .failure(.commandTooLarge)))
         }
@@ -71,6 +73,13 @@ extension MemberCore {
         unlisted.append((payload, command, client))
         unlistedBytes += payload.count
         if unlisted.count == OriginEnvelope.maxListLength { proposeUnlisted() }
+    }
+
+    func isWithinPendingLimits(_ payload: Payload) -> Bool {
+        let waiting: Int = proposals.count + unlisted.count + stagingQueue.count
+        let bytes: Int = proposals.bytes + unlistedBytes + stagingQueue.bytes + payload.count
+        return waiting < settings.pendingRequestLimit && !backlog.isFull
+            && (waiting == 0 || bytes <= settings.pendingBytesLimit)
     }
 
     /// Proposes an origin list, and its commands under the numbers that follow.
@@ -100,7 +109,7 @@ extension MemberCore {
         }) ?? true
     }
 
-    private func takesRoom(_ payload: Payload) -> Bool {
+    func takesRoom(_ payload: Payload) -> Bool {
         (try? EntryPayload.withCommand(in: payload) { applier.ledger.takesRoom($0, version: $1, of: $2) })
             ?? true
     }
@@ -268,8 +277,9 @@ extension MemberCore {
         for case .client(let client) in newReaders { outputs.append(.answer(client, .failure(.stopped))) }
         newReaders = []
         stopLeases(&outputs)
-        let waiting =
+        let waiting: [ClientToken] =
             compaction.takeAll() + transfer.takeAll() + revisionWaiters.takeAll() + renewal.takeWaiters()
+            + stagingQueue.takeAll().map(\.client)
         for client in waiting {
             outputs.append(.answer(client, .failure(.stopped)))
         }

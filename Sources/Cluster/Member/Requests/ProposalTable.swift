@@ -175,4 +175,5 @@ enum OwnProposal: Hashable {
     case promote
     case autopilot
     case originList
+    case staging
 }

@@ -37,6 +37,7 @@ extension MemberCore {
         if batch.hasChangedMembers { outputs.append(.membersChanged) }
         step(.applied(upTo: applier.applied), &outputs)
         answerReady(&outputs)
+        advanceStaging(&outputs)
         onBatchBack(&outputs)
     }
 

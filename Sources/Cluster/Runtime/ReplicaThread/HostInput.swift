@@ -29,6 +29,7 @@ enum HostInput: Sendable {
     case stored(upTo: Slot)
     case storeFailed(StoreError)
     case digestTaken(StoreDigest, at: Slot)
+    case prepared(PreparedCommand?, attempt: Slot)
     /// The batch that was too large for this thread. It holds a whole ledger, which would set the size of every input.
     indirect case batchApplied(Result<AppliedBatch, any Error>, took: TimeSpan)
     /// A copy of the store is made or has caught up, and is durable; or there is none.

@@ -42,6 +42,7 @@ extension ReplicaThread {
         var inputs: [HostInput] = []
         inbox.close(into: &inputs)
         hasher.stop()
+        preparer.stop()
         // A caller that has only just opened its port would otherwise wait forever, and `Server.stop` for that caller.
         for case .portOpened(let port) in inputs { ports.append(port) }
         for case .requests(let port, let requests) in inputs {

@@ -30,6 +30,7 @@ final class ReplicaThread {
     let report: Reporter
     let applyThread: ApplyThread
     let hasher: StoreHasher = StoreHasher()
+    let preparer = CommandPreparer()
     let voteWriter: VoteWriter
 
     var member: MemberCore
@@ -170,7 +171,9 @@ final class ReplicaThread {
         tell(.gathered)
         letGo()
         deliverAll()
+        followStaging()
         if hasWorkOfItsOwn { try writeNext() }
+        followStaging()
         letGo()
         if !isVisited, timers.takeBeat(at: now) {
             onBeat()
@@ -202,6 +205,7 @@ final class ReplicaThread {
         case .stored(let slot): tell(.stored(upTo: slot))
         case .storeFailed(let error): onStoreFailed(error)
         case .digestTaken(let digest, let slot): tell(.digestTaken(digest, at: slot))
+        case .prepared(let result, let attempt): tell(.prepared(result, attempt: attempt))
         case .batchApplied(let result, let took): try onBatchApplied(result, took)
         case .storeCopied(let result): onStoreCopied(result)
         case .storePlaced(let result): onStorePlaced(result)
@@ -222,7 +226,9 @@ final class ReplicaThread {
     private func onRequest(_ request: PortRequest, _ port: Port) {
         let client = ClientToken(port: port.number, token: request.token)
         switch request.content {
-        case .command(let payload): guard admit(payload, from: client) else { return }
+        case .command(let payload):
+            guard admit(payload, from: client) else { return }
+            if isLarge(payload) { return tell(.largeCommandRequested(payload, by: client)) }
         case .restoringCommand(let payload):
             guard admit(payload, from: client, passesPrefixQuotas: true) else { return }
         case .renewLease, .leaseTimeToLive: readClock()

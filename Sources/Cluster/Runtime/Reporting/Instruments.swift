@@ -21,6 +21,7 @@ final class Instruments: Sendable {
     let proposalsFailed = Counter()
     let entriesApplied = Counter()
     let slowApplies = Counter()
+    let stagedCommands = Counter()
     let slowReads = Counter()
     let readsFailed = Counter()
     let heartbeatSendFailures = Counter()
@@ -117,6 +118,7 @@ final class Instruments: Sendable {
             counter("peer_sent_bytes_total", peerBytesSent),
             counter("peer_received_bytes_total", peerBytesReceived),
             counter("checkpoints_sent_total", checkpointsSent),
+            counter("staged_commands_total", stagedCommands),
             counter("checkpoints_installed_total", checkpointsInstalled),
         ]
     }

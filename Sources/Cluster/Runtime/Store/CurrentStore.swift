@@ -1,4 +1,5 @@
 import Coordination
+import LayeredStore
 import Synchronization
 
 /// The store in use. A checkpoint that is installed replaces it; whoever reads the old one at that moment
@@ -26,6 +27,10 @@ final class CurrentStore: Sendable {
     func read<R>(_ body: (any OrderedReader) throws -> R) throws -> R { try reliable.read(body) }
 
     func openView() throws -> any OrderedView { try reliable.openView() }
+
+    func beginStaging() throws -> (any StagingTransaction & Sendable)? {
+        try (reliable as? LayeredStore)?.beginStaging()
+    }
 
     /// Nobody reads in the store, whose pages cannot be relied on, until another one replaces it.
     func suspend(_ reason: StoreError) { state.withLock { $0.suspension = reason } }

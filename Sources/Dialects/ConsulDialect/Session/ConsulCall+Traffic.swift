@@ -56,10 +56,6 @@ extension ConsulCall {
         return traffic.request(for: command.command, from: client)
     }
 
-    func request(for deletion: BulkTreeDeletion) -> ServiceRequest {
-        traffic.request(for: deletion.command, from: client)
-    }
-
     func request(for restore: SessionRestore) -> ServiceRequest {
         traffic.request(for: restore.command, from: client)
     }

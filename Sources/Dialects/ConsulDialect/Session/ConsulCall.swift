@@ -405,17 +405,6 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
-    /// Falls back to a deletion key by key while a member runs an older release.
-    func submit(_ deletion: BulkTreeDeletion, _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?) {
-        let request: ServiceRequest = request(for: deletion)
-        perform { [self] in
-            if !isOver { onOutcome = body }
-            fallback = { $0.endpoint.submit($0.request(for: deletion.keyByKey), for: $0) }
-            submittedAt = .now()
-            endpoint.submit(request, for: self)
-        }
-    }
-
     /// Calls `body` for each step of the outcome, or else `fallback` while a member runs an older release.
     func submit(
         _ restore: SessionRestore, fallback: @escaping (ConsulCall) -> Void,

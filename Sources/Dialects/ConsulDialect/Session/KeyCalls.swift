@@ -226,7 +226,7 @@ extension ConsulCall {
             guard rights.allowsWriting(below: key) else {
                 throw rights.refusal(.write, .key, String(decoding: key, as: UTF8.self))
             }
-            return try deleteTree(key)
+            return change(.deleteTree(key), fence: nil)
         }
         guard !key.isEmpty else { throw ConsulFault(.badRequest, "Missing key name") }
         let index = try number("cas")
@@ -235,17 +235,6 @@ extension ConsulCall {
         guard let fence else { return change(.delete(key, index: index), fence: nil) }
         try requireIssued(fence, for: key) { [self] () throws(ConsulFault) in
             try deleteFenced(key, cas: index, fence: fence, attempt: 1)
-        }
-    }
-
-    private func deleteTree(_ prefix: [UInt8]) throws(ConsulFault) {
-        guard endpoint.service.status.allowsBulkTreeDeletion, try now({ try $0.all.isLargeTree(prefix) })
-        else {
-            return change(.deleteTree(prefix), fence: nil)
-        }
-        submit(BulkTreeDeletion(prefix: prefix)) { [self] (outcome: CatalogOutcome) in
-            guard case .done(let index) = outcome else { throw ConsulFault(unexpected: outcome) }
-            return flagResponse(true, at: index)
         }
     }
 

@@ -5,6 +5,8 @@ import NIOCore
 extension ConsulCall {
     /// Of the rows that one command has.
     private static let mostBytesAtOnce = 256 << 10
+    /// The writes of other APIs wait while the members store one part.
+    private static let mostRowsAtOnce: Int = 256
 
     func answerSnapshot() throws(ConsulFault) {
         try rights().demand(.write, .acl)
@@ -67,7 +69,7 @@ extension ConsulCall {
         _ contents: SnapshotArchive.Contents
     ) {
         var (end, bytes) = (rows.startIndex, 0)
-        while end < rows.endIndex, bytes < Self.mostBytesAtOnce {
+        while end < rows.endIndex, bytes < Self.mostBytesAtOnce, end - rows.startIndex < Self.mostRowsAtOnce {
             bytes += rows[end].key.count + rows[end].value.count + 16
             end += 1
         }

@@ -260,6 +260,9 @@ enum MetricNames {
         ),
         "checkpoints_sent_total": .init(
             "synod_checkpoints_sent_total", "Number of checkpoints sent to peers."),
+        "staged_commands_total": .init(
+            "synod_staged_commands_total",
+            "Number of large deletions and restores that this member executed in the background."),
         "checkpoints_installed_total": .init(
             "synod_checkpoints_installed_total",
             "Number of checkpoints received from peers that replaced this member's store."),

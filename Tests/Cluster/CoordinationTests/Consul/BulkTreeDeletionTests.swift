@@ -136,11 +136,4 @@ import Testing
             #expect(concerned == expected)
         }
     }
-
-    @Test("only a tree of the least size counts as large")
-    func threshold() throws {
-        let store = try JournaledStore()
-        try fill((1..<BulkTreeDeletion.leastKeys).map { "t/\($0)" } + ["u"], in: store)
-        #expect(try read(store) { try [$0.isLargeTree(bytes("t/")), $0.isLargeTree([])] } == [false, true])
-    }
 }

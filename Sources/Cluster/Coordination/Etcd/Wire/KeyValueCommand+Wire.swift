@@ -38,6 +38,8 @@ extension KeyValueCommand {
         case delete, transaction, compact
     }
 
+    static func isPut(_ payload: UnsafeRawBufferPointer) -> Bool { payload.first == Tag.put.rawValue }
+
     private func encode(into encoder: inout CommandEncoder) {
         func write(_ tag: Tag) { encoder.write(tag.rawValue) }
         switch self {

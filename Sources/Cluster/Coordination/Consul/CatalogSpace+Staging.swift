@@ -1,0 +1,39 @@
+extension CatalogSpace: StagingSpace {
+    /// Restoring or removing a service or a check costs about as much as deleting this many keys.
+    private static let unitsPerRestoredRow: Int = 5
+
+    static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe? {
+        guard CatalogCommand.mayDeleteOrRestore(payload) else { return nil }
+        var prefixes: [[UInt8]] = []
+        switch try CatalogCommand(decoding: payload, version: version) {
+        case .key(.deleteTree(let prefix), _): prefixes = [prefix]
+        case .transaction(let operations):
+            for case .key(.deleteTree(let prefix)) in operations { prefixes.append(prefix) }
+        case .restore(let part) where part.isLast:
+            return SizeProbe { reader, allowance in
+                try allowance.spend(unitsPerRestoredRow * part.rows.count)
+                for table: FamilyTable in [
+                    CatalogTable.arriving, CatalogTable.keys, CatalogTable.sessions, CatalogTable.nodes,
+                    CatalogTable.services, CatalogTable.checks, CatalogTable.documents,
+                ] {
+                    try table.visit(in: reader) { _, _ in
+                        try allowance.spend(unitsPerRestoredRow)
+                        return true
+                    }
+                }
+            }
+        default: break
+        }
+        guard !prefixes.isEmpty else { return nil }
+        return SizeProbe { [prefixes] reader, allowance in
+            for prefix: [UInt8] in prefixes {
+                try CatalogTable.keys.visit(from: prefix, in: reader) { _, value in
+                    try allowance.spend()
+                    // The change journal copies the value.
+                    try allowance.spend(bytes: value.count / 4)
+                    return true
+                }
+            }
+        }
+    }
+}

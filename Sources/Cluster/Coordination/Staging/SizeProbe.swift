@@ -1,0 +1,42 @@
+import Automata
+
+/// Finds out whether a command is large enough to be staged, without looking at all of its rows.
+package struct SizeProbe {
+    /// A smaller command holds up the others for a few tens of milliseconds at most.
+    package static let largeRows: Int = 5000
+
+    private let visitRows: (any OrderedReader, WorkAllowance) throws -> Void
+
+    /// - Parameter visitRows: spends one unit for each row that the command would change.
+    init(visitRows: @escaping (any OrderedReader, WorkAllowance) throws -> Void) {
+        self.visitRows = visitRows
+    }
+
+    /// Indexed by the raw value of the `SpaceID`.
+    private static let spaces: [(any StagingSpace.Type)?] = (0...UInt8.max).map { (number: UInt8) in
+        Ledger.families.first { $0.id.rawValue == number } as? any StagingSpace.Type
+    }
+
+    /// Nil if the size of the command itself bounds its work, as it does for nearly all.
+    package static func forCommand(in entry: Payload) -> SizeProbe? {
+        try? EntryPayload.withCommand(in: entry) { payload, version, space in
+            try ActingCommand.open(payload, version: version, of: space) { payload, version, space, _ in
+                try spaces[Int(space.rawValue)]?.sizeProbe(for: payload, version: version)
+            }
+        }
+    }
+
+    package func isLarge(in reader: any OrderedReader) throws -> Bool {
+        do {
+            try visitRows(reader, WorkAllowance(units: Self.largeRows - 1))
+            return false
+        } catch is WorkAllowance.Spent {
+            return true
+        }
+    }
+}
+
+/// A state machine with commands whose work grows with the stored data. Later commands may overtake such a command.
+protocol StagingSpace: SendableMetatype {
+    static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe?
+}

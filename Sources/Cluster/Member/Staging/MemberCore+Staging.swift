@@ -1,0 +1,112 @@
+import Automata
+import Coordination
+import Paxos
+import Replica
+
+// Decides when a large command is announced and proposed, and holds back the writes of its API meanwhile.
+// No decision here affects safety: each only delays a proposal, or makes the members execute it without preparation.
+extension MemberCore {
+    /// The API whose writes would make the members start over.
+    var heldAccount: SpaceID? { stagingProgress?.isProposed == false ? stagingProgress?.account : nil }
+
+    private var isServing: Bool { canReachLeader && !isStopping && !hasLogConflict && participation == .full }
+
+    private var peers: [ProcessID] {
+        (replica.configuration.voters + replica.configuration.learners).filter { $0 != me }
+    }
+
+    mutating func onLargeCommand(_ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]) {
+        let request = StagingQueue.Request(payload: payload, client: client)
+        guard isWithinPendingLimits(payload), announcement(of: payload) != nil else {
+            return submit(request, &outputs)
+        }
+        stagingQueue.add(request, isLarge: true)
+        advanceStaging(&outputs)
+    }
+
+    mutating func onPrepared(_ result: PreparedCommand?, _ attempt: Slot, _ outputs: inout [MemberOutput]) {
+        guard attempt == stagingProgress?.attempt else { return }
+        applier.onPrepared(result, attempt: attempt)
+        stagingProgress?.finish(at: now)
+        if stagingProgress?.id.process != me, isServing {
+            proposeIfUnderstood(.ready(attempt: attempt.rawValue))
+        }
+        advanceStaging(&outputs)
+    }
+
+    /// Call this after every batch and with every beat.
+    mutating func advanceStaging(_ outputs: inout [MemberOutput]) {
+        guard !isBatchAway, applier.staged != nil || stagingProgress != nil || stagingQueue.count > 0 else {
+            return
+        }
+        let accountBefore: SpaceID? = heldAccount
+        followStaged(&outputs)
+        if let number: UInt64 = stagingQueue.announcement, proposals[number] == nil, !isOwnStaged {
+            // If another member's announcement has replaced ours, we announce again later.
+            stagingQueue.announcement = nil
+            if applier.staged == nil { submit(stagingQueue.takeFirstLarge(), &outputs) }
+        }
+        if heldAccount != accountBefore {
+            for request: StagingQueue.Request in stagingQueue.takeHeld() { submit(request, &outputs) }
+        }
+        announceNext(&outputs)
+        proposeGathered(&outputs)
+    }
+
+    private var isOwnStaged: Bool {
+        stagingQueue.announcement.map { applier.staged?.id == ProposalID(process: me, number: $0) } ?? false
+    }
+
+    private mutating func followStaged(_ outputs: inout [MemberOutput]) {
+        let earlier: StagingProgress? = stagingProgress.take()
+        guard let staged: StagedCommand = applier.staged else { return }
+        var progress: StagingProgress =
+            earlier.flatMap { $0.id == staged.id ? $0 : nil } ?? StagingProgress(staged, at: now)
+        progress.follow(attempt: staged.attempt, at: now)
+        let hasProposer: Bool = isOwnStaged || progress.isProposed || reached.contains(staged.id.process)
+        guard hasProposer, isServing, !progress.isHopeless(at: now),
+            !progress.hasWaited(settings.limits.requestTimeout, at: now)
+        else { return applier.forgetStaged() }
+        stagingProgress = progress
+        guard isOwnStaged, progress.isFinished,
+            peers.filter(reached.contains).allSatisfy(staged.ready.contains)
+                || progress.hasWaited(settings.electionTimeout, at: now)
+        else { return }
+        stagingProgress?.isProposed = true
+        // The two proposals travel together, so that no other command takes the revision between them.
+        proposeGathered(&outputs)
+        if applier.prepared != nil, staged.revision > applier.ledger.revision + 1 {
+            proposeIfUnderstood(.skip(to: staged.revision - 1))
+        }
+        submit(stagingQueue.takeFirstLarge(), &outputs)
+        proposeGathered(&outputs)
+    }
+
+    private mutating func announceNext(_ outputs: inout [MemberOutput]) {
+        while applier.staged == nil, stagingQueue.announcement == nil, let next = stagingQueue.large.first {
+            guard let announcement: Command = announcement(of: next.payload) else {
+                submit(stagingQueue.takeFirstLarge(), &outputs)
+                continue
+            }
+            stagingQueue.announcement = proposals.numbers.upperBound
+            propose(announcement, .staging)
+        }
+    }
+
+    /// Nil if the command cannot be staged now. A member that is down may be about to start with an older release.
+    private func announcement(of payload: Payload) -> Command? {
+        guard isServing, applier.ledger.allowsStaging, peers.allSatisfy(reached.contains),
+            !(room.isWanting && takesRoom(payload)), payload.count <= settings.limits.commandBytes / 2
+        else { return nil }
+        let command: Command = StagingCommand.announce(payload.withUnsafeBytes { [UInt8]($0) }).command
+        return isUnderstoodByAll(EntryPayload.encode(command)) ? command : nil
+    }
+
+    private mutating func proposeIfUnderstood(_ command: StagingCommand) {
+        if isUnderstoodByAll(EntryPayload.encode(command.command)) { propose(command, .staging) }
+    }
+
+    private mutating func submit(_ request: StagingQueue.Request, _ outputs: inout [MemberOutput]) {
+        step(.requested(.command(request.payload), by: request.client), at: now, into: &outputs)
+    }
+}

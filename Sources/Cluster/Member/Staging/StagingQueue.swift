@@ -1,0 +1,40 @@
+import Automata
+
+/// The commands of this member's clients that wait for staging. None of them has been proposed.
+struct StagingQueue: Sendable {
+    struct Request: Sendable {
+        let payload: Payload
+        let client: ClientToken
+    }
+
+    /// They are staged one after the other.
+    private(set) var large: [Request] = []
+    /// The number of the proposal that has announced the first of `large`.
+    var announcement: UInt64?
+    /// They would conflict with the staged command.
+    private var held: [Request] = []
+    private(set) var bytes: Int = 0
+
+    var count: Int { large.count + held.count }
+
+    mutating func add(_ request: Request, isLarge: Bool) {
+        bytes += request.payload.count
+        if isLarge { large.append(request) } else { held.append(request) }
+    }
+
+    mutating func takeFirstLarge() -> Request {
+        announcement = nil
+        bytes -= large[0].payload.count
+        return large.removeFirst()
+    }
+
+    mutating func takeHeld() -> [Request] {
+        bytes -= held.reduce(0) { $0 + $1.payload.count }
+        return exchange(&held, with: [])
+    }
+
+    mutating func takeAll() -> [Request] {
+        defer { self = StagingQueue() }
+        return large + held
+    }
+}

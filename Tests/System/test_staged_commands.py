@@ -1,0 +1,72 @@
+"""Large deletions and restores run in the background, beside the writes of all APIs, and have their usual effect."""
+
+import pytest
+from harness.admin import admin
+from harness.four_apis import Writers, client
+from harness.gateway import encode, successor
+from harness.migration import migrate
+from harness.secured import Mix, Secured, request
+from harness.servers import until
+from test_standby import Standby, addresses
+from test_store_repair import metric
+
+VALUES = {f"key{number:04}": str(number) for number in range(6_000)}
+
+
+def staged(member):
+    return metric(member, "synod_staged_commands_total")
+
+
+def revision(member):
+    return int(member.gateway.range("none")["header"]["revision"])
+
+
+def test_with_one_api_a_deletion_takes_the_next_revision_and_returns_its_keys():
+    with Secured(Mix()) as cluster:
+        member = cluster.members[0]
+        etcd = client("etcd", member)
+        etcd.create("small", dict(list(VALUES.items())[:4_000]))
+        etcd.delete_tree("small")
+        assert staged(member) == 0
+        etcd.create("tree", VALUES)
+        before = revision(member)
+        span = {"key": encode("/tree/"), "range_end": encode(successor("/tree/"))}
+        response = etcd.gateway.call("/v3/kv/deleterange", {**span, "prev_kv": True})
+        assert (int(response["header"]["revision"]), len(response["prev_kvs"])) == (before + 1, len(VALUES))
+        assert staged(member) == 1
+        until(20, lambda: "etcd_debugging_mvcc_keys_total 0\n" in member.gateway.get("/metrics")[1], "the keys still count")
+
+
+@pytest.mark.parametrize("api", ["etcd", "consul"])
+def test_a_deletion_beside_other_writes_survives_a_crash_and_can_be_undone(api):
+    with Secured(Mix(), size=3) as cluster:
+        leader = cluster.leader()
+        follower = next(member for member in cluster.members if member is not leader)
+        tree = client(api, follower)
+        tree.create("tree", VALUES)
+        before = revision(leader)
+        with Writers(leader) as writers:
+            tree.delete_tree("tree")
+        assert not writers.errors
+        assert staged(follower) == 1
+        leader.kill()
+        leader.start()
+        cluster.wait_ready()
+        assert all(client(api, member).read("tree") == {} for member in cluster.members)
+        admin(follower, "undo", f"--api={api}", f"--prefix={tree.root}tree/", f"--to={before}", "--yes")
+        assert tree.read("tree") == VALUES
+
+
+def test_a_standby_follows_a_deletion_and_a_restore():
+    with Secured(Mix()) as primary:
+        member = primary.members[0]
+        consul, port = client("consul", member), member.ports["consul"]
+        consul.create("tree", VALUES)
+        snapshot = request(port, "GET", "/v1/snapshot")[1]
+        with Standby(addresses(primary)) as standby:
+            with Writers(member, pause=0.001) as writers:
+                consul.delete_tree("tree")
+                assert request(port, "PUT", "/v1/snapshot", snapshot)[0] == 200
+            assert not writers.errors
+            assert staged(member) == 2 and consul.read("tree") == VALUES
+            assert "no differences in the data of all APIs" in migrate(standby.members[0], "verify")
