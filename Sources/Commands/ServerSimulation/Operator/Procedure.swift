@@ -21,6 +21,7 @@ enum Procedure: String, CaseIterable, Sendable {
     case standby, recover, move, tls
     case deadVoter = "dead-voter"
     case preferredLeader = "preferred-leader"
+    case largeDeletion = "large-deletion"
 
     var losesData: Bool {
         [
@@ -33,6 +34,7 @@ enum Procedure: String, CaseIterable, Sendable {
         [
             .requests, .faults, .powerFailure, .clientCrash, .clientOutage, .blockedOutput, .fullDisk,
             .failedSync, .unmountedWAL, .join, .restart, .undo, .restore, .keptRevisions, .standby,
+            .largeDeletion,
         ].contains(self)
     }
 }
@@ -75,6 +77,7 @@ extension Site {
         case .tls: await turnOnPeerTLS()
         case .deadVoter: await replaceUnattended()
         case .preferredLeader: await preferLeader()
+        case .largeDeletion: await deleteLargeTrees()
         }
     }
 }

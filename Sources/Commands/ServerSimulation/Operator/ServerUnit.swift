@@ -52,7 +52,7 @@ import Glibc
         let started = Guest([World.settings.server, "serve"] + flags.joined(), on: machine)
         hasReportedReady = false
         started.onLine = { [self] line in
-            if !plan.damagesDisks, line.contains("the store is damaged") {
+            if !plan.damagesDisks, line.contains("the store is damaged") || line.contains("stores differ") {
                 World.fail("\(name) has damaged its own store:\n  \(line)")
             }
             guard !hasReportedReady, line.contains("ready to serve client requests") else { return }

@@ -34,7 +34,8 @@
         walSegmentBytes = World.oneIn(3) != (trimsOften || procedures.contains(.fullDisk)) ? 8192 : nil
         trimsWAL = trimsOften && walSegmentBytes != nil
         clientAPIs = Array(World.random.shuffled(World.settings.apis).prefix(World.oneIn(4) ? 2 : 1))
-        servedAPIs = World.oneIn(4) || procedures.contains(.keptRevisions) ? API.allCases : clientAPIs
+        let needsAllAPIs: Bool = procedures.contains(.keptRevisions) || procedures.contains(.largeDeletion)
+        servedAPIs = World.oneIn(4) || needsAllAPIs ? API.allCases : clientAPIs
         // Once one API is secured, a standby and the other APIs' maintenance calls would need credentials.
         hasConsulACLs =
             servedAPIs == [.consul] && procedures.contains(.requests) && !procedures.contains(.standby)
@@ -55,13 +56,15 @@
         if let walSegmentBytes { flags.append("--unsafe-wal-segment-bytes=\(walSegmentBytes)") }
         // Small numbers make a short run flush, trim, compact and compare.
         if trimsOften { flags += ["--snapshot-count=20", "--snapshot-catchup-entries=5"] }
+        let comparison: String = "--corrupt-check-time=5s"
         let options: [[String]] = [
             ["--auto-compaction-mode=periodic", "--auto-compaction-retention=10s"],
-            ["--corrupt-check-time=5s"], ["--scrub-interval=10s"], ["--history-retention=5m"],
+            [comparison], ["--scrub-interval=10s"], ["--history-retention=5m"],
             ["--audit-log=\(World.random.element(["audit.log", "stdout"]))"],
             ["--log-level=debug", "--log-format=json"],
             ["--heartbeat-interval=200", "--election-timeout=2000"], ["--lease-reads-clock-drift=1000"],
         ]
         for option: [String] in options where World.oneIn(3) { flags += option }
+        if procedures.contains(.largeDeletion), !flags.contains(comparison) { flags.append(comparison) }
     }
 }
