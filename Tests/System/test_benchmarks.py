@@ -238,6 +238,12 @@ def test_the_kubernetes_workload_sends_what_the_apiserver_sends(load):
     assert numbers("^# mismatches", output) == [0]
 
 
+@runs("large_commands.py")
+def test_large_commands():
+    output = script("large_commands.py", "--members", 1, "--keys", 100, "--instances", 30, "--pause", 0.2)
+    assert output.count("afterward: p50") == 4
+
+
 @runs("history_and_limits.py")
 def test_history_and_limits(load):
     output = script("history_and_limits.py", "--turns", 2, "--scale", 0.001)
