@@ -53,11 +53,64 @@ import Testing
         desk.ask(.command(TreeCommand.configure([1], at: 0).command), token: 4)
         try desk.write()
         desk.ask(.linearizableRead, token: 5)
-        try wait(.seconds(60), at: &desk)
+        try wait(.seconds(5), at: &desk)
         #expect(succeeded(desk) == [4, 5])
         try finishAttempt(at: &desk)
         try finishAttempt(at: &desk)
         #expect(succeeded(desk) == [4, 5, 1, 3, 2])
+    }
+
+    @Test("reports its outcome after a minute, but does not propose a write that has waited so long")
+    func lateWrite() throws {
+        var desk = try leader()
+        try delete(token: 1, at: &desk)
+        desk.put("a", token: 2)
+        try wait(.seconds(60), at: &desk)
+        try finishAttempt(at: &desk)
+        #expect(desk.answers.map(\.token) == [2, 1] && succeeded(desk) == [1])
+        #expect(desk.member.glance.revision == 1)
+    }
+
+    @Test("lets a lease expire between two large commands")
+    func expiry() throws {
+        var desk = try leader()
+        desk.ask(.command(LedgerCommand.grantLease(LeaseID(1), seconds: 2).command))
+        for token: UInt64 in [2, 3] { try delete(token: token, at: &desk) }
+        try wait(.seconds(4), at: &desk)
+        #expect(desk.member.glance.leases == 1)
+        desk.pass(.milliseconds(1))
+        try finishAttempt(at: &desk)
+        #expect(desk.member.glance.leases == 0 && desk.member.glance.stagingAttempt != nil)
+    }
+
+    @Test("proposes the held writes while it still executes the chosen command in place")
+    func inPlace() throws {
+        var desk = try leader()
+        try delete(token: 1, at: &desk)
+        desk.put("a", token: 2)
+        desk.member.propose(
+            try EntryPayload.withCommand(in: deletion) {
+                Command(space: $2, version: $1, payload: [UInt8]($0))
+            }, .staging)
+        desk.tell(.gathered)
+        desk.tell(.batchLeft)
+        desk.beat()
+        #expect(desk.member.stagingQueue.count == 1 && desk.answers.isEmpty)
+    }
+
+    @Test("archives it with the time of its proposal")
+    func time() throws {
+        var desk = try leader()
+        desk.member.recording = ChangeRecording(keepsCommands: true)
+        let entry = OriginEnvelope.wrap(
+            CatalogCommand.key(.deleteTree([]), fence: nil).command,
+            from: ClientLabel(address: "a", principal: "".utf8), at: 1000)
+        desk.tell(.largeCommandRequested(entry, by: ClientToken(port: 1, token: 1)))
+        try desk.write()
+        desk.pass(.seconds(20))
+        desk.tell(.prepared(nil, attempt: try #require(desk.member.glance.stagingAttempt)))
+        let batch = try desk.store.write { try desk.member.applier.batch(in: $0) }
+        #expect(batch.appliedCommands?.items.map(\.unixMilliseconds) == [21_000])
     }
 
     @Test("waits only briefly for a member that does not get ready")

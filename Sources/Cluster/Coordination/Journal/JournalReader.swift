@@ -128,8 +128,8 @@ package struct JournalReader {
             var changes: [(revision: Int64, isLater: Bool)] = []
             try row.visit { changes.append(($0.revision, $0.unixMilliseconds > time)) }
             for (revision, isLater) in changes.reversed() {
-                // A staged command and the writes that waited for it carry the times of their requests, but took
-                // effect after this change. Skipped revisions mark that place.
+                // A staged command carries the time of its request, but took effect after this change. Skipped
+                // revisions mark that place.
                 if isLater, following - revision > Self.leastSkippedRevisions { found = floor }
                 if !isLater { found = max(found ?? 0, revision) }
                 following = revision

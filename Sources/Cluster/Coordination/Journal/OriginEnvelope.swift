@@ -90,6 +90,21 @@ package enum OriginEnvelope {
         }
     }
 
+    /// The entry with a later time in its origin, if it has one.
+    package static func delay(_ payload: Payload, by span: TimeSpan) -> Payload {
+        payload.withUnsafeBytes { (entry: UnsafeRawBufferPointer) in
+            guard case .origin(let origin) = open(entry).contents, origin.count >= ChangeOrigin.timeBytes,
+                let place = origin.baseAddress, let start = entry.baseAddress
+            else { return payload }
+            let time: Int64 = ChangeOrigin.time(of: origin) + Int64(span.nanoseconds / 1_000_000)
+            var bytes = [UInt8](entry)
+            bytes.withUnsafeMutableBytes {
+                $0.storeBytes(of: time.bigEndian, toByteOffset: place - start, as: Int64.self)
+            }
+            return Payload(bytes)
+        }
+    }
+
     private static func isActing(_ entry: UnsafeRawBufferPointer) -> Bool {
         entry.count > 3 && entry[0] == ActingCommand.space.rawValue && entry[1] == ActingCommand.version
             && entry[2] == ActingCommand.tag

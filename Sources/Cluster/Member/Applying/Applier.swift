@@ -81,6 +81,14 @@ public struct Applier: Sendable {
         forgetStaged()
     }
 
+    /// Whether the staged command has been chosen.
+    var hasQueuedStaged: Bool {
+        guard let staged else { return false }
+        return queue.indices.contains {
+            queue[$0].entries[($0 == 0 ? offset : 0)...].contains(where: staged.isProposed)
+        }
+    }
+
     /// No batch may be under way.
     mutating func forgetStaged() { (staged, prepared) = (nil, nil) }
 

@@ -86,9 +86,11 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
         return clock.expired(now: now, limit: 1000, retryAfter: .seconds(3))
     }
 
-    /// Gives each of the named leases another second if its time is over.
-    package mutating func postponeExpiry(at now: Instant, of isHeld: (LeaseID) -> Bool) {
-        clock.postponeExpiry(at: now, by: .seconds(1), of: isHeld)
+    /// Gives each of the named leases that much longer if its time is over.
+    package mutating func postponeExpiry(
+        at now: Instant, by span: TimeSpan = .seconds(1), of isHeld: (LeaseID) -> Bool
+    ) {
+        clock.postponeExpiry(at: now, by: span, of: isHeld)
     }
 
     // MARK: questions

@@ -68,12 +68,14 @@ extension MemberCore {
             let migration: MigrationState = applier.ledger.migration
             leases.postponeExpiry(at: now, of: migration.holds)
         }
+        if let held: SpaceID = heldAccount {
+            // They are due again as soon as the staged command has been proposed.
+            leases.postponeExpiry(at: now, by: TimeSpan(nanoseconds: 1)) { $0.space == held }
+        }
         // A member without the lease's state machine would exit, or would keep the data that ends with the
         // lease. The lease stays due, and expires once that member is upgraded or removed.
-        // An expiry also waits for a staged command of its API.
         let expired = leases.takeExpired(leaseLeader, now: now).filter {
-            $0.space != heldAccount
-                && !vocabulary.isKnownToBeUnsupported(version: 1, of: $0.space, in: replica.configuration)
+            !vocabulary.isKnownToBeUnsupported(version: 1, of: $0.space, in: replica.configuration)
         }
         guard !expired.isEmpty else { return }
         for command in LedgerCommand.expiries(of: expired) { propose(command, .expireLeases) }

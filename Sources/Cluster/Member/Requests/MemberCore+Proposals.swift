@@ -44,8 +44,14 @@ extension MemberCore {
         guard isWithinPendingLimits(payload) else {
             return outputs.append(.answer(client, .failure(.tooManyRequests)))
         }
+        onAdmittedCommand(payload, client, &outputs)
+    }
+
+    mutating func onAdmittedCommand(
+        _ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]
+    ) {
         if let held: SpaceID = heldAccount, (try? Ledger.account(of: payload)) == held {
-            return stagingQueue.add(.init(payload: payload, client: client), isLarge: false)
+            return stagingQueue.add(.init(payload: payload, client: client, begun: now), isLarge: false)
         }
         guard payload.count <= settings.limits.commandBytes else {
             return outputs.append(.answer(client, .failure(.commandTooLarge)))
@@ -250,7 +256,11 @@ extension MemberCore {
             outputs.append(.report(.readsFailed(read.waiters.count)))
             end(read, timeoutError(begun: read.begun, isDoubtful: false), &outputs)
         }
-        for client in revisionWaiters.takeLate(at: now) + transfer.removeLate(at: now) {
+        // A write that was proposed long after its client gave up could overwrite that client's next one.
+        let held: [ClientToken] = stagingQueue.takeHeld { [now, settings] in
+            $0.begun + settings.limits.requestTimeout < now
+        }.map(\.client)
+        for client in revisionWaiters.takeLate(at: now) + transfer.removeLate(at: now) + held {
             outputs.append(.answer(client, .failure(.timedOut)))
         }
     }

@@ -16,11 +16,10 @@ extension MemberCore {
     }
 
     mutating func onLargeCommand(_ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]) {
-        let request = StagingQueue.Request(payload: payload, client: client)
         guard isWithinPendingLimits(payload), announcement(of: payload) != nil else {
-            return submit(request, &outputs)
+            return step(.requested(.command(payload), by: client), at: now, into: &outputs)
         }
-        stagingQueue.add(request, isLarge: true)
+        stagingQueue.add(.init(payload: payload, client: client, begun: now), isLarge: true)
         advanceStaging(&outputs)
     }
 
@@ -36,11 +35,13 @@ extension MemberCore {
 
     /// Call this after every batch and with every beat.
     mutating func advanceStaging(_ outputs: inout [MemberOutput]) {
-        guard !isBatchAway, applier.staged != nil || stagingProgress != nil || stagingQueue.count > 0 else {
+        guard applier.staged != nil || stagingProgress != nil || stagingQueue.count > 0 else {
             return
         }
         let accountBefore: SpaceID? = heldAccount
-        followStaged(&outputs)
+        if !isBatchAway { followStaged(&outputs) }
+        // The others go on, so the sessions of our clients must not wait until we have applied it.
+        if applier.hasQueuedStaged { stagingProgress?.isProposed = true }
         if let number: UInt64 = stagingQueue.announcement, proposals[number] == nil, !isOwnStaged {
             // If another member's announcement has replaced ours, we announce again later.
             stagingQueue.announcement = nil
@@ -48,6 +49,7 @@ extension MemberCore {
         }
         if heldAccount != accountBefore {
             for request: StagingQueue.Request in stagingQueue.takeHeld() { submit(request, &outputs) }
+            expireLeases(&outputs)
         }
         announceNext(&outputs)
         proposeGathered(&outputs)
@@ -62,7 +64,7 @@ extension MemberCore {
         guard let staged: StagedCommand = applier.staged else { return }
         var progress: StagingProgress =
             earlier.flatMap { $0.id == staged.id ? $0 : nil } ?? StagingProgress(staged, at: now)
-        progress.follow(attempt: staged.attempt, at: now)
+        progress.follow(staged, at: now)
         let hasProposer: Bool = isOwnStaged || progress.isProposed || reached.contains(staged.id.process)
         guard hasProposer, isServing, !progress.isHopeless(at: now),
             !progress.hasWaited(settings.limits.requestTimeout, at: now)
@@ -106,7 +108,12 @@ extension MemberCore {
         if isUnderstoodByAll(EntryPayload.encode(command.command)) { propose(command, .staging) }
     }
 
+    /// A restore to a point in time needs the time at which the command is proposed.
     private mutating func submit(_ request: StagingQueue.Request, _ outputs: inout [MemberOutput]) {
-        step(.requested(.command(request.payload), by: request.client), at: now, into: &outputs)
+        let payload: Payload = OriginEnvelope.delay(request.payload, by: now.since(request.begun))
+        guard isServing else {
+            return step(.requested(.command(payload), by: request.client), at: now, into: &outputs)
+        }
+        onAdmittedCommand(payload, request.client, &outputs)
     }
 }

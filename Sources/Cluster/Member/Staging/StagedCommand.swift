@@ -20,6 +20,7 @@ package struct StagedCommand: Sendable {
     package private(set) var revision: Int64
     /// The members that have finished this attempt.
     private(set) var ready: [ProcessID] = []
+    private(set) var conflictCount: Int = 0
     /// How many revisions are left to other APIs. It is 0 until one writes, so a cluster with one API skips none.
     private var reserve: Int64 = 0
 
@@ -43,7 +44,11 @@ package struct StagedCommand: Sendable {
     /// Another command has been applied, and has left the store at `current`.
     mutating func onApplied(at slot: Slot, reaching current: Int64, conflicts: Bool) {
         guard conflicts || current >= revision else { return }
-        if !conflicts { reserve = min(max(16 * reserve, Self.firstReserve), Self.largestReserve) }
+        if conflicts {
+            conflictCount += 1
+        } else {
+            reserve = min(max(16 * reserve, Self.firstReserve), Self.largestReserve)
+        }
         (attempt, revision, ready) = (slot, current + reserve + 1, [])
     }
 }

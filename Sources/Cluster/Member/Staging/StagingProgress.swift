@@ -4,21 +4,22 @@ import Paxos
 
 /// How far this member is with the staged command, and how long it goes on waiting for it.
 struct StagingProgress: Sendable {
-    /// Writes that were in flight cause a few restarts. More mean that some writes are not being held back.
-    private static let maxRestarts: Int = 20
-    /// Restarts within this time count as one.
-    private static let restartInterval: TimeSpan = .milliseconds(100)
+    /// Writes that were in flight at the announcement arrive within this time.
+    private static let settlingTime: TimeSpan = .seconds(1)
+    /// A single later conflict may be a compaction. More mean that some member does not hold writes back.
+    private static let maxLateConflicts: Int = 1
     private static let longestPreparation: TimeSpan = .seconds(300)
 
     let id: ProposalID
     let account: SpaceID
     private(set) var attempt: Slot
-    /// This member has proposed the command itself.
+    /// This member has proposed the command, or knows that it is chosen.
     var isProposed: Bool = false
     private let begun: Instant
     private var attemptBegun: Instant
     private var finished: Instant?
-    private var restarts: Int = 0
+    private var conflictCount: Int = 0
+    private var lateConflicts: Int = 0
 
     init(_ staged: StagedCommand, at now: Instant) {
         (id, account, attempt, begun, attemptBegun) = (staged.id, staged.account, staged.attempt, now, now)
@@ -26,10 +27,10 @@ struct StagingProgress: Sendable {
 
     var isFinished: Bool { finished != nil }
 
-    mutating func follow(attempt: Slot, at now: Instant) {
-        guard attempt != self.attempt else { return }
-        (self.attempt, finished) = (attempt, nil)
-        if attemptBegun + Self.restartInterval <= now { (attemptBegun, restarts) = (now, restarts + 1) }
+    mutating func follow(_ staged: StagedCommand, at now: Instant) {
+        guard staged.attempt != attempt else { return }
+        if staged.conflictCount > conflictCount, begun + Self.settlingTime < now { lateConflicts += 1 }
+        (attempt, attemptBegun, finished, conflictCount) = (staged.attempt, now, nil, staged.conflictCount)
     }
 
     mutating func finish(at now: Instant) { finished = now }
@@ -40,6 +41,6 @@ struct StagingProgress: Sendable {
     }
 
     func isHopeless(at now: Instant) -> Bool {
-        restarts >= Self.maxRestarts || begun + Self.longestPreparation <= now
+        lateConflicts > Self.maxLateConflicts || begun + Self.longestPreparation <= now
     }
 }

@@ -5,6 +5,7 @@ struct StagingQueue: Sendable {
     struct Request: Sendable {
         let payload: Payload
         let client: ClientToken
+        let begun: Instant
     }
 
     /// They are staged one after the other.
@@ -28,9 +29,12 @@ struct StagingQueue: Sendable {
         return large.removeFirst()
     }
 
-    mutating func takeHeld() -> [Request] {
-        bytes -= held.reduce(0) { $0 + $1.payload.count }
-        return exchange(&held, with: [])
+    /// Oldest first.
+    mutating func takeHeld(while isWanted: (Request) -> Bool = { _ in true }) -> [Request] {
+        let taken = Array(held.prefix(while: isWanted))
+        held.removeFirst(taken.count)
+        bytes -= taken.reduce(0) { $0 + $1.payload.count }
+        return taken
     }
 
     mutating func takeAll() -> [Request] {
