@@ -43,13 +43,15 @@ import Testing
     func finger() throws {
         let store = try LMDBStore.open(directory.store)
         try fill(store, 0..<10)
-        let list = store.seal()[0].list(of: .index)
+        let list = try store.read { try #require($0 as? LayeredView).layers[0].list(of: .index) }
         func placeAfterSeeking(in reader: any OrderedReader) throws -> [UInt8] {
             _ = try bytes("k3").withUnsafeBytes { try reader.cursor(in: .index).seek(atOrAfter: $0) }
             return [UInt8](list.finger.key)
         }
         #expect(try store.read { try placeAfterSeeking(in: $0) } == bytes("k8"))
         #expect(try store.write { try placeAfterSeeking(in: $0) } == bytes("k2"))
+        _ = try store.write { try $0.cursor(in: .index).seek(atOrAfter: bytes("k7")) }
+        #expect(try placeAfterSeeking(in: store.beginStaging()) == bytes("k6"))
     }
 
     @Test("a large file may have twice as much in memory")

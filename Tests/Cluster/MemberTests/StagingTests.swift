@@ -36,6 +36,7 @@ import Testing
 
     private func wait(_ span: TimeSpan, at desk: inout MemberDesk) throws {
         desk.pass(span)
+        desk.tell(.timerFired(.heartbeat))
         desk.beat()
         try desk.write()
     }
@@ -133,6 +134,7 @@ import Testing
     @Test("gives up staging when conflicts go on")
     func conflicts() throws {
         var desk = try leader()
+        desk.ask(.command(TreeCommand.configure([1], at: 0).command), token: 2)
         try delete(token: 1, at: &desk)
         for number in 0..<UInt8(25) {
             desk.ask(.command(TreeCommand.mirror([97 + number]).command), token: 2)

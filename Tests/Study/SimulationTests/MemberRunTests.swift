@@ -36,7 +36,7 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
     )
     func sweep() {
         var options = MemberSweep.Options()
-        options.seeds = 16
+        options.seeds = 24
         var sweep = MemberSweep(options)
         var lines: [String] = []
         let isWell = sweep.run { lines.append($0) }
