@@ -6,7 +6,7 @@ from harness.four_apis import Writers, client
 from harness.gateway import encode, successor
 from harness.migration import migrate
 from harness.secured import Mix, Secured, request
-from harness.servers import until
+from harness.servers import Cluster, until
 from test_standby import Standby, addresses
 from test_store_repair import metric
 
@@ -17,13 +17,24 @@ def staged(member):
     return metric(member, "synod_staged_commands_total")
 
 
+def rounds_until_staged(member, commands):
+    """A command runs in place if another write takes its revision at the last moment, so a round may have to be repeated."""
+    for _ in range(8):
+        before = staged(member)
+        yield
+        if staged(member) == before + commands:
+            return
+    pytest.fail("the commands were never staged")
+
+
 def revision(member):
     return int(member.gateway.range("none")["header"]["revision"])
 
 
 def test_with_one_api_a_deletion_takes_the_next_revision_and_returns_its_keys():
-    with Secured(Mix()) as cluster:
+    with Cluster("synod", 1, ["--apis=etcd"]) as cluster:
         member = cluster.members[0]
+        member.ports = {"etcd": member.client_port}
         etcd = client("etcd", member)
         etcd.create("small", dict(list(VALUES.items())[:4_000]))
         etcd.delete_tree("small")
@@ -43,12 +54,12 @@ def test_a_deletion_beside_other_writes_survives_a_crash_and_can_be_undone(api):
         leader = cluster.leader()
         follower = next(member for member in cluster.members if member is not leader)
         tree = client(api, follower)
-        tree.create("tree", VALUES)
-        before = revision(leader)
         with Writers(leader) as writers:
-            tree.delete_tree("tree")
+            for _ in rounds_until_staged(follower, 1):
+                tree.create("tree", VALUES)
+                before = revision(leader)
+                tree.delete_tree("tree")
         assert not writers.errors
-        assert staged(follower) == 1
         leader.kill()
         leader.start()
         cluster.wait_ready()
@@ -65,8 +76,9 @@ def test_a_standby_follows_a_deletion_and_a_restore():
         snapshot = request(port, "GET", "/v1/snapshot")[1]
         with Standby(addresses(primary)) as standby:
             with Writers(member, pause=0.001) as writers:
-                consul.delete_tree("tree")
-                assert request(port, "PUT", "/v1/snapshot", snapshot)[0] == 200
+                for _ in rounds_until_staged(member, 2):
+                    consul.delete_tree("tree")
+                    assert request(port, "PUT", "/v1/snapshot", snapshot)[0] == 200
             assert not writers.errors
-            assert staged(member) == 2 and consul.read("tree") == VALUES
+            assert consul.read("tree") == VALUES
             assert "no differences in the data of all APIs" in migrate(standby.members[0], "verify")

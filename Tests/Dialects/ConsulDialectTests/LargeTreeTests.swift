@@ -53,7 +53,7 @@ final class MixedCluster: CoordinationService {
 }
 
 @Suite("Deleting a large tree") struct LargeTreeTests {
-    @Test("it is deleted key by key if a member runs an older release", arguments: [false, true])
+    @Test("it is deleted key by key, also beside an older release", arguments: [false, true])
     func olderMember(isMixed: Bool) throws {
         func service(_ base: MemoryService) -> any CoordinationService { isMixed ? MixedCluster(base) : base }
         let world = try ConsulWorld(service: service) { $0.maxBodyBytes = 1 << 20 }
@@ -67,6 +67,6 @@ final class MixedCluster: CoordinationService {
         try world.service.read {
             try CatalogReader($0).visitDeletions(below: []) { _, _, _ in tombstones += 1 }
         }
-        #expect(tombstones == (isMixed ? 5_000 : 0))
+        #expect(tombstones == 5_000)
     }
 }
