@@ -58,7 +58,7 @@ struct CompactedRemoval {
 
     /// Moves `next` past etcd's next event. Nil if there is none, or none within the limit.
     private mutating func nextEvent(from next: inout HistoryPosition) throws -> Event? {
-        let span: Int64 = Int64(min(limit - work, 1 << 20)) * Self.revisionsPerUnit
+        let span = Int64(min(limit - work, 1 << 20)) * Self.revisionsPerUnit
         let end = HistoryPosition(revision: min(next.revision + span, target + 1))
         let cursor: any OrderedCursor = try transaction.cursor(in: .history)
         end.withHistoryKey { cursor.confine(before: [UInt8]($0)) }
