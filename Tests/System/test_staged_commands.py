@@ -68,6 +68,21 @@ def test_a_deletion_beside_other_writes_survives_a_crash_and_can_be_undone(api):
         assert tree.read("tree") == VALUES
 
 
+def test_a_deletion_is_staged_while_a_member_is_down():
+    with Secured(Mix(), size=3) as cluster:
+        leader = cluster.leader()
+        absent = next(member for member in cluster.members if member is not leader)
+        tree = client("consul", leader)
+        tree.create("tree", VALUES)
+        absent.kill()
+        for _ in rounds_until_staged(leader, 1):
+            tree.create("tree", VALUES)
+            tree.delete_tree("tree")
+        absent.start()
+        cluster.wait_ready()
+        assert client("consul", absent).read("tree") == {}
+
+
 def test_a_standby_follows_a_deletion_and_a_restore():
     with Secured(Mix()) as primary:
         member = primary.members[0]

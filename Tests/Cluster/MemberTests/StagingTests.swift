@@ -124,10 +124,19 @@ import Testing
         #expect(succeeded(desk) == [1])
     }
 
-    @Test("stages nothing beside a member that is older or down", arguments: [true, false])
-    func unsupported(isOlder: Bool) throws {
-        var desk = try leader(learner: isOlder ? .base : CommandVersions(), isReached: isOlder)
+    @Test("stages nothing beside an older member, up or down", arguments: [true, false])
+    func unsupported(isReached: Bool) throws {
+        var desk = try leader(learner: .base, isReached: isReached)
         try delete(token: 1, at: &desk)
+        #expect(succeeded(desk) == [1])
+    }
+
+    @Test("stages beside a member that is down, and does not wait for it")
+    func memberDown() throws {
+        var desk = try leader(learner: CommandVersions(), isReached: false)
+        try delete(token: 1, at: &desk)
+        #expect(succeeded(desk).isEmpty)
+        try finishAttempt(at: &desk)
         #expect(succeeded(desk) == [1])
     }
 

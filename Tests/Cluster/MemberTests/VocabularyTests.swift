@@ -43,6 +43,21 @@ import Testing
         #expect(CommandVersions.base.understands(version: KeyValueCommand.currentVersion, of: .keyValue))
     }
 
+    @Test("a learner that has died while joining holds no command back", arguments: [true, false])
+    func unfinishedJoin(hasServed: Bool) throws {
+        var desk = try MemberDesk()
+        let publication = LedgerCommand.publishMember(
+            id: 2, name: "two", peerURLs: ["http://two"], clientURLs: hasServed ? ["http://two:2379"] : [])
+        for request: ServiceRequest in [
+            .command(LedgerCommand.promiseVote(to: 2).command), .changeMembers(.add(ProcessID(2))),
+            .command(publication.command), .command(TreeCommand.configure([1], at: 0).command),
+        ] {
+            desk.ask(request)
+            try desk.write()
+        }
+        #expect(desk.answers.map { (try? $0.result.get()) != nil } == [true, true, true, !hasServed])
+    }
+
     @Test("who is alone asks nobody")
     func alone() throws {
         #expect(try !isRefused([], voters: [1]))

@@ -3,11 +3,11 @@ import Testing
 @testable import Runtime
 
 @Suite("The pace of compaction") struct CompactionPaceTests {
-    /// The units of work in one second after the first, with ten batches in each beat.
-    private func unitsPerSecond(changesPerBatch: Int, hasIdleTime: Bool) -> Int {
+    /// The units of work in the last second of a minute, with ten batches in each beat.
+    private func unitsPerSecond(changesPerBatch: Int, hasIdleTime: Bool, isUrgent: Bool = false) -> Int {
         var (pace, units) = (CompactionPace(), 0)
-        for beat in 0..<20 {
-            if beat == 10 { units = 0 }
+        for beat in 0..<600 {
+            if beat == 590 { units = 0 }
             for _ in 0..<10 {
                 if let step = pace.overdueStep {
                     pace.noteStep(of: step)
@@ -19,15 +19,17 @@ import Testing
                     units += CompactionPace.usualStep
                 }
             }
-            pace.beat()
+            pace.beat(isUrgent: isUrgent)
         }
         return units
     }
 
-    @Test("a light load does not slow it down", arguments: [0, 9])
-    func lightLoad(changesPerBatch: Int) {
-        let units = unitsPerSecond(changesPerBatch: changesPerBatch, hasIdleTime: true)
-        #expect(units == 100 * 100 * CompactionPace.usualStep)
+    @Test("it runs at full speed without writes, or when it is urgent")
+    func fullSpeed() {
+        let full = 100 * 100 * CompactionPace.usualStep
+        #expect(unitsPerSecond(changesPerBatch: 0, hasIdleTime: true) == full)
+        #expect(unitsPerSecond(changesPerBatch: 300, hasIdleTime: true, isUrgent: true) >= full)
+        #expect(unitsPerSecond(changesPerBatch: 300, hasIdleTime: false, isUrgent: true) == 100 * 2048)
     }
 
     @Test(
@@ -37,20 +39,25 @@ import Testing
         #expect((37_000...38_000).contains(removedChanges))
     }
 
-    @Test("a compaction begins without a burst, and later steps are in proportion to the batches")
-    func evenSteps() {
+    @Test("a compaction begins without a burst")
+    func beginning() {
         var pace = CompactionPace()
         for _ in 0..<100 { pace.noteApplied(changes: 40, hasCompactionLeft: false) }
         pace.beat()
-        var steps: [Int] = []
-        for _ in 0..<100 {
-            if let step = pace.overdueStep {
-                pace.noteStep(of: step)
-                steps.append(step)
-            }
-            pace.noteApplied(changes: 40, hasCompactionLeft: true)
+        pace.noteStep(of: 1024)
+        #expect(!pace.allowsStep && pace.overdueStep == nil)
+    }
+
+    @Test("steps stay short during a backlog, and the work is made up afterward")
+    func backlog() {
+        var pace = CompactionPace()
+        for _ in 0..<10 {
+            pace.noteApplied(changes: 4096, hasCompactionLeft: true)
+            pace.beat()
+            #expect(pace.overdueStep == CompactionPace.usualStep)
         }
-        #expect(steps == [1024] + Array(repeating: 600, count: 16))
+        pace.noteStep(of: 2 * 10 * 4096)
+        #expect(pace.allowsStep)
     }
 
     @Test("full speed returns after half a second without writes, not after a short stall")
@@ -65,8 +72,8 @@ import Testing
         }
     }
 
-    @Test("a load that is only just heavy leaves it 5,000 changes a second")
+    @Test("a load of 100 writes a second leaves it 5,000 changes a second")
     func lowestRate() {
-        #expect((4_900...5_300).contains(unitsPerSecond(changesPerBatch: 10, hasIdleTime: true) / 2))
+        #expect((4_900...5_300).contains(unitsPerSecond(changesPerBatch: 1, hasIdleTime: true) / 2))
     }
 }

@@ -1,6 +1,6 @@
 extension KeyValueSpace: StagingSpace {
     static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe? {
-        if KeyValueCommand.isPut(payload) { return nil }
+        if try KeyValueCommand.isFreeOfDeletions(payload) { return nil }
         if LedgerCommand.isEncoded(in: payload, version: version, of: id) {
             guard case .revokeLease(let lease) = try LedgerCommand(decoding: payload, version: version) else {
                 return nil

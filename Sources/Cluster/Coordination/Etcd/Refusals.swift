@@ -66,10 +66,15 @@ extension KeyValueTransaction {
 
     /// `.duplicateKey` when one execution could put a key twice, or put what it also deletes.
     static func refusal(of transaction: KeyValueTransaction) -> KeyValueRefusal? {
+        hasConflict(transaction.success) || hasConflict(transaction.failure) ? .duplicateKey : nil
+    }
+
+    private static func hasConflict(_ branch: [Operation]) -> Bool {
+        if branch.count < 2 {
+            guard case .transaction? = branch.first else { return false }
+        }
         var footprint = WriteFootprint()
-        guard footprint.collect(transaction.success) else { return .duplicateKey }
-        footprint = WriteFootprint()
-        return footprint.collect(transaction.failure) ? nil : .duplicateKey
+        return !footprint.collect(branch)
     }
 }
 

@@ -106,9 +106,12 @@ extension MemberCore {
             }
             // A member that has been away since this one started is not asked again.
             if applier.ledger.hasApplied(version: version, of: space) { return true }
-            // A learner without a name has never started, so no command can stop it.
+            // A learner without a name has never started, so no command can stop it. One that is joining gets its
+            // name before it starts, and may never do so.
             let learners: [ProcessID] = replica.configuration.learners.filter { learner in
-                applier.members.first { $0.id == learner.rawValue }?.name != ""
+                guard let known: ServiceMember = applier.members.first(where: { $0.id == learner.rawValue })
+                else { return true }
+                return !known.name.isEmpty && !(known.awaitsVote && known.clientURLs.isEmpty)
             }
             let others = (replica.configuration.voters + learners).filter { $0 != me }
             return vocabulary.isUnderstood(version: version, of: space, by: others)

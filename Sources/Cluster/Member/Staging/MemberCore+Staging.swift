@@ -95,9 +95,9 @@ extension MemberCore {
         }
     }
 
-    /// Nil if the command cannot be staged now. A member that is down may be about to start with an older release.
+    /// Nil if the command cannot be staged now.
     private func announcement(of payload: Payload) -> Command? {
-        guard isServing, applier.ledger.allowsStaging, peers.allSatisfy(reached.contains),
+        guard isServing, applier.ledger.allowsStaging,
             !(room.isWanting && takesRoom(payload)), payload.count <= settings.limits.commandBytes / 2
         else { return nil }
         let command: Command = StagingCommand.announce(payload.withUnsafeBytes { [UInt8]($0) }).command

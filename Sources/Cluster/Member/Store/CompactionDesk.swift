@@ -9,6 +9,8 @@ struct CompactionDesk: Sendable {
 
     init(_ mode: AutoCompaction) { compactor = AutoCompactor(mode) }
 
+    var isAwaited: Bool { !waiters.isEmpty }
+
     mutating func add(_ revision: Int64, _ client: ClientToken) {
         waiters.append((client, revision))
         hasWork = true

@@ -77,6 +77,12 @@ extension MemberCore {
     /// Whether there may be something to remove, also while something else comes first.
     package var hasCompactionLeft: Bool { compaction.hasWork || isStoreSuspended }
 
+    /// Whether a client waits for the removal, or writes may soon be refused for lack of the space that it frees.
+    package var isCompactionUrgent: Bool {
+        let quota: Int = settings.limits.quotaBytes
+        return compaction.isAwaited || room.isWanting || quota > 0 && room.countedBytes > quota / 10 * 9
+    }
+
     mutating func onCompacted(_ step: CompactionStep, _ outputs: inout [MemberOutput]) {
         applier.adopt(step)
         onStoreHasRoom(&outputs)

@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Glibc
 import Member
 import Paxos
 import Synchronization
@@ -10,7 +11,7 @@ final class CommandPreparer {
         let isRequested = Atomic<Bool>(false)
     }
 
-    private static let unitsBetweenCancellationChecks: Int = 1000
+    private static let unitsPerSlice: Int = 500
 
     /// The attempt that is running or has finished.
     private(set) var attempt: Slot?
@@ -27,7 +28,9 @@ final class CommandPreparer {
         let thread = DedicatedThread(name: "synod-stage") {
             earlier?.join()
             let allowance = WorkAllowance {
-                cancellation.isRequested.load(ordering: .relaxed) ? nil : Self.unitsBetweenCancellationChecks
+                // The kernel lets a thread that never sleeps keep its core for milliseconds, while a write waits.
+                sched_yield()
+                return cancellation.isRequested.load(ordering: .relaxed) ? nil : Self.unitsPerSlice
             }
             // An error other than the cancellation happens again when the command is applied, and is handled there.
             host.send(.prepared(try? prepare(allowance), attempt: attempt))

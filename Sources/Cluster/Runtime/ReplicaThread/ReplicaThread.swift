@@ -240,7 +240,7 @@ final class ReplicaThread {
     private func onBeat() {
         readClock()
         log.relieve()
-        compactionPace.beat()
+        compactionPace.beat(isUrgent: member.isCompactionUrgent)
         let reading = storeReading
         updateSupervision()
         replaceQuotasIfDue()

@@ -206,7 +206,9 @@ struct ServerProcess: Sendable {
             Supervisor.tell(.ready)
             scheduler = settings.backups.map { BackupScheduler($0, of: server, state: backups, log: log) }
             scheduler?.start(archiving: archive)
+            let tuning = Task { await AllocatorTuning.follow(server) }
             signal = signals.wait()
+            tuning.cancel()
         }
         scheduler?.stop()
         follower.stop()

@@ -48,7 +48,8 @@ package struct AdminFailure: Error, Equatable, Sendable {
         case .corrupt: "the CORRUPT alarm is raised; see docs/operations/disaster.md"
         case .readOnly: LedgerRefusal.readOnlyReason
         case .unsupportedForLearner: "this member is a learner; use a voting member"
-        case .notUnderstoodByAll: "a member runs an older release that does not support the request"
+        case .notUnderstoodByAll:
+            "a member runs an older release that does not support the request, or is down"
         case .commandTooLarge: "the request is too large"
         case .internalFailure(let reason): reason
         }

@@ -54,7 +54,9 @@ struct ConsulFault: Error {
         case .tooManyRequests: self.init(.tooManyRequests, "rate limit exceeded, try again later")
         case .commandTooLarge: self.init(.payloadTooLarge, "Request body is too large")
         case .notUnderstoodByAll:
-            self.init("not all members understand this request yet, the cluster is being upgraded")
+            self.init(
+                "not all members understand this request yet, the cluster is being upgraded or a member is down"
+            )
         case .corrupt: self.init("the members' stores differ (alarm CORRUPT)")
         case .readOnly: self.init(LedgerRefusal.readOnlyReason)
         case .stopped: self.init("the server is shutting down")

@@ -61,7 +61,8 @@ struct EtcdFault: Error, Hashable {
     static let tooManyRequests = etcd(.resourceExhausted, "too many requests")
     static let unsupportedForLearner = etcd(.unavailable, "rpc not supported for learner")
     static let notUnderstoodByAll = etcd(
-        .unavailable, "not all members understand this request yet, the cluster is being upgraded")
+        .unavailable,
+        "not all members understand this request yet, the cluster is being upgraded or a member is down")
     static let corrupt = etcd(.dataLoss, "corrupt cluster")
 
     // Auth

@@ -4,3 +4,6 @@
 /// What jemalloc reads when the process starts. A pool for each thread would keep freed memory from the others, and what is
 /// kept for ten seconds, as it would be, is a quarter of a small server's memory.
 extern const char *malloc_conf;
+
+/// Changes how long freed pages are kept for reuse before they are returned to the kernel.
+void jemalloc_keep_freed_pages(long milliseconds);

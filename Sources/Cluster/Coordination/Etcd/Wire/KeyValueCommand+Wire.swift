@@ -38,7 +38,15 @@ extension KeyValueCommand {
         case delete, transaction, compact
     }
 
-    static func isPut(_ payload: UnsafeRawBufferPointer) -> Bool { payload.first == Tag.put.rawValue }
+    /// Whether it is a put, or a transaction of only puts and ranges. This copies nothing, unlike decoding it.
+    static func isFreeOfDeletions(_ payload: UnsafeRawBufferPointer) throws -> Bool {
+        var decoder = CommandDecoder(payload)
+        switch Tag(rawValue: try decoder.byte()) {
+        case .put: return true
+        case .transaction: return try KeyValueTransaction.hasOnlyPutsAndRanges(&decoder)
+        case .delete, .compact, nil: return false
+        }
+    }
 
     private func encode(into encoder: inout CommandEncoder) {
         func write(_ tag: Tag) { encoder.write(tag.rawValue) }

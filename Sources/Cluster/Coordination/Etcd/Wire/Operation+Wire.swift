@@ -9,6 +9,11 @@ extension KeyRange {
         self.init(key: try decoder.string())
         if try decoder.flags(below: 2) == 1 { end = try decoder.string() }
     }
+
+    fileprivate static func skip(in decoder: inout CommandDecoder) throws {
+        _ = try decoder.borrowedString()
+        if try decoder.byte() == 1 { _ = try decoder.borrowedString() }
+    }
 }
 
 extension PutOperation {
@@ -33,6 +38,12 @@ extension PutOperation {
         previousKeyValue = flags & Self.previousFlag != 0
         ignoreValue = flags & Self.ignoreValueFlag != 0
         ignoreLease = flags & Self.ignoreLeaseFlag != 0
+    }
+
+    fileprivate static func skip(in decoder: inout CommandDecoder) throws {
+        let flags: UInt8 = try decoder.byte()
+        _ = try (key: decoder.borrowedString(), value: decoder.borrowedString())
+        if flags & leaseFlag != 0 { _ = try decoder.signedNumber() }
     }
 }
 
@@ -96,6 +107,13 @@ extension RangeQuery {
         minCreateRevision = try decoder.signedNumber()
         maxCreateRevision = try decoder.signedNumber()
     }
+
+    fileprivate static func skip(in decoder: inout CommandDecoder) throws {
+        try KeyRange.skip(in: &decoder)
+        _ = try (limit: decoder.signedNumber(), revision: decoder.signedNumber(), sort: decoder.byte())
+        let hasBounds: Bool = try decoder.byte() & 4 != 0
+        for _ in 0..<(hasBounds ? 4 : 0) { _ = try decoder.signedNumber() }
+    }
 }
 
 extension Compare {
@@ -137,6 +155,13 @@ extension Compare {
             }
         self.init(range: range, relation: relation, operand: operand)
     }
+
+    fileprivate static func skip(in decoder: inout CommandDecoder) throws {
+        try KeyRange.skip(in: &decoder)
+        _ = try decoder.byte()
+        let isOfValue: Bool = try decoder.byte() == 3
+        if isOfValue { _ = try decoder.borrowedString() } else { _ = try decoder.signedNumber() }
+    }
 }
 
 extension KeyValueTransaction {
@@ -155,6 +180,21 @@ extension KeyValueTransaction {
         compares = try decoder.elements { try Compare(from: &$0) }
         success = try decoder.elements { try Operation(from: &$0, depth: depth) }
         failure = try decoder.elements { try Operation(from: &$0, depth: depth) }
+    }
+
+    static func hasOnlyPutsAndRanges(_ decoder: inout CommandDecoder) throws -> Bool {
+        func skipBranch() throws -> Bool {
+            for _ in 0..<(try decoder.count()) {
+                switch try decoder.byte() {
+                case 0: try RangeQuery.skip(in: &decoder)
+                case 1: try PutOperation.skip(in: &decoder)
+                default: return false
+                }
+            }
+            return true
+        }
+        for _ in 0..<(try decoder.count()) { try Compare.skip(in: &decoder) }
+        return try skipBranch() && skipBranch() && decoder.remaining == 0
     }
 }
 
