@@ -1,7 +1,10 @@
 """Large deletions and restores run in the background, beside the writes of all APIs, and have their usual effect."""
 
+import signal
+
 import pytest
 from harness.admin import admin
+from harness.consul import Client
 from harness.four_apis import Writers, client
 from harness.gateway import encode, successor
 from harness.migration import migrate
@@ -81,6 +84,34 @@ def test_a_deletion_is_staged_while_a_member_is_down():
         absent.start()
         cluster.wait_ready()
         assert client("consul", absent).read("tree") == {}
+
+
+def test_the_expiry_of_a_lease_with_many_keys_is_staged():
+    with Cluster("synod", 1, ["--apis=etcd"]) as cluster:
+        member = cluster.members[0]
+        call, names = member.gateway.call, list(VALUES)
+        lease = call("/v3/lease/grant", {"TTL": 10})["ID"]
+        for first in range(0, len(names), 128):
+            puts = [{"request_put": {"key": encode(name), "lease": lease}} for name in names[first:first + 128]]
+            call("/v3/kv/txn", {"success": puts})
+            call("/v3/lease/keepalive", {"ID": lease})
+        until(60, lambda: staged(member) == 1, "the expiry was not staged")
+        assert "kvs" not in member.gateway.range("key", successor("key"))
+        assert "leases" not in call("/v3/lease/leases", {})
+
+
+def test_a_ttl_check_stays_passing_while_writes_to_the_catalog_wait():
+    with Secured(Mix(), size=3, flags=["--election-timeout=5000"]) as cluster:
+        leader = cluster.leader()
+        agent = Client(next(member for member in cluster.members if member is not leader).ports["consul"])
+        agent.put("agent/check/register", {"Name": "app", "TTL": "4s", "Status": "passing"})
+        leader.signal(signal.SIGSTOP)
+        try:
+            for note in range(3):
+                agent.put(f"agent/check/pass/app?note={note}")
+                assert agent.get("agent/checks")["app"]["Status"] == "passing"
+        finally:
+            leader.signal(signal.SIGCONT)
 
 
 def test_a_standby_follows_a_deletion_and_a_restore():

@@ -42,6 +42,8 @@ public struct MemberCore: Automaton, Sendable {
         public var comparisonInterval: TimeSpan?
         /// The member has them do so once it has started.
         public var comparesAtStart = false
+        /// Whether the host calls `proposeExpiries`. Otherwise leases expire together, however many keys they have.
+        package var countsExpiringKeys: Bool = false
         /// How this member can be reached, for it to tell the cluster.
         public var name = ""
         public var clientURLs: [String] = []
@@ -72,6 +74,7 @@ public struct MemberCore: Automaton, Sendable {
     var unlisted: [(wrapped: Payload, command: Payload, client: ClientToken)] = []
     var unlistedBytes: Int = 0
     var stagingQueue = StagingQueue()
+    var expiries = ExpiryQueue()
     var stagingProgress: StagingProgress?
     var reads = ReadTable()
     var revisionWaiters = RevisionWaiters()

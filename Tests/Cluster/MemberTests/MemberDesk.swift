@@ -44,6 +44,10 @@ struct MemberDesk {
     mutating func tell(_ input: MemberInput) {
         var outputs: [MemberOutput] = []
         member.step(input, at: now, into: &outputs)
+        carryOut(outputs)
+    }
+
+    mutating func carryOut(_ outputs: [MemberOutput]) {
         var isDurable = true
         for output in outputs {
             switch output {

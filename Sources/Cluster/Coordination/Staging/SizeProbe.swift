@@ -26,13 +26,10 @@ package struct SizeProbe {
         }
     }
 
-    package func isLarge(in reader: any OrderedReader) throws -> Bool {
-        do {
-            try visitRows(reader, WorkAllowance(units: Self.largeRows - 1))
-            return false
-        } catch is WorkAllowance.Spent {
-            return true
-        }
+    package func countRows(upTo limit: Int, in reader: any OrderedReader) throws -> Int {
+        let allowance = WorkAllowance(units: limit - 1)
+        do { try visitRows(reader, allowance) } catch is WorkAllowance.Spent { return limit }
+        return limit - 1 - allowance.units
     }
 }
 

@@ -7,7 +7,7 @@ import Automata
 /// Only `skip` changes the replicated state. A member that has missed the others, or has not prepared the command,
 /// executes it like any other and gets the same result. See docs/internals/ledger.md.
 package enum StagingCommand: SpaceCommand {
-    /// The proposer is going to propose this log entry.
+    /// The proposer is going to propose this log entry. An empty one withdraws the latest announcement.
     case announce([UInt8])
     /// The proposer has finished the attempt that began at this slot.
     case ready(attempt: UInt64)

@@ -31,6 +31,7 @@ public struct MemberGlance: Sendable {
     package fileprivate(set) var hasCompactionLeft: Bool = false
     /// The attempt at a staged command that the host is to run; see `Applier.prepareStaged`.
     package fileprivate(set) var stagingAttempt: Slot?
+    package fileprivate(set) var areExpiriesDue: Bool = false
 
     public init() {}
 }
@@ -53,6 +54,7 @@ extension MemberCore {
         glance.sourceClusterID = applier.ledger.migration.sourceClusterID
         glance.pendingProposals = proposals.count + stagingQueue.count
         glance.stagingAttempt = applier.staged?.attempt
+        glance.areExpiriesDue = expiries.isDue
         glance.leases = leases.count
         let mayWrite =
             !isBatchAway && !isStoreSuspended

@@ -86,6 +86,9 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
         return clock.expired(now: now, limit: 1000, retryAfter: .seconds(3))
     }
 
+    /// Whether `takeExpired` has returned the lease since this member last became the leader.
+    func isEnding(_ lease: LeaseID) -> Bool { clock.isEnding(lease) }
+
     /// Gives each of the named leases that much longer if its time is over.
     package mutating func postponeExpiry(
         at now: Instant, by span: TimeSpan = .seconds(1), of isHeld: (LeaseID) -> Bool

@@ -51,7 +51,8 @@ extension MemberCore {
         _ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]
     ) {
         if let held: SpaceID = heldAccount, (try? Ledger.account(of: payload)) == held {
-            return stagingQueue.add(.init(payload: payload, client: client, begun: now), isLarge: false)
+            return stagingQueue.add(
+                .init(payload: payload, source: .client(client), begun: now), isLarge: false)
         }
         guard payload.count <= settings.limits.commandBytes else {
             return outputs.append(.answer(client, .failure(.commandTooLarge)))
@@ -262,7 +263,7 @@ extension MemberCore {
         // A write that was proposed long after its client gave up could overwrite that client's next one.
         let held: [ClientToken] = stagingQueue.takeHeld { [now, settings] in
             $0.begun + settings.limits.requestTimeout < now
-        }.map(\.client)
+        }.compactMap(\.client)
         for client in revisionWaiters.takeLate(at: now) + transfer.removeLate(at: now) + held {
             outputs.append(.answer(client, .failure(.timedOut)))
         }
@@ -292,7 +293,7 @@ extension MemberCore {
         stopLeases(&outputs)
         let waiting: [ClientToken] =
             compaction.takeAll() + transfer.takeAll() + revisionWaiters.takeAll() + renewal.takeWaiters()
-            + stagingQueue.takeAll().map(\.client)
+            + stagingQueue.takeAll().compactMap(\.client)
         for client in waiting {
             outputs.append(.answer(client, .failure(.stopped)))
         }

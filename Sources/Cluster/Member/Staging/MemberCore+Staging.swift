@@ -19,7 +19,7 @@ extension MemberCore {
         guard isWithinPendingLimits(payload), announcement(of: payload) != nil else {
             return step(.requested(.command(payload), by: client), at: now, into: &outputs)
         }
-        stagingQueue.add(.init(payload: payload, client: client, begun: now), isLarge: true)
+        stagingQueue.add(.init(payload: payload, source: .client(client), begun: now), isLarge: true)
         advanceStaging(&outputs)
     }
 
@@ -86,6 +86,10 @@ extension MemberCore {
 
     private mutating func announceNext(_ outputs: inout [MemberOutput]) {
         while applier.staged == nil, stagingQueue.announcement == nil, let next = stagingQueue.large.first {
+            if case .expiry(let lease) = next.source, !mayExpire(lease) {
+                _ = stagingQueue.takeFirstLarge()
+                continue
+            }
             guard let announcement: Command = announcement(of: next.payload) else {
                 submit(stagingQueue.takeFirstLarge(), &outputs)
                 continue
@@ -108,12 +112,18 @@ extension MemberCore {
         if isUnderstoodByAll(EntryPayload.encode(command.command)) { propose(command, .staging) }
     }
 
-    /// A restore to a point in time needs the time at which the command is proposed.
     private mutating func submit(_ request: StagingQueue.Request, _ outputs: inout [MemberOutput]) {
-        let payload: Payload = OriginEnvelope.delay(request.payload, by: now.since(request.begun))
-        guard isServing else {
-            return step(.requested(.command(payload), by: request.client), at: now, into: &outputs)
+        switch request.source {
+        case .client(let client):
+            // A restore to a point in time needs the time at which the command is proposed.
+            let payload: Payload = OriginEnvelope.delay(request.payload, by: now.since(request.begun))
+            guard isServing else {
+                return step(.requested(.command(payload), by: client), at: now, into: &outputs)
+            }
+            onAdmittedCommand(payload, client, &outputs)
+        case .expiry(let lease) where mayExpire(lease):
+            propose(LedgerCommand.expireLeases([lease]), .expireLeases)
+        case .expiry: if applier.staged?.id.process == me { proposeIfUnderstood(.announce([])) }
         }
-        onAdmittedCommand(payload, request.client, &outputs)
     }
 }

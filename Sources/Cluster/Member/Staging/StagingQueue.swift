@@ -1,11 +1,19 @@
 import Automata
+import Coordination
 
-/// The commands of this member's clients that wait for staging. None of them has been proposed.
+/// The commands of this member that wait for staging. None of them has been proposed.
 struct StagingQueue: Sendable {
+    enum Source: Sendable {
+        case client(ClientToken)
+        case expiry(LeaseID)
+    }
+
     struct Request: Sendable {
         let payload: Payload
-        let client: ClientToken
+        let source: Source
         let begun: Instant
+
+        var client: ClientToken? { if case .client(let client) = source { client } else { nil } }
     }
 
     /// They are staged one after the other.
@@ -17,6 +25,10 @@ struct StagingQueue: Sendable {
     private(set) var bytes: Int = 0
 
     var count: Int { large.count + held.count }
+
+    func isExpiring(_ lease: LeaseID) -> Bool {
+        large.contains { if case .expiry(lease) = $0.source { true } else { false } }
+    }
 
     mutating func add(_ request: Request, isLarge: Bool) {
         bytes += request.payload.count

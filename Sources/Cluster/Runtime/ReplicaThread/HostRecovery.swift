@@ -173,6 +173,7 @@ struct HostRecovery {
         settings.comparisonInterval = options.comparisonInterval
         settings.comparesAtStart = options.comparesAtStart
         settings.name = options.name
+        settings.countsExpiringKeys = true
         settings.clientURLs = options.advertiseClientURLs
         settings.peerURLs = identity.members.first { $0.id == identity.memberID }?.peerURLs
         if settings.peerURLs.map(ServiceMember.areUnreachable) == true {

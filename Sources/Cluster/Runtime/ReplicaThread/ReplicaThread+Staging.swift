@@ -6,8 +6,13 @@ import Paxos
 // Finds large commands, and prepares the one that the member has staged.
 extension ReplicaThread {
     func isLarge(_ payload: Payload) -> Bool {
-        guard let probe: SizeProbe = SizeProbe.forCommand(in: payload) else { return false }
-        return (try? store.read(probe.isLarge)) ?? false
+        countRows(of: payload, upTo: SizeProbe.largeRows) == SizeProbe.largeRows
+    }
+
+    /// A read error happens again when the command is applied, and is handled there.
+    func countRows(of payload: Payload, upTo limit: Int) -> Int {
+        guard let probe: SizeProbe = SizeProbe.forCommand(in: payload) else { return 0 }
+        return (try? store.read { try probe.countRows(upTo: limit, in: $0) }) ?? 0
     }
 
     /// The store and the applier are in the same state only while no batch is on the apply thread.

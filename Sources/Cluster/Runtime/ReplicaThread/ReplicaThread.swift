@@ -179,6 +179,11 @@ final class ReplicaThread {
             onBeat()
             letGo()
         }
+        if member.glance.areExpiriesDue {
+            member.proposeExpiries(into: &outputs, countRows: countRows)
+            carryOutAll()
+            letGo()
+        }
         deliverAll()
     }
 

@@ -8,6 +8,7 @@ extension Site {
             LargeTree("tree-\(World.now.nanoseconds)-\($0)", isInEtcd: World.random.coin(), client)
         }
         for tree: LargeTree in trees { await tree.fill() }
+        if trees.last?.expires == true { await World.wait(.seconds(LargeTree.ttlSeconds)) }
         // Computing takes no time, so only waiting for a CPU lets other commands arrive during a preparation.
         for server: ServerUnit in servers where World.random.coin() {
             faults.inject(.busyCPU, at: server, in: self, for: .seconds(2))

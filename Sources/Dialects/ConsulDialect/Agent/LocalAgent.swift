@@ -47,6 +47,8 @@ package final class LocalAgent: Sendable {
     let serviceWatchers = ServiceWatchers()
     /// What HashiCorp's agent last knew of its TTL checks. Each entry is used once, when its check is first registered.
     private let inheritedUpdates: Mutex<[ItemKey: NodeChange]> = Mutex([:])
+    /// Whether a request has waited in vain for a pass that is still running.
+    private let isSyncLate = Atomic<Bool>(false)
     private let release03: Release03Sync?
     private let checks: LocalChecks
 
@@ -152,14 +154,20 @@ package final class LocalAgent: Sendable {
     }
 
     /// Completes when the changes so far have reached the catalog, have failed to, or have taken too long.
-    package func synchronize() -> EventLoopFuture<Void> {
+    package func synchronize() -> EventLoopFuture<Void> { synchronize(within: Self.syncWait) }
+
+    private func synchronize(within limit: TimeAmount) -> EventLoopFuture<Void> {
         guard sync.target != .none else { return loop.makeSucceededVoidFuture() }
         let done: EventLoopPromise<Void> = loop.makePromise()
-        let timeout: Scheduled<Void> = loop.scheduleTask(in: Self.syncWait) { done.succeed() }
+        let timeout: Scheduled<Void> = loop.scheduleTask(in: limit) { [self] in
+            isSyncLate.store(true, ordering: .relaxed)
+            done.succeed()
+        }
         let pass: Task<Void, Never> = sync.startPass()
         Task {
             await pass.value
             timeout.cancel()
+            isSyncLate.store(false, ordering: .relaxed)
             done.succeed()
         }
         return done.futureResult
@@ -181,11 +189,24 @@ package final class LocalAgent: Sendable {
         onChanged(changes)
         // A lost status is soon replaced, so it does not wait for an fsync.
         let isStatus: Bool = changes.allSatisfy { if case .update = $0 { true } else { false } }
-        guard !isStatus else { return hasPendingChanges ? synchronize() : loop.makeSucceededVoidFuture() }
+        guard !isStatus else { return synchronize(updates: changes) }
         return store.save(on: loop).and(synchronize()).flatMapThrowing { [sync] _ in
             guard let refusal: String = sync.refusals(of: changes).first else { return }
             throw ConsulFault("\(refusal); the agent keeps the change and tries again every minute")
         }
+    }
+
+    /// A client sends its next update only after the response, so a slow catalog must not use up a check's TTL.
+    private func synchronize(updates: [NodeChange]) -> EventLoopFuture<Void> {
+        guard hasPendingChanges else { return loop.makeSucceededVoidFuture() }
+        var limit: TimeAmount = isSyncLate.load(ordering: .relaxed) ? .zero : Self.syncWait
+        for case .update(let id, _, _) in updates {
+            let ttlMilliseconds: UInt64 = store.withLocal { $0.checks[ItemKey(id)]?.value.span ?? 0 }
+            if ttlMilliseconds > 0 {
+                limit = min(limit, .milliseconds(Int64(min(ttlMilliseconds / 4, 1 << 32))))
+            }
+        }
+        return synchronize(within: limit)
     }
 
     func admit(_ changes: [NodeChange], to local: LocalState) throws(ConsulFault) {

@@ -1,0 +1,44 @@
+import Automata
+import Coordination
+import Testing
+
+@testable import Member
+
+@Suite("The expiry of leases with many keys") struct LargeExpiryTests {
+    private func beat(after span: TimeSpan, at desk: inout MemberDesk) throws {
+        desk.pass(span)
+        desk.tell(.timerFired(.heartbeat))
+        desk.beat()
+        var outputs: [MemberOutput] = []
+        if desk.member.glance.areExpiriesDue { desk.member.proposeExpiries(into: &outputs) { $1 } }
+        desk.carryOut(outputs)
+        try desk.write()
+    }
+
+    @Test("is staged once, and withdrawn after an election", arguments: [false, true])
+    func staged(isReelected: Bool) throws {
+        var desk = try MemberDesk { $0.countsExpiringKeys = true }
+        desk.ask(.command(LedgerCommand.grantLease(LeaseID(1), seconds: 2).command))
+        try desk.write()
+        for _ in 0..<3 { try beat(after: .seconds(4), at: &desk) }
+        #expect(desk.member.glance.leases == 1 && desk.member.stagingQueue.count == 1)
+        if isReelected { desk.member.leases.promote(now: desk.now) }
+        desk.tell(.prepared(nil, attempt: try #require(desk.member.glance.stagingAttempt)))
+        try desk.write()
+        #expect(desk.member.glance.leases == (isReelected ? 1 : 0))
+        #expect(desk.member.glance.stagingAttempt == nil && desk.member.stagingQueue.count == 0)
+    }
+
+    @Test("is spread over rounds, which a lease with few keys does not wait for")
+    func rounds() {
+        let keys = [1000, 1000, 1000, 9000, 1000, 1]
+        let leases = keys.indices.map { LeaseID(Int64($0 + 1)) }
+        var queue = ExpiryQueue()
+        for lease in leases + leases { queue.add(lease) }
+        for (small, large) in [([0, 1, 5], []), ([2], [3]), ([4], [])] {
+            let round = queue.takeRound { min(keys[leases.firstIndex(of: $0)!], $1) }
+            #expect(round.small == small.map { leases[$0] } && round.large == large.map { leases[$0] })
+        }
+        #expect(queue.isEmpty)
+    }
+}
