@@ -1,3 +1,4 @@
+import Automata
 import Coordination
 
 /// Expired leases whose keys have yet to be counted. It decides which of them end together.
@@ -11,21 +12,25 @@ struct ExpiryQueue: Sendable {
     private static let fewKeys: Int = 8
 
     private var order: [LeaseID] = []
-    private var queued: Set<LeaseID> = []
+    private var queued = SortedChunks<LeaseID, Bool>()
     /// Whether a round may begin.
     var isDue: Bool = false
 
     var isEmpty: Bool { order.isEmpty }
 
-    mutating func add(_ lease: LeaseID) { if queued.insert(lease).inserted { order.append(lease) } }
+    mutating func add(_ lease: LeaseID) {
+        guard queued[lease] == nil else { return }
+        queued[lease] = true
+        order.append(lease)
+    }
 
     /// Takes the leases that can end in one command, and those that are to be staged one by one.
     mutating func takeRound(countKeys: KeyCounter) -> (small: [LeaseID], large: [LeaseID]) {
         let round = Array(order.prefix(Self.leasesPerRound))
         order.removeFirst(round.count)
-        queued.subtract(round)
         var (small, large, keysLeft): ([LeaseID], [LeaseID], Int) = ([], [], Self.keysPerRound)
         for lease: LeaseID in round {
+            queued.remove(lease)
             let keys: Int = countKeys(lease, keysLeft > 0 ? SizeProbe.largeRows : Self.fewKeys)
             if keys < Self.fewKeys {
                 small.append(lease)
