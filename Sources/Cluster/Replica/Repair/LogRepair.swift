@@ -125,7 +125,7 @@ package struct LogRepair: Sendable {
 
     /// Decides what to do once every record and gap has been given.
     ///
-    /// - Parameter incarnationFloor: At least the number of any earlier start. It is used if no record of one is left.
+    /// - Parameter incarnationFloor: At least the number of any earlier start. It is used if the record of one may be lost.
     /// - Parameter acceptsLoss: The operator wants the readable records even if no peer can supply the others.
     package mutating func finish(process: ProcessID, incarnationFloor: UInt64, acceptsLoss: Bool = false)
         -> Verdict
@@ -141,9 +141,10 @@ package struct LogRepair: Sendable {
         let marker: ReplicaRecord = .marker(
             promised: state.acceptor.promised, last: log.last,
             role: all.isObsolete(chosenUpTo: chosen) ? nil : .pending(all))
-        // Each lost record may have been a start, whose number must not be used again.
-        let incarnation: UInt64 =
-            (state.incarnation > 0 ? state.incarnation : incarnationFloor) + UInt64(lostRecords)
+        // Each lost record may have been a start, whose number must not be used again. It may also have skipped
+        // the numbers of runs that a rolled-back disk has forgotten.
+        let floor: UInt64 = state.incarnation > 0 && lostRecords == 0 ? 0 : incarnationFloor
+        let incarnation: UInt64 = max(state.incarnation, floor) + UInt64(lostRecords)
         // Without its commit positions, a member that joined may be back in a configuration from before it joined. It must
         // not conclude that it was removed. If it was, its peers tell it.
         let isMember: Bool = state.isMember && (lostRecords == 0 || state.configuration.isMember(process))
