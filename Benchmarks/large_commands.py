@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """The latency of another API's writes during a large deletion or a restore.
 
-    large_commands.py [--members 3] [--keys 500000] [--instances 50000] [--only etcd,consul,zookeeper,restore]
+    large_commands.py [--members 3] [--keys 500000] [--instances 50000] [--only etcd,consul,zookeeper,session,restore]
 
 Each operation gets a new cluster. etcd and Consul delete a prefix with one request, and ZooKeeper's client deletes the
-znodes with 500 requests in flight. The restore replaces Consul's catalog with a snapshot of itself, in which each service
-instance has a check. Values have 100 bytes.
+znodes with 500 requests in flight. `session` closes a ZooKeeper session that owns as many ephemeral znodes. The restore
+replaces Consul's catalog with a snapshot of itself, in which each service instance has a check. Values have 100 bytes.
 
 Meanwhile each member gets 100 writes a second to another API, on 10 connections. Latency counts from the time at which a write
 was due, so a stall counts against all writes that it delays. The 10 s after the operation, which include the store flush,
@@ -30,7 +30,7 @@ from harness.consul import Client
 from harness.report import expect
 from harness.secured import Mix, Secured, request
 
-OPERATIONS = ["etcd", "consul", "zookeeper", "restore"]
+OPERATIONS = ["etcd", "consul", "zookeeper", "session", "restore"]
 WRITES_PER_SECOND, CONNECTIONS = 100, 10
 INSTANCES_PER_NODE = 25
 # A list of ZooKeeper's must fit into one response.
@@ -50,6 +50,18 @@ def prepare_deletion(api: str, member: Any, keys: int) -> Callable[[], None]:
             deleter.delete_tree(directory)
 
     return delete
+
+
+def prepare_session_end(member: Any, keys: int) -> Callable[[], None]:
+    client = four_apis.client("zookeeper", member)
+    client.create("tree", {f"key{number:07}": "v" * 100 for number in range(keys)}, ephemeral=True)
+    connection = client.session.connection
+
+    def close() -> None:
+        connection.write(connection.request("closeSession", ())[1])
+        expect(connection.receive(300).error == 0, "the session was not closed")
+
+    return close
 
 
 def prepare_restore(member: Any, instances: int) -> Callable[[], None]:
@@ -94,15 +106,21 @@ def summary(samples: list[tuple[float, float]], start: float, end: float) -> str
 
 
 def measure(name: str, options: argparse.Namespace) -> None:
-    other = "etcd" if name == "zookeeper" else "zookeeper"
+    other = "etcd" if name in ("zookeeper", "session") else "zookeeper"
     with Secured(Mix(), size=options.members, flags=[f"--quota-backend-bytes={16 << 30}"]) as cluster:
         leader = cluster.leader()
-        run = prepare_restore(leader, options.instances) if name == "restore" else prepare_deletion(name, leader, options.keys)
+        if name == "restore":
+            run = prepare_restore(leader, options.instances)
+        elif name == "session":
+            run = prepare_session_end(leader, options.keys)
+        else:
+            run = prepare_deletion(name, leader, options.keys)
         is_over = multiprocessing.Event()
         results: multiprocessing.Queue[list[tuple[float, float]]] = multiprocessing.Queue()
         for member in cluster.members:
             multiprocessing.Process(target=write_steadily, args=(other, member, is_over, results), daemon=True).start()
-        time.sleep(options.pause / 2)
+        # The idle ZooKeeper session has a timeout of 10 s.
+        time.sleep(min(options.pause / 2, 3))
         start = time.monotonic()
         run()
         end = time.monotonic()

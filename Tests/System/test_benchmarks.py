@@ -241,7 +241,7 @@ def test_the_kubernetes_workload_sends_what_the_apiserver_sends(load):
 @runs("large_commands.py")
 def test_large_commands():
     output = script("large_commands.py", "--members", 1, "--keys", 100, "--instances", 30, "--pause", 0.2)
-    assert output.count("afterward: p50") == 4
+    assert output.count("afterward: p50") == 5
 
 
 @runs("history_and_limits.py")

@@ -5,11 +5,12 @@ import signal
 import pytest
 from harness.admin import admin
 from harness.consul import Client
-from harness.four_apis import Writers, client
+from harness.four_apis import Writers, client, pieces
 from harness.gateway import encode, successor
 from harness.migration import migrate
 from harness.secured import Mix, Secured, request
 from harness.servers import Cluster, until
+from harness.session import Connection
 from test_standby import Standby, addresses
 from test_store_repair import metric
 
@@ -100,13 +101,46 @@ def test_the_expiry_of_a_lease_with_many_keys_is_staged():
         assert "leases" not in call("/v3/lease/leases", {})
 
 
+@pytest.mark.parametrize("expires", [False, True])
+def test_the_end_of_a_session_with_many_znodes_is_staged_and_fires_watches(expires):
+    with Secured(Mix(), size=3) as cluster:
+        leader = cluster.leader()
+        follower = next(member for member in cluster.members if member is not leader)
+        for _ in rounds_until_staged(leader, 1):
+            owner = client("zookeeper", leader)
+            owner.create("tree", VALUES, ephemeral=True)
+            watcher = Connection(f"127.0.0.1:{follower.ports['zookeeper']}")
+            watcher.handshake(timeout=40_000)
+            for name, values in ("sync", ("/",)), ("exists", ("/tree/key5999", True)):
+                watcher.write(watcher.request(name, values)[1])
+                assert watcher.receive().error == 0
+            (owner.session.connection if expires else owner.session).close()
+            assert watcher.receive(30).body.endswith(b"/tree/key5999")
+            assert all(client("zookeeper", member).names("tree") == [] for member in cluster.members)
+
+
+def test_the_destruction_of_a_consul_session_with_many_locks_is_staged_and_keeps_the_lock_delay():
+    with Secured(Mix()) as cluster:
+        member = cluster.members[0]
+        consul = Client(member.ports["consul"])
+        until(20, lambda: consul.get("catalog/nodes"), "the server has not registered its node")
+        holder, successor_id = (consul.put("session/create", {"Behavior": "delete", "LockDelay": "60s"})["ID"] for _ in range(2))
+        for names in pieces(list(VALUES), 64):
+            consul.put("txn", [{"KV": {"Verb": "lock", "Key": f"tree/{name}", "Session": holder}} for name in names])
+        consul.put(f"session/destroy/{holder}")
+        until(20, lambda: staged(member) == 1, "the destruction was not staged")
+        assert client("consul", member).read("tree") == {}
+        assert consul.put(f"kv/tree/key5999?acquire={successor_id}") is False
+
+
 def test_a_ttl_check_stays_passing_while_writes_to_the_catalog_wait():
     with Secured(Mix(), size=3, flags=["--election-timeout=5000"]) as cluster:
         leader = cluster.leader()
         agent = Client(next(member for member in cluster.members if member is not leader).ports["consul"])
-        agent.put("agent/check/register", {"Name": "app", "TTL": "4s", "Status": "passing"})
         leader.signal(signal.SIGSTOP)
         try:
+            agent.put("agent/check/register", {"Name": "app", "TTL": "4s", "Status": "passing"})
+            assert agent.get("agent/checks")["app"]["Status"] == "passing"
             for note in range(3):
                 agent.put(f"agent/check/pass/app?note={note}")
                 assert agent.get("agent/checks")["app"]["Status"] == "passing"

@@ -145,6 +145,44 @@ import Testing
         #expect(staging.published >= 5 && plain.published == 0)
     }
 
+    @Test("ends a ZooKeeper session as executing it does", arguments: [false, true], [false, true])
+    func sessionEnd(expires: Bool, isResumed: Bool) throws {
+        let (staging, plain) = (try Replica(), try Replica())
+        for each in [staging, plain] {
+            try each.apply([TreeCommand.openSession(milliseconds: 1000, password: [1]).command])
+            let lease = try each.store.read { try LedgerReader($0).allLeases()[0].id }
+            let session = try #require(
+                try each.store.read { try TreeReader($0).session(SessionID(of: lease)) })
+            let access = [AccessEntry(.all, ClientIdentity("world", "anyone"))]
+            let nodes = (0..<300).map {
+                TreeOperation.create(
+                    .init(
+                        path: bytes("/n\($0)"), data: [1], access: access, kind: .ephemeral,
+                        isSequential: false))
+            }
+            let actor = TreeActor(session: session.id, attachment: session.attachment)
+            let end =
+                expires
+                ? LedgerCommand.expiries(of: [lease])[0]
+                : TreeCommand.closeSession(session.id, attachment: session.attachment).command
+            try each.apply([
+                TreeCommand.change(TreeChangeRequest(nodes, by: actor, at: 0)).command, announcement(of: end),
+                consulPut([1], []),
+            ])
+            let revision = try #require(each.applier.staged).revision
+            if each === staging { try each.beginAttempt()() }
+            let resumption = TreeCommand.resumeSession(session.id, milliseconds: 1000, password: [1]).command
+            try each.apply([isResumed ? resumption : consulPut([2], [])])
+            try each.apply([StagingCommand.skip(to: revision - 1).command, end])
+            #expect(
+                try each.store.read { try TreeReader($0).ephemerals(of: session.id).count }
+                    == (isResumed ? 300 : 0))
+        }
+        #expect(staging.published == (isResumed ? 0 : 1))
+        #expect(staging.outcomes == plain.outcomes)
+        #expect(try staging.state() == plain.state())
+    }
+
     @Test("leaves the trimming of the change history to the following writes")
     func journalLimit() throws {
         let limit = 1 << 20

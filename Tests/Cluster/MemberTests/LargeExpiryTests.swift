@@ -29,6 +29,31 @@ import Testing
         #expect(desk.member.glance.stagingAttempt == nil && desk.member.stagingQueue.count == 0)
     }
 
+    @Test("leaves other ZooKeeper sessions the time in which they could not be resumed")
+    func otherSessions() throws {
+        var desk = try MemberDesk { $0.countsExpiringKeys = true }
+        for milliseconds: Int64 in [2000, 6000] {
+            desk.ask(.command(TreeCommand.openSession(milliseconds: milliseconds, password: []).command))
+        }
+        try desk.write()
+        for _ in 0..<3 { try beat(after: .seconds(4), at: &desk) }
+        desk.tell(.prepared(nil, attempt: try #require(desk.member.glance.stagingAttempt)))
+        try desk.write()
+        try beat(after: .seconds(2), at: &desk)
+        #expect(desk.member.glance.leases == 1 && desk.member.stagingQueue.count == 0)
+        try beat(after: .seconds(5), at: &desk)
+        #expect(desk.member.stagingQueue.count == 1)
+    }
+
+    @Test("of one API goes on while another API's writes are held")
+    func held() {
+        let (lease, session) = (LeaseID(1), LeaseID(1, of: .tree))
+        var queue = ExpiryQueue()
+        for each in [session, lease] { queue.add(each) }
+        let rounds = [SpaceID.tree, nil].map { queue.takeRound(except: $0) { _, _ in 1 }.small }
+        #expect(rounds == [[lease], [session]])
+    }
+
     @Test("is spread over rounds, which a lease with few keys does not wait for")
     func rounds() {
         let keys = [1000, 1000, 1000, 9000, 1000, 1]

@@ -89,11 +89,11 @@ class ZooKeeper:
                 results.append(ERRORS.get(reply.error, reply.error) if reply.error else decode_response(name, reply.body)[0])
         return results
 
-    def create(self, directory, values):
+    def create(self, directory, values, ephemeral=False):
         results = self.each(
             "create",
             [(f"/{directory}", b"", ANYONE, 0)]
-            + [(f"/{directory}/{name}", value.encode(), ANYONE, 0) for name, value in values.items()],
+            + [(f"/{directory}/{name}", value.encode(), ANYONE, int(ephemeral)) for name, value in values.items()],
         )
         assert all(isinstance(each, dict) or each == "NODEEXISTS" for each in results), results[:3]
 

@@ -10,7 +10,7 @@ extension CatalogCommand {
 
     static func mayDeleteOrRestore(_ payload: UnsafeRawBufferPointer) -> Bool {
         switch payload.first.flatMap(Tag.init) {
-        case .key?, .transaction?, .restore?: true
+        case .key?, .transaction?, .endSession?, .restore?: true
         default: false
         }
     }

@@ -2,6 +2,9 @@ extension CatalogSpace: StagingSpace {
     /// Restoring or removing a service or a check costs about as much as deleting this many keys.
     private static let unitsPerRestoredRow: Int = 5
 
+    /// Consul's sessions expire by the catalog's clock, and have no leases.
+    static func sizeProbe(forEndOf lease: LeaseID) -> SizeProbe? { nil }
+
     static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe? {
         guard CatalogCommand.mayDeleteOrRestore(payload) else { return nil }
         var prefixes: [[UInt8]] = []
@@ -9,6 +12,13 @@ extension CatalogSpace: StagingSpace {
         case .key(.deleteTree(let prefix), _): prefixes = [prefix]
         case .transaction(let operations):
             for case .key(.deleteTree(let prefix)) in operations { prefixes.append(prefix) }
+        case .endSession(let id):
+            return SizeProbe { reader, allowance in
+                try CatalogTable.held.visit(from: id.tableKey, in: reader) { _, _ in
+                    try allowance.spend()
+                    return true
+                }
+            }
         case .restore(let part) where part.isLast:
             return SizeProbe { reader, allowance in
                 try allowance.spend(unitsPerRestoredRow * part.rows.count)

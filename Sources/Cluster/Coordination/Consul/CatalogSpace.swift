@@ -239,6 +239,7 @@ public struct CatalogSpace: Space {
         }
         try turn.allowance?.spend(10 * keys.count)
         for key in keys where session.delayMilliseconds > 0 {
+            try turn.allowInterruption()
             let delay = KeyDelay(length: session.delayMilliseconds, begun: turn.nextRevision)
             try set(delay, of: key, in: turn.transaction)
         }
@@ -253,6 +254,7 @@ public struct CatalogSpace: Space {
             guard var record = try draft[key] else {
                 throw StoreError(.damaged, "a session holds a key that is not there")
             }
+            try turn.allowInterruption()
             record.session = nil
             record.modified = turn.nextRevision
             try draft.set(key, session.behavior == .release ? record : nil)

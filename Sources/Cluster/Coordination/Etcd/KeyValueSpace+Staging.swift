@@ -5,17 +5,7 @@ extension KeyValueSpace: StagingSpace {
             guard case .revokeLease(let lease) = try LedgerCommand(decoding: payload, version: version) else {
                 return nil
             }
-            return SizeProbe { reader, allowance in
-                let (cursor, prefix): (any OrderedCursor, [UInt8]) = (
-                    try reader.cursor(in: .attachment), lease.tableKey
-                )
-                cursor.confine(toPrefix: prefix)
-                var hasRow: Bool = try cursor.seek(atOrAfter: prefix)
-                while hasRow, cursor.key.starts(with: prefix) {
-                    try allowance.spend()
-                    hasRow = try cursor.next()
-                }
-            }
+            return sizeProbe(forEndOf: lease)
         }
         var ranges: [KeyRange] = []
         switch try KeyValueCommand(decoding: payload, version: version) {
@@ -28,6 +18,20 @@ extension KeyValueSpace: StagingSpace {
             for range: KeyRange in ranges {
                 var walk = try VersionWalk(over: range, at: .max, in: reader, within: allowance)
                 while try walk.next() != nil {}
+            }
+        }
+    }
+
+    static func sizeProbe(forEndOf lease: LeaseID) -> SizeProbe? {
+        SizeProbe { reader, allowance in
+            let (cursor, prefix): (any OrderedCursor, [UInt8]) = (
+                try reader.cursor(in: .attachment), lease.tableKey
+            )
+            cursor.confine(toPrefix: prefix)
+            var hasRow: Bool = try cursor.seek(atOrAfter: prefix)
+            while hasRow, cursor.key.starts(with: prefix) {
+                try allowance.spend()
+                hasRow = try cursor.next()
             }
         }
     }

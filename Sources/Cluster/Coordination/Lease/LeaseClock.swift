@@ -101,6 +101,18 @@ public struct LeaseClock: Sendable {
         for other in others { due[other] = true }
     }
 
+    /// Gives the leases of `space` back the time in which they could not be renewed, up to their full time.
+    package mutating func extendLeases(of space: SpaceID, by lost: TimeSpan, now: Instant) {
+        var extended: [(LeaseID, Instant)] = []
+        leases.visit { id, lease in
+            guard id.space == space, lease.proposeAgain == nil, let deadline: Instant = lease.deadline else {
+                return
+            }
+            extended.append((id, max(deadline, min(deadline + lost, now + lease.span))))
+        }
+        for (id, deadline) in extended { setDeadline(of: id, to: deadline) }
+    }
+
     /// When `expired` has something to say next; nil while not leading or when there is no lease.
     public var nextDeadline: Instant? { due.first?.key.at }
 

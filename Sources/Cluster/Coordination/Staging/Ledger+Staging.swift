@@ -3,8 +3,12 @@ import Automata
 extension Ledger {
     /// The API to which the command in a log entry belongs.
     package static func account(of entry: Payload) throws -> SpaceID {
-        try EntryPayload.withCommand(in: entry) {
-            StorageUsage.account(of: try stateMachine(of: $0, version: $1, of: $2))
+        try EntryPayload.withCommand(in: entry) { payload, version, space in
+            if space == FamilyLeaseExpiry.space, version == FamilyLeaseExpiry.currentVersion {
+                let leases: [LeaseID] = try FamilyLeaseExpiry(decoding: payload, version: version).leases
+                if leases.count == 1 { return StorageUsage.account(of: leases[0].space) }
+            }
+            return StorageUsage.account(of: try stateMachine(of: payload, version: version, of: space))
         }
     }
 

@@ -43,3 +43,10 @@ public final class PreparedCommand: Sendable {
         writes = transaction.finish()
     }
 }
+
+extension Turn {
+    /// Lets a preparation yield or be canceled within work that was charged to the allowance in advance.
+    func allowInterruption() throws {
+        if consequences.omitsChanges { try allowance?.spend(4) }
+    }
+}

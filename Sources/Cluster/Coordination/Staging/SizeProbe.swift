@@ -26,6 +26,11 @@ package struct SizeProbe {
         }
     }
 
+    /// Counts the keys that end with the lease.
+    package static func forLease(_ lease: LeaseID) -> SizeProbe? {
+        spaces[Int(lease.space.rawValue)]?.sizeProbe(forEndOf: lease)
+    }
+
     package func countRows(upTo limit: Int, in reader: any OrderedReader) throws -> Int {
         let allowance = WorkAllowance(units: limit - 1)
         do { try visitRows(reader, allowance) } catch is WorkAllowance.Spent { return limit }
@@ -36,4 +41,5 @@ package struct SizeProbe {
 /// A state machine with commands whose work grows with the stored data. Later commands may overtake such a command.
 protocol StagingSpace: SendableMetatype {
     static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe?
+    static func sizeProbe(forEndOf lease: LeaseID) -> SizeProbe?
 }

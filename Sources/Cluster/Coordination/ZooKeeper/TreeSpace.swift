@@ -84,10 +84,14 @@ public struct TreeSpace: Space {
         return .closed(revision: state.revision)
     }
 
+    static func session(of lease: LeaseID, in reader: any OrderedReader) throws -> SessionID {
+        let short = SessionID(of: lease)
+        return try short.rawValue < 0 ? TreeImport.session(short: short, in: reader) : short
+    }
+
     public mutating func ended(_ lease: LeaseID, in turn: inout Turn) throws {
         guard lease.space == .tree else { return }
-        let short = SessionID(of: lease)
-        let session = try short.rawValue < 0 ? TreeImport.session(short: short, in: turn.transaction) : short
+        let session: SessionID = try Self.session(of: lease, in: turn.transaction)
         let milliseconds = try SessionRecord(of: session, in: turn.transaction)?.milliseconds ?? 0
         let before = state.ephemerals
         try end(session, in: &turn)
@@ -113,6 +117,7 @@ public struct TreeSpace: Space {
                 throw StoreError(.damaged, "a session has a node that is not there")
             }
             try execution.remove(path, node)
+            try turn.allowInterruption()
         }
         try commit(execution, in: &turn)
     }
@@ -215,6 +220,7 @@ public struct TreeSpace: Space {
     private mutating func commit(_ execution: TreeExecution, in turn: inout Turn) throws {
         guard !execution.changes.isEmpty else { return }
         for each in execution.changes {
+            try turn.allowInterruption()
             let path: [UInt8] = each.change.key
             let isNew: Bool = each.kind == .created && execution.changes.count == 1
             try turn.journal(
@@ -228,6 +234,7 @@ public struct TreeSpace: Space {
         try execution.quotas.write(to: turn.transaction, within: turn.allowance)
         var mirror = try state.mirror.isEmpty ? nil : TreeMirror(at: state.mirror, from: turn.transaction)
         for each in execution.changes {
+            try turn.allowInterruption()
             try Self.keep(each.kind, each.change.key, each.node, in: turn.transaction)
             try turn.record(each.change)
             try mirror?.follow(each.kind, each.change.key, each.node, in: &turn)

@@ -8,7 +8,7 @@ struct ExpiryQueue: Sendable {
 
     private static let leasesPerRound: Int = 1000
     private static let keysPerRound: Int = 2000
-    /// A lease with fewer keys, such as that of a lock, does not wait for larger ones.
+    /// A lease with fewer keys, such as that of a lock, ends in the first round that reaches it.
     private static let fewKeys: Int = 8
 
     private var order: [LeaseID] = []
@@ -25,12 +25,20 @@ struct ExpiryQueue: Sendable {
     }
 
     /// Takes the leases that can end in one command, and those that are to be staged one by one.
-    mutating func takeRound(countKeys: KeyCounter) -> (small: [LeaseID], large: [LeaseID]) {
+    ///
+    /// - Parameter held: the API whose leases must wait.
+    mutating func takeRound(except held: SpaceID? = nil, countKeys: KeyCounter) -> (
+        small: [LeaseID], large: [LeaseID]
+    ) {
         let round = Array(order.prefix(Self.leasesPerRound))
         order.removeFirst(round.count)
         var (small, large, keysLeft): ([LeaseID], [LeaseID], Int) = ([], [], Self.keysPerRound)
         for lease: LeaseID in round {
             queued.remove(lease)
+            guard lease.space != held else {
+                add(lease)
+                continue
+            }
             let keys: Int = countKeys(lease, keysLeft > 0 ? SizeProbe.largeRows : Self.fewKeys)
             if keys < Self.fewKeys {
                 small.append(lease)

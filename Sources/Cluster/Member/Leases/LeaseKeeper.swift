@@ -96,6 +96,10 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
         clock.postponeExpiry(at: now, by: span, of: isHeld)
     }
 
+    mutating func extendLeases(of space: SpaceID, by lost: TimeSpan, now: Instant) {
+        clock.extendLeases(of: space, by: lost, now: now)
+    }
+
     // MARK: questions
 
     public mutating func ask(

@@ -5,21 +5,19 @@ import Coordination
 extension MemberCore {
     /// Call this when `glance.areExpiriesDue`.
     ///
-    /// - Parameter countRows: returns how many rows the command would change, or `limit` if at least so many.
+    /// - Parameter countKeys: returns the number of a lease's keys, or `limit` if it has at least so many.
     package mutating func proposeExpiries(
-        into outputs: inout [MemberOutput], countRows: (_ command: Payload, _ limit: Int) -> Int
+        into outputs: inout [MemberOutput], countKeys: (_ lease: LeaseID, _ limit: Int) -> Int
     ) {
         defer { lookAround() }
         expiries.isDue = false
-        guard heldAccount != .unmarked else { return }
-        let round: (small: [LeaseID], large: [LeaseID]) = expiries.takeRound { lease, limit in
-            countRows(EntryPayload.encode(LedgerCommand.revokeLease(lease).command), limit)
-        }
+        let round: (small: [LeaseID], large: [LeaseID]) = expiries.takeRound(
+            except: heldAccount, countKeys: countKeys)
         for command: Command in LedgerCommand.expiries(of: round.small.filter { mayExpire($0) }) {
             propose(command, .expireLeases)
         }
         for lease: LeaseID in round.large where mayExpire(lease) {
-            let payload: Payload = EntryPayload.encode(LedgerCommand.expireLeases([lease]).command)
+            let payload: Payload = EntryPayload.encode(LedgerCommand.expiries(of: [lease])[0])
             stagingQueue.add(.init(payload: payload, source: .expiry(lease), begun: now), isLarge: true)
         }
         advanceStaging(&outputs)

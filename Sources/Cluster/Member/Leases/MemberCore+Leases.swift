@@ -74,15 +74,13 @@ extension MemberCore {
         }
         // A member without the lease's state machine would exit, or would keep the data that ends with the
         // lease. The lease stays due, and expires once that member is upgraded or removed.
-        var expired = leases.takeExpired(leaseLeader, now: now).filter {
+        let expired = leases.takeExpired(leaseLeader, now: now).filter {
             !vocabulary.isKnownToBeUnsupported(version: 1, of: $0.space, in: replica.configuration)
         }
         if settings.countsExpiringKeys {
-            for lease: LeaseID in expired where lease.space == .unmarked && !stagingQueue.isExpiring(lease) {
-                expiries.add(lease)
-            }
-            expired.removeAll { $0.space == .unmarked }
+            for lease: LeaseID in expired where !stagingQueue.isExpiring(lease) { expiries.add(lease) }
             expiries.isDue = !expiries.isEmpty
+            return
         }
         guard !expired.isEmpty else { return }
         for command in LedgerCommand.expiries(of: expired) { propose(command, .expireLeases) }

@@ -38,7 +38,7 @@ extension MemberCore {
         guard applier.staged != nil || stagingProgress != nil || stagingQueue.count > 0 else {
             return
         }
-        let accountBefore: SpaceID? = heldAccount
+        let (accountBefore, heldSince): (SpaceID?, Instant?) = (heldAccount, stagingProgress?.begun)
         if !isBatchAway { followStaged(&outputs) }
         // The others go on, so the sessions of our clients must not wait until we have applied it.
         if applier.hasQueuedStaged { stagingProgress?.isProposed = true }
@@ -48,6 +48,10 @@ extension MemberCore {
             if applier.staged == nil { submit(stagingQueue.takeFirstLarge(), &outputs) }
         }
         if heldAccount != accountBefore {
+            // A ZooKeeper client needs a write to resume its session, whereas etcd's renewals have gone on.
+            if isLeading, let accountBefore, let heldSince, accountBefore != .unmarked {
+                leases.extendLeases(of: accountBefore, by: now.since(heldSince), now: now)
+            }
             for request: StagingQueue.Request in stagingQueue.takeHeld() { submit(request, &outputs) }
             expireLeases(&outputs)
         }
@@ -122,7 +126,7 @@ extension MemberCore {
             }
             onAdmittedCommand(payload, client, &outputs)
         case .expiry(let lease) where mayExpire(lease):
-            propose(LedgerCommand.expireLeases([lease]), .expireLeases)
+            propose(LedgerCommand.expiries(of: [lease])[0], .expireLeases)
         case .expiry: if applier.staged?.id.process == me { proposeIfUnderstood(.announce([])) }
         }
     }

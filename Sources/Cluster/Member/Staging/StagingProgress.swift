@@ -15,7 +15,7 @@ struct StagingProgress: Sendable {
     private(set) var attempt: Slot
     /// This member has proposed the command, or knows that it is chosen.
     var isProposed: Bool = false
-    private let begun: Instant
+    let begun: Instant
     private var attemptBegun: Instant
     private var finished: Instant?
     private var conflictCount: Int = 0

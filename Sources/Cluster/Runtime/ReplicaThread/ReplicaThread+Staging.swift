@@ -6,12 +6,12 @@ import Paxos
 // Finds large commands, and prepares the one that the member has staged.
 extension ReplicaThread {
     func isLarge(_ payload: Payload) -> Bool {
-        countRows(of: payload, upTo: SizeProbe.largeRows) == SizeProbe.largeRows
+        countRows(of: .forCommand(in: payload), upTo: SizeProbe.largeRows) == SizeProbe.largeRows
     }
 
     /// A read error happens again when the command is applied, and is handled there.
-    func countRows(of payload: Payload, upTo limit: Int) -> Int {
-        guard let probe: SizeProbe = SizeProbe.forCommand(in: payload) else { return 0 }
+    func countRows(of probe: SizeProbe?, upTo limit: Int) -> Int {
+        guard let probe else { return 0 }
         return (try? store.read { try probe.countRows(upTo: limit, in: $0) }) ?? 0
     }
 

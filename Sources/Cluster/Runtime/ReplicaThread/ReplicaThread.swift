@@ -180,7 +180,7 @@ final class ReplicaThread {
             letGo()
         }
         if member.glance.areExpiriesDue {
-            member.proposeExpiries(into: &outputs, countRows: countRows)
+            member.proposeExpiries(into: &outputs) { countRows(of: .forLease($0), upTo: $1) }
             carryOutAll()
             letGo()
         }

@@ -17,8 +17,8 @@ final class StoreMaintenance: Sendable {
         case stop
     }
 
-    /// A pause in a flush lasts this many times as long as the step before it, depending on whether the last pause saw a write.
-    private static let pausePerStep: (busy: UInt64, quiet: UInt64) = (16, 4)
+    /// A pause in a flush lasts this many times as long as the step before it.
+    private static let pausePerStep: UInt64 = 4
     private static let longestPause: TimeSpan = .milliseconds(50)
 
     private let mailbox = Mailbox<Work>(capacity: .max)
@@ -120,16 +120,11 @@ final class StoreMaintenance: Sendable {
     private func flush() throws -> TimeSpan {
         var stepBegun: Instant = MonotonicClock.now()
         var busyNanoseconds: UInt64 = 0
-        var isBusy: Bool = false
-        let store = try store.store
-        try store.synchronize(at: .gentle) { isAhead in
+        try store.store.synchronize(at: .gentle) { isAhead in
             let step: TimeSpan = MonotonicClock.now().since(stepBegun)
             busyNanoseconds += step.nanoseconds
             if isAhead, !isStopping.load(ordering: .relaxed) {
-                let bytesBefore: Int = store.bytesWrittenSincePoint
-                let factor: UInt64 = isBusy ? Self.pausePerStep.busy : Self.pausePerStep.quiet
-                pause(min(step * factor, Self.longestPause))
-                isBusy = store.bytesWrittenSincePoint > bytesBefore
+                pause(min(step * Self.pausePerStep, Self.longestPause))
             }
             stepBegun = MonotonicClock.now()
         }

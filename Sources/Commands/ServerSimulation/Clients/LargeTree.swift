@@ -1,12 +1,11 @@
 import Automata
 import TextForms
 
-/// Enough etcd or Consul keys that the servers stage their deletion. A reader must find all of them or none.
-@Simulated final class LargeTree {
+/// Enough etcd or Consul keys that the servers stage their deletion.
+@Simulated final class LargeTree: LargeDeletion {
     private static let (transactions, keysPerTransaction): (Int, Int) = (80, 64)
     static let ttlSeconds: UInt64 = 8
 
-    /// Whether the keys go with a lease, and not by a request.
     let expires: Bool
     private var lease: Int = 0
     private(set) var isDeleted: Bool = false

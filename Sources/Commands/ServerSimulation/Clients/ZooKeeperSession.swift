@@ -27,6 +27,7 @@ import Automata
     var watchesChildren: Bool = false
 
     private let client: ClientProcess
+    private let onlyServer: Machine?
     private var timeoutMilliseconds: UInt64
     private var password: [UInt8] = Array(repeating: 0, count: 16)
     private var connection: Connection?
@@ -36,8 +37,8 @@ import Automata
     /// When the silence of its server would have made the client give up. The session must not expire before that.
     private var trustedUntil: Instant = .zero
 
-    init(_ client: ClientProcess, timeoutMilliseconds: UInt64? = nil) {
-        self.client = client
+    init(_ client: ClientProcess, timeoutMilliseconds: UInt64? = nil, server: Machine? = nil) {
+        (self.client, onlyServer) = (client, server)
         self.timeoutMilliseconds = timeoutMilliseconds ?? World.random.element([4000, 6000, 12_000])
     }
 
@@ -73,7 +74,7 @@ import Automata
     func acceptExpiry() { (connection, trustedUntil) = (nil, .zero) }
 
     private func connect() async throws {
-        let server: Machine = client.anyServer()
+        let server: Machine = onlyServer ?? client.anyServer()
         let open = try await Connection(client, to: server, port: API.zookeeper.port)
         let request = JuteRecord().int(0).long(lastZxid).int(Int32(timeoutMilliseconds)).long(id)
         open.send(Array(JuteRecord().buffer(request.buffer(password).flag(false).bytes).bytes))

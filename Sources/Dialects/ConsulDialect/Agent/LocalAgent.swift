@@ -190,23 +190,32 @@ package final class LocalAgent: Sendable {
         // A lost status is soon replaced, so it does not wait for an fsync.
         let isStatus: Bool = changes.allSatisfy { if case .update = $0 { true } else { false } }
         guard !isStatus else { return synchronize(updates: changes) }
-        return store.save(on: loop).and(synchronize()).flatMapThrowing { [sync] _ in
+        return store.save(on: loop).and(synchronize(within: longestWait(after: changes))).flatMapThrowing {
+            [sync] _ in
             guard let refusal: String = sync.refusals(of: changes).first else { return }
             throw ConsulFault("\(refusal); the agent keeps the change and tries again every minute")
         }
     }
 
-    /// A client sends its next update only after the response, so a slow catalog must not use up a check's TTL.
     private func synchronize(updates: [NodeChange]) -> EventLoopFuture<Void> {
         guard hasPendingChanges else { return loop.makeSucceededVoidFuture() }
-        var limit: TimeAmount = isSyncLate.load(ordering: .relaxed) ? .zero : Self.syncWait
-        for case .update(let id, _, _) in updates {
-            let ttlMilliseconds: UInt64 = store.withLocal { $0.checks[ItemKey(id)]?.value.span ?? 0 }
-            if ttlMilliseconds > 0 {
-                limit = min(limit, .milliseconds(Int64(min(ttlMilliseconds / 4, 1 << 32))))
+        return synchronize(within: isSyncLate.load(ordering: .relaxed) ? .zero : longestWait(after: updates))
+    }
+
+    /// A client sends its next update only after the response, so a slow catalog must not use up a check's TTL.
+    private func longestWait(after changes: [NodeChange]) -> TimeAmount {
+        let ids: [String] = changes.flatMap { (change: NodeChange) -> [String] in
+            switch change {
+            case .register(_, let checks): checks.map(\.id)
+            case .update(let id, _, _): [id]
+            case .removeService, .removeCheck: []
             }
         }
-        return synchronize(within: limit)
+        let shortestTTL: UInt64? = store.withLocal { local in
+            ids.compactMap { local.checks[ItemKey($0)]?.value.span }.filter { $0 > 0 }.min()
+        }
+        guard let shortestTTL else { return Self.syncWait }
+        return min(Self.syncWait, .milliseconds(Int64(min(shortestTTL / 4, 1 << 32))))
     }
 
     func admit(_ changes: [NodeChange], to local: LocalState) throws(ConsulFault) {

@@ -95,7 +95,10 @@ struct TreeDraft {
     /// Writes all of it.
     func write(in turn: inout Turn) throws {
         let transaction = turn.transaction
-        try entries.visit { path, entry in try write(entry, at: path, to: transaction, &turn.counted[.tree]) }
+        try entries.visit { path, entry in
+            try turn.allowInterruption()
+            try write(entry, at: path, to: transaction, &turn.counted[.tree])
+        }
         try tallies.visit { path, tally in
             if tally == ChildTally() {
                 try TreeTable.tallies.remove(path, in: transaction)

@@ -6,6 +6,10 @@ extension TreeCommand {
         case resumeSession, closeSession, change, collect, mirror, configure
     }
 
+    static func closesSession(_ payload: UnsafeRawBufferPointer) -> Bool {
+        payload.first == Tag.closeSession.rawValue
+    }
+
     public init(decoding payload: UnsafeRawBufferPointer, version: UInt8) throws {
         guard version == Self.currentVersion else { throw CommandDecodingError.unknownVersion(version) }
         var decoder = CommandDecoder(payload)
