@@ -26,8 +26,9 @@ final class CallBackDesk: @unchecked Sendable {
     private let patience: TimeAmount
     /// Oldest first. Those who dial bound their attempts.
     private var requests: [Request] = []
-    /// For each member that can call back, the latest connection that it has made for its messages.
-    private var lines: [ProcessID: any Channel] = [:]
+    /// For each member that can call back, the open connections that it has made for its messages, oldest first. If several
+    /// attempts succeed at once, as after a partition, the member may keep any of them.
+    private var lines: [ProcessID: [any Channel]] = [:]
 
     init(on loop: any EventLoop, patience: TimeAmount) {
         self.loop = loop
@@ -40,8 +41,11 @@ final class CallBackDesk: @unchecked Sendable {
     }
 
     func add(line: any Channel, of member: ProcessID) {
-        lines[member] = line
-        line.closeFuture.whenComplete { [self] _ in if lines[member] === line { lines[member] = nil } }
+        lines[member, default: []].append(line)
+        line.closeFuture.whenComplete { [self] _ in
+            lines[member]?.removeAll { $0 === line }
+            if lines[member]?.isEmpty == true { lines[member] = nil }
+        }
     }
 
     /// Whether the member can be asked at once. Otherwise the answer to its next greeting asks it.
@@ -62,7 +66,7 @@ final class CallBackDesk: @unchecked Sendable {
                 requests.removeAll { $0.handler === handler }
                 connected.fail(PeerProtocolError("the peer did not open a reverse connection"))
             }
-            lines[member]?.writeAndFlush(ByteBuffer(bytes: Self.frame(because: reason)), promise: nil)
+            lines[member]?.last?.writeAndFlush(ByteBuffer(bytes: Self.frame(because: reason)), promise: nil)
             return connected.futureResult
         }
     }
