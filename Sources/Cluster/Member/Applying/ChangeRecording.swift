@@ -7,6 +7,8 @@ import Paxos
 package struct ChangeRecording: Sendable {
     /// The host's wall clock, for changes that bring no time of their own. The host sets it before each batch.
     package var unixMilliseconds: Int64 = 0
+    /// Whether the clock may be wrong, so that no change must be removed for its age.
+    package var suspendsExpiry: Bool = false
     package let keepsCommands: Bool
     private(set) var journal: ChangeJournal?
     private var origins = OriginResolver()
@@ -35,7 +37,7 @@ package struct ChangeRecording: Sendable {
     }
 
     mutating func finish(_ turn: inout Turn, through revision: Int64) throws {
-        let now: Int64 = unixMilliseconds
+        let now: Int64 = suspendsExpiry ? 0 : unixMilliseconds
         try journal?.finish(&turn, through: revision, at: now)
     }
 }

@@ -65,6 +65,7 @@ final class ReplicaThread {
     var members: [ServiceMember] = []
     /// Nil once the entries that the WAL held at startup are applied.
     var replayMarker: ReplayMarker?
+    var clockSteps = ClockStepDetector()
     var compactionPace: CompactionPace = CompactionPace()
     var departure: MemberDeparture?
     var recoveryRestart: Instant?
