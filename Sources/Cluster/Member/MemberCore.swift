@@ -75,6 +75,8 @@ public struct MemberCore: Automaton, Sendable {
     var unlistedBytes: Int = 0
     var stagingQueue = StagingQueue()
     var expiries = ExpiryQueue()
+    /// The batch that the last look for expired leases found on the apply thread.
+    var runningBatch: (after: Slot, since: Instant)?
     var stagingProgress: StagingProgress?
     var reads = ReadTable()
     var revisionWaiters = RevisionWaiters()

@@ -45,6 +45,20 @@ import Testing
         #expect(desk.member.stagingQueue.count == 1)
     }
 
+    @Test("does not count the time of a command that runs in place")
+    func longCommand() throws {
+        var desk = try MemberDesk()
+        desk.ask(.command(LedgerCommand.grantLease(LeaseID(1), seconds: 4).command))
+        try desk.write()
+        desk.tell(.batchLeft)
+        for _ in 0..<10 { try beat(after: .seconds(1), at: &desk) }
+        desk.tell(.batchReturned)
+        for _ in 0..<2 { try beat(after: .seconds(1), at: &desk) }
+        #expect(desk.member.glance.leases == 1)
+        for _ in 0..<3 { try beat(after: .seconds(1), at: &desk) }
+        #expect(desk.member.glance.leases == 0)
+    }
+
     @Test("of one API goes on while another API's writes are held")
     func held() {
         let (lease, session) = (LeaseID(1), LeaseID(1, of: .tree))

@@ -101,11 +101,13 @@ public struct LeaseClock: Sendable {
         for other in others { due[other] = true }
     }
 
-    /// Gives the leases of `space` back the time in which they could not be renewed, up to their full time.
-    package mutating func extendLeases(of space: SpaceID, by lost: TimeSpan, now: Instant) {
+    /// Gives the leases of `space`, or all, back the time in which they could not be renewed, up to their full time.
+    package mutating func extendLeases(of space: SpaceID?, by lost: TimeSpan, now: Instant) {
         var extended: [(LeaseID, Instant)] = []
         leases.visit { id, lease in
-            guard id.space == space, lease.proposeAgain == nil, let deadline: Instant = lease.deadline else {
+            guard space == nil || id.space == space, lease.proposeAgain == nil,
+                let deadline: Instant = lease.deadline
+            else {
                 return
             }
             extended.append((id, max(deadline, min(deadline + lost, now + lease.span))))

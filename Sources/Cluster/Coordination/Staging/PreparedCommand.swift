@@ -47,6 +47,6 @@ public final class PreparedCommand: Sendable {
 extension Turn {
     /// Lets a preparation yield or be canceled within work that was charged to the allowance in advance.
     func allowInterruption() throws {
-        if consequences.omitsChanges { try allowance?.spend(4) }
+        if consequences.omitsChanges { try allowance?.spend(2) }
     }
 }

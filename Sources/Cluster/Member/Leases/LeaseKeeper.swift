@@ -96,7 +96,7 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
         clock.postponeExpiry(at: now, by: span, of: isHeld)
     }
 
-    mutating func extendLeases(of space: SpaceID, by lost: TimeSpan, now: Instant) {
+    mutating func extendLeases(of space: SpaceID? = nil, by lost: TimeSpan, now: Instant) {
         clock.extendLeases(of: space, by: lost, now: now)
     }
 

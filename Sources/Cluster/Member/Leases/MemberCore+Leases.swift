@@ -63,7 +63,9 @@ extension MemberCore {
     }
 
     mutating func expireLeases(_ outputs: inout [MemberOutput]) {
-        guard !room.isLogFull, !applier.ledger.migration.isReadOnly else { return }
+        guard !pauseLeasesDuringLongBatch(), !room.isLogFull, !applier.ledger.migration.isReadOnly else {
+            return
+        }
         if applier.ledger.migration.importedSpace != nil || !applier.ledger.migration.heldLeases.isEmpty {
             let migration: MigrationState = applier.ledger.migration
             leases.postponeExpiry(at: now, of: migration.holds)
