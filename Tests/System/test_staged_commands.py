@@ -137,7 +137,7 @@ def test_a_ttl_check_stays_passing_while_writes_to_the_catalog_wait():
     with Secured(Mix(), size=3, flags=["--election-timeout=5000"]) as cluster:
         leader = cluster.leader()
         agent = Client(next(member for member in cluster.members if member is not leader).ports["consul"])
-        # A new server needs a quorum once, to rule out that the cluster is migrating.
+        # The first Consul request needs a quorum, because it creates the catalog's initial state.
         agent.put("agent/service/register", {"Name": "first"})
         leader.signal(signal.SIGSTOP)
         try:
