@@ -4,6 +4,7 @@ extension Ledger {
     /// The API to which the command in a log entry belongs.
     package static func account(of entry: Payload) throws -> SpaceID {
         try EntryPayload.withCommand(in: entry) { payload, version, space in
+            // A staged expiry names one lease, and holds back the writes of the API that owns it.
             if space == FamilyLeaseExpiry.space, version == FamilyLeaseExpiry.currentVersion {
                 let leases: [LeaseID] = try FamilyLeaseExpiry(decoding: payload, version: version).leases
                 if leases.count == 1 { return StorageUsage.account(of: leases[0].space) }

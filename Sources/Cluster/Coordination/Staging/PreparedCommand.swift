@@ -47,6 +47,7 @@ public final class PreparedCommand: Sendable {
 extension Turn {
     /// Lets a preparation yield or be canceled within work that was charged to the allowance in advance.
     func allowInterruption() throws {
+        // Only a preparation omits its changes.
         if consequences.omitsChanges { try allowance?.spend(2) }
     }
 }
