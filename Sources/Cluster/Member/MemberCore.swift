@@ -257,7 +257,9 @@ public struct MemberCore: Automaton, Sendable {
         case .leaderChanged(let leader, let ballot): onLeaderChanged(leader, ballot, &outputs)
         case .sendCheckpoint(let receiver): outputs.append(.sendCheckpoint(to: receiver))
         case .trim(let slot): outputs.append(.trim(before: slot))
-        case .configurationChanged: outputs.append(.membersChanged)
+        case .configurationChanged:
+            voteMemory?.onConfigurationChanged(replica, at: now)
+            outputs.append(.membersChanged)
         case .retire: onRemoved(&outputs)
         case .reportContradiction(let process, let slot): onContradiction(process, slot, &outputs)
         }

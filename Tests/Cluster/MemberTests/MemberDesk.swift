@@ -17,7 +17,7 @@ struct MemberDesk {
     private var records: UInt64 = 0
 
     init(
-        voters: [UInt64] = [1], store: MemoryStore = MemoryStore(),
+        voters: [UInt64] = [1], store: MemoryStore = MemoryStore(), recovered: ReplicaDurableState? = nil,
         _ change: (inout MemberCore.Settings) -> Void = { _ in }
     ) throws {
         self.store = store
@@ -35,7 +35,7 @@ struct MemberDesk {
                 settings: settings,
                 replica: Replica(
                     settings: replica,
-                    recovered: ReplicaDurableState(storedUpTo: .zero, configuration)),
+                    recovered: recovered ?? ReplicaDurableState(storedUpTo: .zero, configuration)),
                 applier: Applier(from: reader), from: reader, now: now)
         }
         tell(.start)

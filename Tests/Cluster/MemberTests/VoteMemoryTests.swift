@@ -1,10 +1,10 @@
 import Automata
 import Coordination
 import Paxos
-import Replica
 import Testing
 
 @testable import Member
+@testable import Replica
 
 @Suite("Forgotten votes and forked logs") struct VoteMemoryTests {
     private static func position(_ slot: UInt64, round: UInt64 = 1) -> VotePosition {
@@ -102,6 +102,51 @@ import Testing
         #expect(!admits(&desk, 3))
         desk.tell(.received(.votes(report()), from: ProcessID(3)))
         #expect(admits(&desk, 2) && admits(&desk, 3))
+    }
+
+    @Test("a copy is doubted if only its WAL shows other voters", arguments: [[1], [1, 2]] as [[UInt64]])
+    func copyAfterGrowth(voters: [UInt64]) throws {
+        let me = ProcessID(1)
+        let change = Entry.configuration(
+            ProposalID(process: me, number: 1), Configuration(voters: voters.map { ProcessID($0) }))
+        var recovered = ReplicaDurableState(bootstrap: Configuration(voters: [me]))
+        try recovered.absorb(
+            .accepted(
+                .init(
+                    ballot: Ballot(round: 1, process: me), first: Slot(1), entries: [change],
+                    chosenUpTo: .zero)))
+        let memory = VoteMemory(
+            stored: nil, settings: Replica.Settings(process: me), run: 7, isCopy: true, recovered: &recovered)
+        #expect(memory.isUnconfirmedCopy == (voters.count > 1))
+        #expect((recovered.lostVotes != nil) == (voters.count > 1))
+    }
+
+    @Test("a learner's copy acknowledges nothing once it learns of its promotion", arguments: [false, true])
+    func copyBeforePromotion(isCopy: Bool) throws {
+        let (me, leader, silent) = (ProcessID(1), ProcessID(2), ProcessID(3))
+        var recovered = ReplicaDurableState(
+            bootstrap: Configuration(voters: [leader, silent], learners: [me]))
+        let memory = VoteMemory(
+            stored: nil, settings: Replica.Settings(process: me), run: 7, isCopy: isCopy,
+            recovered: &recovered)
+        var desk = try MemberDesk(recovered: recovered)
+        desk.member.voteMemory = memory
+        desk.tell(.received(.votes(report()), from: leader))
+        #expect(admits(&desk, 2))
+
+        let promotion = Entry.configuration(
+            ProposalID(process: leader, number: 1), Configuration(epoch: 2, voters: [me, leader, silent]))
+        let accept = ReplicaMessage.Accept(
+            ballot: Ballot(round: 1, process: leader), epoch: 2, first: Slot(1), entries: [promotion, .noop],
+            chosenUpTo: Slot(1))
+        desk.tell(.received(.replica(.accept(accept)), from: leader))
+        try #require(desk.member.replica.takesPart)
+        let hasAcknowledged = desk.sent.contains {
+            if case .replica(.accepted) = $0.message { true } else { false }
+        }
+        #expect(hasAcknowledged == !isCopy)
+        desk.tell(.received(.votes(report()), from: silent))
+        #expect(admits(&desk, 2))
     }
 
     @Test("members of earlier releases are not waited for")

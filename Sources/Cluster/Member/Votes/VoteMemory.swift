@@ -67,7 +67,7 @@ package struct VoteMemory: Sendable {
         let hasNewDisk: Bool = record.starts.last.map { $0.disk != settings.disk } ?? false
         record.starts.append(VoteMark(disk: settings.disk, run: run, position: recovered.accountedPosition))
         record.starts = Array(record.starts.suffix(VoteRecord.limit))
-        isUnconfirmedCopy = isCopy && recovered.configuration.voters != [settings.process]
+        isUnconfirmedCopy = isCopy && recovered.hasVoters(besides: settings.process)
         if isUnconfirmedCopy { recovered.doubtLastWrites() }
         // The forgotten runs have used the next start numbers, and a leader would drop what repeats them.
         if isUnconfirmedCopy || hasNewDisk { recovered.skipIncarnations(upTo: settings.incarnationFloor) }
@@ -118,6 +118,13 @@ package struct VoteMemory: Sendable {
         let needed: UInt64 = confirmingRecord ?? own.lastRecord
         confirmingRecord = needed
         isUnconfirmedCopy = own.durableRecord < needed
+    }
+
+    /// A copy can learn that it became a voter, or that others did, after it was made. Invariant 3 then applies anew.
+    mutating func onConfigurationChanged(_ replica: Replica, at now: Instant) {
+        guard isUnconfirmedCopy, replica.isRepairingLog else { return }
+        isWaiting = true
+        advance(replica, at: now)
     }
 
     // MARK: Reports

@@ -84,6 +84,16 @@ public struct ReplicaDurableState: Hashable, Sendable {
         }
     }
 
+    /// Whether the process may not be the only voter. The store lags behind the WAL, so `configuration` alone does not tell.
+    package func hasVoters(besides process: ProcessID) -> Bool {
+        guard configuration.voters == [process] else { return true }
+        let log: AcceptedLog = recoveredAcceptor.accepted
+        for case .configuration(_, let next) in log.entries(
+            from: storedUpTo.next, through: log.last, bytesLimit: .max)
+        where next.voters != [process] { return true }
+        return false
+    }
+
     /// Makes the replica report that any of its latest acceptances may be missing, until it has caught up.
     package mutating func doubtLastWrites() {
         lostVotes = LostVotes(includesLastWrite: true).merged(with: lostVotes)

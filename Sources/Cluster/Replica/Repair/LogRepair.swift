@@ -130,7 +130,7 @@ package struct LogRepair: Sendable {
     package mutating func finish(process: ProcessID, incarnationFloor: UInt64, acceptsLoss: Bool = false)
         -> Verdict
     {
-        guard acceptsLoss || hasPeers(process) else {
+        guard acceptsLoss || state.hasVoters(besides: process) else {
             return hasLostFsyncedData ? .refuse("no other voter has a copy") : .discardLastWrite
         }
         guard !isPromiseUnknown else { return .refuse("its latest promise may be among the lost records") }
@@ -162,15 +162,6 @@ package struct LogRepair: Sendable {
     {
         isPromiseUnknown = false
         return finish(process: process, incarnationFloor: incarnationFloor, acceptsLoss: acceptsLoss)
-    }
-
-    private func hasPeers(_ process: ProcessID) -> Bool {
-        guard state.configuration.voters == [process] else { return true }
-        let log: AcceptedLog = state.recoveredAcceptor.accepted
-        for case .configuration(_, let next) in log.entries(
-            from: state.storedUpTo.next, through: log.last, bytesLimit: .max)
-        where next.voters != [process] { return true }
-        return false
     }
 
     private var keptLog: AcceptedLog {
