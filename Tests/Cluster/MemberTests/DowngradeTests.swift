@@ -52,9 +52,11 @@ import Testing
 
     @Test("a member that has not been reached since startup does not block an API that was used before")
     func unreachedMember() throws {
-        var desk = try makeLeader(after: put)
-        desk.tell(.understood([]))
-        #expect(try isAccepted(put, by: &desk))
+        for command in [put, BulkTreeDeletion(prefix: [97]).command] {
+            var desk = try makeLeader(after: command)
+            desk.tell(.understood([]))
+            #expect(try isAccepted(command, by: &desk))
+        }
     }
 
     @Test("a session does not expire while a member lacks its state machine")

@@ -17,10 +17,12 @@ import Testing
     }
 
     /// What becomes of a command of that family, version 2, when the others have said this.
-    private func isRefused(_ heard: [MemberVersions], voters: [UInt64] = [1, 2, 3]) throws -> Bool {
+    private func isRefused(_ heard: [MemberVersions], voters: [UInt64] = [1, 2, 3], payload: Payload? = nil)
+        throws -> Bool
+    {
         var desk = try MemberDesk(voters: voters)
         desk.tell(.understood(heard))
-        desk.ask(.command(later))
+        desk.ask(.command(payload ?? later))
         guard case .failure(.notUnderstoodByAll)? = desk.answers.first?.result else { return false }
         return true
     }
@@ -33,6 +35,16 @@ import Testing
         #expect(try isRefused([two, less]))
         #expect(try !isRefused([two, three]))
         #expect(try isRefused([MemberVersions(ProcessID(2), .base), three]))
+    }
+
+    @Test("the first use of an API needs a majority, and no member that is known to lack it")
+    func firstUse() throws {
+        let first = EntryPayload.encode(TreeCommand.configure([1], at: 0).command)
+        let two = MemberVersions(ProcessID(2), CommandVersions())
+        #expect(try !isRefused([two], payload: first))
+        #expect(try isRefused([], payload: first))
+        #expect(try isRefused([two], voters: [1, 2, 3, 4], payload: first))
+        #expect(try isRefused([two, MemberVersions(ProcessID(3), .base)], payload: first))
     }
 
     @Test("what every program understands is proposed whatever is known of the others")
@@ -50,7 +62,8 @@ import Testing
             id: 2, name: "two", peerURLs: ["http://two"], clientURLs: hasServed ? ["http://two:2379"] : [])
         for request: ServiceRequest in [
             .command(LedgerCommand.promiseVote(to: 2).command), .changeMembers(.add(ProcessID(2))),
-            .command(publication.command), .command(TreeCommand.configure([1], at: 0).command),
+            .command(publication.command),
+            .command(QuotaExemptCommand(TreeCommand.configure([1], at: 0).command).command),
         ] {
             desk.ask(request)
             try desk.write()

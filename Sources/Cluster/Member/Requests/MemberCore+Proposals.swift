@@ -107,6 +107,11 @@ extension MemberCore {
             }
             // A member that has been away since this one started is not asked again.
             if applier.ledger.hasApplied(version: version, of: space) { return true }
+            // Every release since 0.3 has the first version of all commands, so a minority that is down does not
+            // block the first use of an API. An older member among it would exit at that entry until it is upgraded.
+            if version == 1, vocabulary.hasHeardMajority(of: replica.configuration.voters, including: me) {
+                return true
+            }
             // A learner without a name has never started, so no command can stop it. One that is joining gets its
             // name before it starts, and may never do so.
             let learners: [ProcessID] = replica.configuration.learners.filter { learner in

@@ -40,6 +40,11 @@ struct Vocabulary: Hashable, Sendable {
         }
     }
 
+    func hasHeardMajority(of voters: [ProcessID], including me: ProcessID) -> Bool {
+        let known: Int = voters.count { voter in voter == me || heard.contains { $0.process == voter } }
+        return known > voters.count / 2
+    }
+
     func supportsDiskReplacement(_ members: [ProcessID]) -> Bool {
         members.allSatisfy { member in heard.contains { $0.process == member && $0.supportsDiskReplacement } }
     }
