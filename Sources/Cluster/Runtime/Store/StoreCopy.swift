@@ -32,6 +32,8 @@ final class StoreCopy: @unchecked Sendable {
             try StoreCopy.copy(view, to: store, pause: pause)
             applier = try store.read { try Applier(families, from: $0) }
             applier.recording = ChangeRecording(retention: history)
+            // Only the replica thread knows whether the clock has stepped. It removes old changes once it has this store.
+            applier.recording.suspendsExpiry = true
             durable = try store.durableSlot()
         } catch {
             folders.discard(folder)
