@@ -91,15 +91,19 @@ package final class LeaveSocket: Sendable {
         var bytes: [UInt8] = [UInt8](repeating: request, count: 4096)
         _ = send(member, bytes, 1, Int32(MSG_NOSIGNAL))
         var count: Int
-        repeat { count = recv(member, &bytes, 4096, 0) } while count < 0 && errno == EINTR
-        guard count > 0 else {
+        var received: [UInt8] = []
+        repeat {
+            count = recv(member, &bytes, bytes.count, 0)
+            if count > 0 { received += bytes[..<count] }
+        } while count > 0 ? received.count < bytes.count : count < 0 && errno == EINTR
+        guard !received.isEmpty else {
             let cause: String =
                 count < 0 && errno == EAGAIN
                 ? "did not respond within \(clientTimeoutSeconds) s; check its log"
                 : "closed the connection; run this command as root or as the owner of the directory"
             throw ServerError(.failed, "the member in \(directory) \(cause)")
         }
-        let answer = String(decoding: bytes[..<count], as: UTF8.self)
+        let answer = String(decoding: received, as: UTF8.self)
         guard answer == success else {
             throw ServerError(.failed, "the member in \(directory) cannot leave: \(answer)")
         }
