@@ -70,7 +70,8 @@ extension AdminServer {
         }
         guard status.leaderID == 0, let position: LogPosition = host.logPosition else {
             throw AdminFailure.conflict(
-                "the cluster has a leader, so no recovery is needed; run synod admin doctor")
+                "the cluster has a leader, so no recovery is needed; run synod admin doctor. If the majority "
+                    + "has only just failed, try again in a few seconds")
         }
         if let fault: Finding = report.storageFaults.first(where: {
             ["files-missing", "disk-full"].contains($0.check)
