@@ -25,7 +25,7 @@ import Automata
                         (0..<Self.nodesPerTransaction).map { "\(path)/\(number)-\($0)" }, mode: Self.ephemeral
                     )
                 }
-                return true
+                return try await count(through: owner) > 0
             } catch { return false }
         }
     }

@@ -22,6 +22,7 @@ enum Procedure: String, CaseIterable, Sendable {
     case deadVoter = "dead-voter"
     case preferredLeader = "preferred-leader"
     case largeDeletion = "large-deletion"
+    case moreAPIs = "more-apis"
 
     var losesData: Bool {
         [
@@ -78,6 +79,7 @@ extension Site {
         case .deadVoter: await replaceUnattended()
         case .preferredLeader: await preferLeader()
         case .largeDeletion: await deleteLargeTrees()
+        case .moreAPIs: await turnOnAllAPIs()
         }
     }
 }

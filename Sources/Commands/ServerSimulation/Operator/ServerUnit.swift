@@ -10,6 +10,7 @@ import Glibc
     /// How it finds its cluster.
     var clusterFlags: [String] = []
     var extraFlags: [String] = []
+    var servedAPIs: [API]
     var peerScheme: String = "http"
     /// Whether its disk gives it a reason to exit. Any other exit that the operator has not asked for fails the run.
     var mayExit: Bool = false
@@ -24,7 +25,7 @@ import Glibc
     private let plan: SitePlan
 
     init(_ name: String, _ plan: SitePlan) {
-        (machine, self.plan) = (Machine(name), plan)
+        (machine, self.plan, servedAPIs) = (Machine(name), plan, plan.servedAPIs)
         machine.properties.is_cpu_busy = plan.hasBusyCPUs
     }
 
@@ -143,11 +144,11 @@ import Glibc
     private var listenerFlags: [String] {
         let host: String = machine.host
         var flags: [String] = [
-            "--apis=\(SweepSettings.names(plan.servedAPIs))", "--listen-peer-urls=\(peerURL)",
+            "--apis=\(SweepSettings.names(servedAPIs))", "--listen-peer-urls=\(peerURL)",
             "--listen-metrics-urls=http://\(host):\(Self.metricsPort)",
             "--listen-admin=\(host):\(Self.adminPort)",
         ]
-        for api: API in plan.servedAPIs {
+        for api: API in servedAPIs {
             let address: String = "\(host):\(api.port)"
             flags +=
                 api == .etcd

@@ -13,7 +13,10 @@ extension Site {
         await World.wait(World.span(milliseconds: 0...18_000))
         await disturbSometimes()
         await faults.awaitEnd()
-        if lost.guest == nil, World.random.coin() { lost.machine.remove("data") }
+        if lost.guest == nil, World.random.coin() {
+            lost.machine.remove("data")
+            interruptedJoins.append(lost.name)
+        }
         await runBriefly(lost)
         forget(lost)
         for server: ServerUnit in servers {
@@ -53,6 +56,28 @@ extension Site {
         await restartInTurn { $0.extraFlags = ["--peer-auto-tls"] }
     }
 
+    /// The other APIs are turned on while a server is down, so no running server has heard which release it has.
+    func turnOnAllAPIs() async {
+        // Beside a secured API, the later procedures would need credentials.
+        guard !plan.hasConsulACLs else { return }
+        let absent: ServerUnit = anyServer()
+        await absent.stop()
+        for server: ServerUnit in servers { server.servedAPIs = API.allCases }
+        for server: ServerUnit in servers where server !== absent {
+            await server.terminate()
+            server.start()
+            // A torn write would block elections until the absent server returns.
+            server.guest?.onDiskBusy = {}
+        }
+        let user = ClientProcess("user", on: workload.operatorMachine, servers: workload.servers)
+        for api: API in API.allCases {
+            await World.expect("\(api) takes a write without \(absent.name)", within: .seconds(60)) {
+                (try? await api.keyClient(in: user).write("first-\(World.now)", "x", ifVersion: 0)) == true
+            }
+        }
+        absent.start()
+    }
+
     /// A majority is lost for good, and `synod admin recover` must keep what any survivor has.
     func recoverQuorum() async {
         let survivors: [ServerUnit] = Array(World.random.shuffled(servers).prefix(servers.count / 2))
@@ -66,6 +91,11 @@ extension Site {
         }
         faults.endAll()
         await World.wait(.seconds(5))
+        for server: ServerUnit in survivors {
+            await World.expect("\(server.name) gives up its leader", within: .seconds(10)) {
+                await metric("etcd_server_has_leader", of: server) == 0
+            }
+        }
         workload.stop()
         workload.rewind(between: earliest, and: workload.knowledge)
         // A power failure can end the command after the recovery has begun. `rebuild` checks the result.

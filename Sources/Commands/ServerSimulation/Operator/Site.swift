@@ -13,6 +13,8 @@ import Automata
     let faults = FaultInjector()
     var servers: [ServerUnit] = []
     var backups: [Backup] = []
+    /// The names of servers that were turned off for good while they may have been joining. They can remain as learners.
+    var interruptedJoins: [String] = []
     var hasRunScripts: Bool = false
     var hasPreferredLeader: Bool = false
     private var serverCount: Int = 0
@@ -38,6 +40,7 @@ import Automata
         let server = ServerUnit("s\(serverCount)", plan)
         if let model: ServerUnit = servers.first {
             (server.extraFlags, server.peerScheme) = (model.extraFlags, model.peerScheme)
+            server.servedAPIs = model.servedAPIs
         }
         return server
     }
