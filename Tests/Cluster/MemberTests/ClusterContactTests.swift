@@ -55,6 +55,16 @@ import Testing
         #expect(!stops(nonce(age: 1), by: nonce(age: 2), members: [1, 2]))
     }
 
+    @Test("a stamp from the future stops only a server that has bootstrapped alone")
+    func wrongClock() {
+        let future = nonce(age: -3_600_000)
+        #expect(stops(nonce(age: 1), by: future))
+        #expect(!stops(nonce(age: 1), by: nonce(age: -60_000)))
+        #expect(!stops(nonce(age: 1), by: future, members: [1, 3]))
+        #expect(!stops(nonce(age: 1, isDeliberate: true), by: future))
+        #expect(!stops(future, by: future))
+    }
+
     @Test("a formation of an earlier release is older than any other, and never stops")
     func earlierReleases() {
         #expect(stops(nonce(age: 1), by: .max) && stops(nonce(age: 1), by: 0))

@@ -32,6 +32,8 @@ package struct ClusterContact: Hashable, Sendable {
 
     /// A stamp that is further in the future is a random nonce of an earlier release.
     private static let clockToleranceMilliseconds: Int64 = 24 * 3_600_000
+    /// A peer's stamp that is further in the future shows that one of the two clocks was or is wrong.
+    private static let clockSkewMilliseconds: Int64 = 60_000
 
     package var clusterID: UInt64
     /// The nonce of the sender's formation.
@@ -62,7 +64,8 @@ package struct ClusterContact: Hashable, Sendable {
 
     /// Whether the recipient belongs to a second cluster that was bootstrapped by accident, and must stop.
     ///
-    /// Of two formations, only the later one can be superseded, and only if it began with empty directories.
+    /// Of two formations, only the later one can be superseded, and only if it began with empty directories. If the
+    /// clocks are evidently wrong, a server that is alone counts as the later one, because a wiped server ends up so.
     ///
     /// - Parameters:
     ///   - nonce: of the recipient's formation.
@@ -77,6 +80,12 @@ package struct ClusterContact: Hashable, Sendable {
         // One of this cluster's own members has started on a directory from before the bootstrap. It is refused,
         // and costs the cluster one vote, but one old disk must not stop the others.
         guard !members.contains(sender) else { return false }
+        if let other = FormationStamp(nonce: formation), formation != nonce,
+            other.unixMilliseconds > now + Self.clockSkewMilliseconds,
+            members.allSatisfy({ $0 == recipient.memberID })
+        {
+            return true
+        }
         return FormationStamp(nonce: formation)?.isEarlier(than: own) ?? true
     }
 }
