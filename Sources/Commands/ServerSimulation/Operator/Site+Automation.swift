@@ -5,6 +5,8 @@ extension Site {
     /// A successor starts while a voter is away. That voter may return at any moment, with its data or without.
     func replaceUnattended() async {
         if servers.contains(where: \.mayBootstrapAlone) { await restartInTurn { _ in updateJoinLists() } }
+        // The leader spares such a server until it has recorded its new flags, which it tries once a second.
+        await World.wait(.seconds(2))
         let lost: ServerUnit = anyServer()
         lost.isEnabled = false
         addServer()

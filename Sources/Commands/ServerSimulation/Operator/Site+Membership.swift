@@ -84,6 +84,7 @@ extension Site {
     }
 
     func maintain() async {
+        await removeInterruptedJoins()
         await disturbSometimes()
         for _ in 0..<3 {
             let server: ServerUnit = anyServer()
@@ -91,8 +92,7 @@ extension Site {
             case 0: await server.admin("leader", "transfer", anyServer().name)
             case 1: await server.admin("defrag")
             case 2: await server.admin("compact", "--yes")
-            case 3 where World.oneIn(4): await runDoctor(on: server)
-            default: await server.admin(World.random.element(["status", "du", "locks"]))
+            default: await server.admin(World.random.element(["status", "doctor", "du", "locks"]))
             }
             guard World.random.coin() else { continue }
             faults.inject(.powerFailure, at: server, in: self, for: .milliseconds(100))

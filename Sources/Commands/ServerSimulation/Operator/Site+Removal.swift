@@ -15,14 +15,11 @@ extension Site {
         await survivor.admin("member", "remove", lost.name, "--yes", orFind: "no member")
     }
 
-    /// The only error that `synod admin doctor` may report is a join that the operator has interrupted.
-    func runDoctor(on server: ServerUnit) async {
-        let (isHealthy, advice): (Bool, String) = await server.attempt(["admin", "doctor", "--data-dir=data"])
-        guard !isHealthy else { return }
-        for name: String in interruptedJoins where advice.contains("member remove \(name).") {
-            await server.admin("member", "remove", name, "--yes", orFind: "no member")
+    /// Commands that visit every member, such as `doctor` and `defrag`, rightly fail while such a learner remains.
+    func removeInterruptedJoins() async {
+        while let name: String = interruptedJoins.popLast() {
+            await anyServer().admin("member", "remove", name, "--yes", orFind: "no member")
         }
-        await server.admin("doctor")
     }
 
     private func removeInEtcd(_ lost: ServerUnit, as client: ClientProcess) async throws {

@@ -21,8 +21,8 @@ extension Site {
         }
         await awaitHealth()
         let server: ServerUnit = anyServer()
-        await runDoctor(on: server)
-        for report: String in ["du", "locks"] { await server.admin(report) }
+        await removeInterruptedJoins()
+        for report: String in ["doctor", "du", "locks"] { await server.admin(report) }
         let api: API = plan.clientAPIs[0]
         await server.admin("history", api.path(of: Workload.key), "--api=\(api)")
     }
