@@ -89,13 +89,15 @@ extension Site {
         await World.wait(World.span(milliseconds: 1000...4000))
         await disturbSometimes()
         let cutover: [String] = ["migrate", "cutover", "--data-dir=data", "--yes"]
+        // A standby that crashes during the command completes the cutover when it restarts.
+        let done: String = "the migration has finished"
         if World.oneIn(3) {
             await stopEverything()
             workload.rewind(between: earliest, and: workload.knowledge)
-            await standby.run(cutover + ["--force"])
+            await standby.run(cutover + ["--force"], orFind: done)
         } else {
             // The clients keep writing to the primary, which must acknowledge nothing that the standby lacks.
-            await standby.run(cutover)
+            await standby.run(cutover, orFind: done)
             await World.wait(World.span(milliseconds: 0...3000))
             await stopEverything()
         }
