@@ -4,6 +4,8 @@ import Automata
 @Simulated final class Connection {
     /// Reads fail after this.
     var deadline: Instant = World.now + .seconds(3)
+    /// When bytes last arrived, which can be long before they are read.
+    private(set) var lastArrival: Instant = World.now
 
     private let client: ClientProcess
     private let server: Machine
@@ -67,6 +69,7 @@ import Automata
         case .consumed: break
         case .data(let bytes):
             received += bytes
+            lastArrival = World.now
             unreported += UInt64(bytes.count)
             guard unreported >= Network.windowBytes / 2 else { break }
             socket.send(.consumed(unreported))

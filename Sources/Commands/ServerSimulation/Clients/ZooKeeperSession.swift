@@ -107,7 +107,7 @@ import Automata
     }
 
     private func onHeard() {
-        trustedUntil = World.now + .milliseconds(timeoutMilliseconds * 2 / 3)
+        trustedUntil = (connection?.lastArrival ?? World.now) + .milliseconds(timeoutMilliseconds * 2 / 3)
         connection?.deadline = trustedUntil
     }
 
