@@ -65,7 +65,7 @@ package struct ClusterContact: Hashable, Sendable {
     /// Whether the recipient belongs to a second cluster that was bootstrapped by accident, and must stop.
     ///
     /// Of two formations, only the later one can be superseded, and only if it began with empty directories. If the
-    /// clocks are evidently wrong, a server that is alone counts as the later one, because a wiped server ends up so.
+    /// clocks are evidently wrong, a cluster of one counts as the later one, because that is what a wiped server forms.
     ///
     /// - Parameters:
     ///   - nonce: of the recipient's formation.

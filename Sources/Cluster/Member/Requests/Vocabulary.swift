@@ -26,7 +26,7 @@ public struct MemberVersions: Hashable, Sendable {
 /// upgraded nobody proposes what some member does not understand yet.
 ///
 /// A member is believed to be what it was when it was last heard. One that never was counts as one of a program that
-/// says nothing of it.
+/// says nothing of it. `MemberCore.isUnderstoodByAll` has the exceptions.
 struct Vocabulary: Hashable, Sendable {
     private var heard: [MemberVersions] = []
 

@@ -120,7 +120,7 @@ package struct VoteMemory: Sendable {
         isUnconfirmedCopy = own.durableRecord < needed
     }
 
-    /// A copy can learn that it became a voter, or that others did, after it was made. Invariant 3 then applies anew.
+    /// The voters may have changed since the directory was copied, so invariant 3 is checked again for each configuration.
     mutating func onConfigurationChanged(_ replica: Replica, at now: Instant) {
         guard isUnconfirmedCopy, replica.isRepairingLog else { return }
         isWaiting = true

@@ -15,7 +15,7 @@ extension Site {
         await survivor.admin("member", "remove", lost.name, "--yes", orFind: "no member")
     }
 
-    /// Commands that visit every member, such as `doctor` and `defrag`, rightly fail while such a learner remains.
+    /// Commands that visit every member, such as `doctor` and `defrag`, fail while a dead learner remains.
     func removeInterruptedJoins() async {
         while let name: String = interruptedJoins.popLast() {
             await anyServer().admin("member", "remove", name, "--yes", orFind: "no member")
