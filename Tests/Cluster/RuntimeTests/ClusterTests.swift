@@ -168,7 +168,7 @@ struct ClusterTests {
         }
         #expect(
             server.status.leaderID != server.status.memberID && server.status.leaderID != 0,
-            "what the members have logged: \(cluster.lines.withLock { $0.suffix(20) })")
+            "what the members have logged: \(cluster.log.lines.withLock { $0.suffix(20) })")
         submit(20)
         let begun = ContinuousClock.now
         for (client, tokens) in zip(clients, tokens) {
@@ -232,7 +232,10 @@ struct ClusterTests {
         client.port.watch(
             WatchSpecification(range: prefix("w"), startRevision: first), watcher: WatcherID(1))
         client.port.flush()
-        #expect(eventually(within: 30) { cluster.servers[away]!.status.revision > Int64(before) + 1500 })
+        try #require(
+            eventually(within: 30) {
+                cluster.servers[away]!.status.revision > max(first, Int64(before) + 1500)
+            })
         writer.end()
         #expect(converge(cluster))
         #expect(
@@ -267,7 +270,7 @@ struct ClusterTests {
         let servers = followers.map { cluster.servers[$0]! }
         let writer = Writer(prefix: "w") { servers }
         defer { writer.end() }
-        #expect(eventually { writer.count > 100 })
+        try #require(eventually { writer.count > 100 })
         cluster.stop(leader)
         let before = writer.count
         #expect(eventually(within: 20) { writer.count > before + 100 })

@@ -38,7 +38,7 @@ enum TestPorts {
 final class TestCluster {
     let directory: String
     let names: [String]
-    let lines = Mutex([String]())
+    let log = Log()
     var servers: [String: Server] = [:]
     private let ports: [String: Int]
     private let adjust: (inout ServerOptions) -> Void
@@ -72,17 +72,18 @@ final class TestCluster {
         options.heartbeatInterval = .milliseconds(30)
         options.electionTimeout = .milliseconds(300)
         options.logThreshold = LogThreshold(.debug)
-        options.log = { [lines = LinesBox(self)] in
-            lines.add("\(name) \($0.level) \($0.message)")
+        options.log = { [log] in
+            log.add("\(name) \($0.level) \($0.message)")
         }
         adjust(&options)
         return options
     }
 
-    private final class LinesBox: @unchecked Sendable {
-        weak var cluster: TestCluster?
-        init(_ cluster: TestCluster) { self.cluster = cluster }
-        func add(_ line: String) { cluster?.lines.withLock { $0.append(line) } }
+    /// A server's thread must never hold the cluster, not even briefly. If it released the last reference, `deinit` would stop
+    /// that server from its own event loop, which traps.
+    final class Log: Sendable {
+        let lines = Mutex([String]())
+        func add(_ line: String) { lines.withLock { $0.append(line) } }
     }
 
     @discardableResult func start(
@@ -106,7 +107,7 @@ final class TestCluster {
 
     func stopAll() { for name in names { stop(name) } }
 
-    func hasLogged(_ text: String) -> Bool { lines.withLock { $0.contains { $0.contains(text) } } }
+    func hasLogged(_ text: String) -> Bool { log.lines.withLock { $0.contains { $0.contains(text) } } }
 
     /// Waits for a leader that all running servers know.
     func leader(within seconds: UInt64 = 15) -> String? {
