@@ -64,6 +64,13 @@ def test_counts_and_exit_code_must_agree(script, expected, tmp_path):
     assert (result.passed, result.failed, result.skipped) == expected
 
 
+def test_the_summary_ends_with_the_cause_of_a_crash(tmp_path):
+    script = """echo '◇ Test "a" started.'; echo 'A.swift:1: Fatal error: why'; seq 100; kill -KILL $$"""
+    run = Run(shell("stage", script), logs=tmp_path)
+    text = results.summary([run.wait()], [results.failure_excerpt(run.log.read_text())])
+    assert text.splitlines()[-4:-1] == ["A.swift:1: Fatal error: why", 'not finished: "a"', "failed: stage"]
+
+
 def test_swift_tests_are_counted():
     assert results.counts(SWIFT_LOG) == (1, 1, 1)
     assert results.unfinished(SWIFT_LOG) == ['"c"']

@@ -22,11 +22,12 @@ def close(pytest_exit_code: int) -> int:
     if pytest_exit_code != 0 and not any(result.failed for result in results):
         results.append(Result("pytest", failed=1))
     # A viewer of CI output may show only its end.
+    excerpts: list[str] = []
     for result in results:
         log = LOGS / f"{result.name}.log"
         if result.failed and log.exists():
-            print(f"=== the failures of {result.name}", failure_excerpt(log.read_text(encoding="utf-8", errors="replace")), sep="\n")
-    print(summary(results))
+            excerpts += [f"=== the failures of {result.name}", failure_excerpt(log.read_text(encoding="utf-8", errors="replace"))]
+    print(summary(results, excerpts))
     return 1 if any(result.failed for result in results) else 0
 
 

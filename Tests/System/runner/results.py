@@ -1,6 +1,7 @@
 """What a stage counted, how that is read from its log, and the summary of a run."""
 
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 SLOWEST_SHOWN = 15
@@ -39,6 +40,11 @@ def unfinished(log: str) -> list[str]:
     return sorted(set(started) - set(finished))
 
 
+def traps(log: str) -> list[str]:
+    """The messages with which Swift has stopped the process. Its backtrace follows them and is long."""
+    return re.findall(r"^.*(?:Fatal error|Precondition failed|Assertion failed|Program crashed).*$", log, re.MULTILINE)
+
+
 def failure_excerpt(log: str) -> str:
     """The log from its first failure on, without the tests that started or passed. Without a marked failure, its end."""
     lines = [line[:300] for line in log.splitlines() if not line.startswith(("◇", "✔"))]
@@ -46,13 +52,14 @@ def failure_excerpt(log: str) -> str:
     return "\n".join(lines[-EXCERPT_LINES:] if first is None else lines[first:first + EXCERPT_LINES])
 
 
-def summary(results: list[Result]) -> str:
-    """The slowest stages, the failed ones, and the closing line `N passed, N failed[, N skipped]`."""
+def summary(results: list[Result], excerpts: Sequence[str] = ()) -> str:
+    """The slowest stages, the excerpts, the failed stages, and the closing line `N passed, N failed[, N skipped]`."""
     timed = sorted((result for result in results if result.wall_seconds), key=lambda result: -result.wall_seconds)
     lines = []
     if len(timed) > 1:
         lines.append(f"{'slowest stages':<28}{'wall s':>8}{'CPU s':>8}")
         lines += [f"{one.name:<28}{one.wall_seconds:>8.0f}{one.cpu_seconds:>8.0f}" for one in timed[:SLOWEST_SHOWN]]
+    lines += excerpts
     lines += [f"failed: {result.name}" for result in results if result.failed]
     passed, failed, skipped = (sum(getattr(one, kind) for one in results) for kind in ("passed", "failed", "skipped"))
     return "\n".join([*lines, f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else "")])

@@ -106,7 +106,8 @@ class Run:
             problems = [f"{name} was stopped after {seconds:.0f} s"]
             problems += [f"not finished: {test}" for test in results.unfinished(text)]
         elif self.process.returncode != 0 and not failed:
-            problems = [f"{name} exited with {self.process.returncode}"]
+            problems = [f"{name} exited with {self.process.returncode}", *results.traps(text)]
+            problems += [f"not finished: {test}" for test in results.unfinished(text)]
         elif passed + failed + skipped == 0 and not self.stage.is_build:
             problems = [f"{name} ran no test"]
         if problems:
