@@ -47,7 +47,7 @@ import Automata
     func call(_ operation: Operation, _ request: JuteRecord, accepting errors: [Int32] = []) async throws
         -> (error: Int32, body: JuteRecord)
     {
-        if connection == nil { try await connect() }
+        if !isConnected { try await connect() }
         lastRequest += 1
         send(lastRequest, operation, request)
         guard let (error, body) = try await receive(until: World.now + .seconds(30), { false }) else {
@@ -62,7 +62,7 @@ import Automata
 
     /// Keeps the session alive, and throws as soon as the connection is lost.
     func idle(for span: TimeSpan, unless isDone: @Simulated () -> Bool = { false }) async throws {
-        if connection == nil { try await connect() }
+        if !isConnected { try await connect() }
         if try await receive(until: World.now + span, isDone) != nil {
             World.fail("\(client.name) has got a response twice")
         }
@@ -73,7 +73,11 @@ import Automata
     /// After a restore, the session may be over at once.
     func acceptExpiry() { (connection, trustedUntil) = (nil, .zero) }
 
+    /// A real client also notices the silence of its server between two calls.
+    private var isConnected: Bool { connection != nil && World.now < trustedUntil }
+
     private func connect() async throws {
+        connection = nil
         let server: Machine = onlyServer ?? client.anyServer()
         let open = try await Connection(client, to: server, port: API.zookeeper.port)
         let request = JuteRecord().int(0).long(lastZxid).int(Int32(timeoutMilliseconds)).long(id)

@@ -49,6 +49,10 @@ import Automata
     func contend(for lock: LockChecker) async throws {
         let path = JuteRecord(path: "/lock")
         try await session.idle(for: Workload.retryPause())
+        if World.random.coin() {
+            // Each event of this persistent watch postpones the moment at which the client gives its connection up.
+            try await session.call(.addWatch, JuteRecord(path: "/" + Workload.key).int(0))
+        }
         try await session.call(
             .create, path.text("").openACL().int(Self.ephemeral), accepting: [Self.nodeExists])
         var body: JuteRecord = try await session.call(.exists, path.flag(false), accepting: [Self.noNode])

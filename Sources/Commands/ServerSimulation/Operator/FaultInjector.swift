@@ -24,8 +24,10 @@ import CSimulatedLibc
     }
 
     func cutOff(_ client: Machine, from servers: [ServerUnit], for span: TimeSpan) {
-        World.trace("fault: clientPartition of \(client.name) for \(span)")
-        end(after: span, with: cut(client, from: servers.map(\.machine)))
+        let machines: [Machine] = servers.map(\.machine)
+        let isOneWay: Bool = World.random.coin()
+        World.trace("fault: \(isOneWay ? "cannotSend" : "clientPartition") at \(client.name) for \(span)")
+        end(after: span, with: isOneWay ? drop(machines.map { (client, $0) }) : cut(client, from: machines))
     }
 
     private func end(after span: TimeSpan, with repair: @escaping @Simulated () -> Void) {
