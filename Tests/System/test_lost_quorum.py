@@ -13,9 +13,10 @@ from harness.consul import Agents
 from harness.gateway import encode
 from harness.peer_filter import PeerFilter
 from harness.servers import free_port, until
-from harness.session import ANYONE, Closed, Connection
+from harness.session import ANYONE, Closed, Connection, Silent
 
 EPHEMERAL = 1
+EVENT_XID, PING_XID = -1, -2
 NO_LEADER = (500, "No cluster leader")
 
 
@@ -168,6 +169,20 @@ def test_holders_are_told_before_their_locks_pass_on(cluster, pool, fault):
     cluster.network.heal()
     other.gateway.put(fault, "after")
     assert encode("after").encode() in plain.readline()
+
+
+def test_a_holder_whose_pings_do_not_arrive_gets_no_watch_event(cluster):
+    leader, follower, _ = roles(cluster)
+    writer, holder = ZnodeLock(leader, "/watched", 40), ZnodeLock(follower, "/silent", 12)
+    assert holder.acquire() and holder.ask("addWatch", writer.path, 0)
+    with pytest.raises(Silent):
+        holder.connection.receive(holder.seconds / 2)
+    assert writer.acquire()
+    # The client would trust its session for two thirds of the timeout after this event, which is beyond the expiry.
+    with pytest.raises(Silent):
+        holder.connection.receive(1)
+    holder.connection.write(holder.connection.request("ping", ())[1])
+    assert {holder.connection.receive().xid for _ in range(2)} == {EVENT_XID, PING_XID}
 
 
 def test_an_election_costs_no_connection_and_no_query(cluster, pool):

@@ -48,8 +48,22 @@ private func at(_ milliseconds: UInt64) -> Instant { .zero + .milliseconds(milli
         arguments: [400, 4_000, 40_000] as [UInt64])
     func lastResponse(timeout: UInt64) {
         let session = SessionConfirmation(timeout: .milliseconds(timeout), requested: .zero)
-        let last: UInt64? = (0...timeout).last { session.mayRespond(at: at($0)) }
+        let last: UInt64? = (0...timeout).last {
+            session.mayRespond(at: at($0)) || session.maySend(at: at($0))
+        }
         #expect(last.map { $0 + timeout * 2 / 3 < timeout } == true)
+    }
+
+    @Test("watch events may leave until the next ping is due, and a silent client is not renewed")
+    func watchEvents() {
+        var session = fresh
+        session.onHeard(at: at(1_000))
+        let steps = [
+            session.beginRenewalIfHeard(at: at(1_200)), session.onRenewed(at: at(1_210)),
+            session.beginRenewalIfHeard(at: at(1_700)),
+        ]
+        #expect(steps == [true, true, false])
+        #expect(session.maySend(at: at(5_000)) && !session.maySend(at: at(5_200)))
     }
 
     @Test("a busy client is renewed before its requests have to wait, one renewal at a time")

@@ -1,8 +1,8 @@
 import Automata
 
-/// Decides whether a member may respond to a client that takes every response as proof that its session is alive.
+/// Decides whether a member may send to a client that takes every message as proof that its session is alive.
 ///
-/// Such a client pings after a third of the session timeout, and gives the connection up two thirds after the last response.
+/// Such a client pings after a third of the session timeout, and gives the connection up two thirds after the last message.
 /// The leader keeps the session for the whole timeout after a renewal. Counted from the start of the last confirmed renewal:
 ///
 ///     0         1/8          1/4                          7/12                      1
@@ -10,12 +10,16 @@ import Automata
 ///
 /// The last response leaves before 1/4, so the client gives up by 11/12 even if the member freezes at that moment. A member
 /// that runs disconnects it earlier, which leaves time to resume the session on another member.
+///
+/// A watch event, or the response to a request that has waited for the log, may leave until 1/3. That is the latest time at
+/// which the client still gives up first, and an earlier limit would delay the events of an idle client until its next ping.
 package struct SessionConfirmation: Hashable, Sendable {
     private let timeout: TimeSpan
     /// The session lasts at least until `timeout` after this.
     private var confirmed: Instant
     /// When the renewal was requested that has no response yet.
     private var renewing: Instant?
+    private var lastHeard: Instant = .zero
 
     /// - Parameter requested: when the command that opens or resumes the session was submitted.
     package init(timeout: TimeSpan, requested: Instant) { (self.timeout, confirmed) = (timeout, requested) }
@@ -23,6 +27,16 @@ package struct SessionConfirmation: Hashable, Sendable {
     /// Call it when the client is heard. If it returns true, the host asks the leader for a renewal.
     package mutating func beginRenewalIfDue(at now: Instant) -> Bool {
         guard renewing == nil, confirmed + part(1, of: 8) <= now else { return false }
+        renewing = now
+        return true
+    }
+
+    package mutating func onHeard(at now: Instant) { lastHeard = now }
+
+    /// Call it regularly for a client with watches, so that `maySend` holds until its next ping. If it returns true, the host
+    /// asks the leader for a renewal.
+    package mutating func beginRenewalIfHeard(at now: Instant) -> Bool {
+        guard renewing == nil, confirmed < lastHeard else { return false }
         renewing = now
         return true
     }
@@ -35,6 +49,8 @@ package struct SessionConfirmation: Hashable, Sendable {
     }
 
     package func mayRespond(at now: Instant) -> Bool { now < confirmed + part(1, of: 4) }
+
+    package func maySend(at now: Instant) -> Bool { now < confirmed + part(1, of: 3) }
 
     /// A renewal always gets a quarter of the timeout, so that an election rarely costs a connection. A silent client
     /// expects no response and is left alone.

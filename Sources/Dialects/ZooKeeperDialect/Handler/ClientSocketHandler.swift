@@ -175,6 +175,9 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
 
     func flush(endsAfterwards: Bool) {
         self.endsAfterwards = self.endsAfterwards || endsAfterwards
+        if let context, !isSending, !connection.maySend {
+            return self.endsAfterwards ? close(context) : reportHeldBytes()
+        }
         if let context, !isSending || endsAfterwards { send(context) } else { reportHeldBytes() }
     }
 

@@ -201,7 +201,8 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     /// several times in the shortest timeout.
     func lookAfterSessions() {
         guard !shell.isClosed, !connections.isEmpty || !heardBeforeEnd.isEmpty else { return }
-        endSilentStrangers(at: TrafficRecord.clock)
+        traffic.readClock()
+        endSilentStrangers(at: traffic.now)
         // Of one that is over, or goes on elsewhere, the lease is gone.
         var heard = heardBeforeEnd
         heardBeforeEnd.removeAll()
@@ -223,7 +224,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
                         // What went with the session its client may watch: it is told of that first.
                         let last = try connection.lastRevision ?? tree.revision()
                         connection.lastRevision = last
-                        if connection.watches.isEmpty || told >= last { connection.end() }
+                        if connection.watches.isEmpty || told >= last { connection.endAfterOutput() }
                         continue
                     }
                     if settings.authorizer.traffic.endingSessions.contains(.zookeeper(session.id)) {
@@ -233,6 +234,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
                     }
                     if connection.wasHeard { heard.append(session.lease) }
                     connection.wasHeard = false
+                    connection.renewSessionForWatches()
                 }
             }
         } catch { note(failedReading: error) }

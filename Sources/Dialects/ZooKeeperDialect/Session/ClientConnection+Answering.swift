@@ -79,7 +79,8 @@ extension ClientConnection {
             write(reply, xid: item.xid, zxid: zxid)
             noteAnswer(to: item)
             auditIfDenied(reply, to: item.origin)
-            if item.endsConnection { return end() }
+            if item.endsConnection { return endAfterOutput() }
+            renewSessionForResponse()
         }
         if requests.isSettled { releaseChanges(through: .max) }
     }

@@ -95,6 +95,7 @@ extension ClientConnection {
                 readOnly: request.readOnly.map { _ in false }))
         noteSent(bytes: output.bytes.count)
         endpoint.noteOutput(of: self)
+        renewSessionForResponse()
         advance()
     }
 }

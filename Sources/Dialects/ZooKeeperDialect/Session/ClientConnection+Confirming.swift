@@ -2,19 +2,42 @@ import Automata
 import Coordination
 
 // Applies `SessionConfirmation` and `QuorumContact`. ZooKeeper's clients learn that a lock is in doubt only by losing their
-// connection, and every response postpones that.
+// connection, and every message postpones that.
 extension ClientConnection {
     static let renewal: UInt32 = .max - 3
 
     /// Whether this member may respond from its own state. Otherwise a renewal is under way.
     var mayRespond: Bool { confirmation?.mayRespond(at: endpoint.now) ?? true }
 
+    /// Whether `output` may leave. Otherwise it waits for a renewal, and is discarded if the connection ends first.
+    var maySend: Bool { sessionTimeout == 0 || confirmation?.maySend(at: endpoint.now) ?? true }
+
     func renewSessionIfDue() {
-        guard confirmation?.beginRenewalIfDue(at: endpoint.now) == true else { return }
+        if confirmation?.beginRenewalIfDue(at: endpoint.now) == true { renewSession() }
+    }
+
+    /// A watch event itself must not cause a renewal, which would keep the session of a dead client alive.
+    func renewSessionForWatches() {
+        if !watches.isEmpty, confirmation?.beginRenewalIfHeard(at: endpoint.now) == true { renewSession() }
+    }
+
+    /// Call it when `output` contains a response. The client may not ping while it waits for that.
+    func renewSessionForResponse() {
+        if !maySend { renewSessionIfDue() }
+        isResponseHeld = !maySend
+    }
+
+    /// For output that must not be discarded, because it tells the client why the connection or the session ends.
+    func endAfterOutput() {
+        confirmation = nil
+        end()
+    }
+
+    private func renewSession() {
         guard !endpoint.server.service.status.isOnlyMember else {
             confirmation = SessionConfirmation(
                 timeout: .milliseconds(UInt64(sessionTimeout)), requested: endpoint.now)
-            return
+            return endpoint.noteOutput(of: self)
         }
         endpoint.renewing[number] = self
         endpoint.submit(.renewLease(actor.session.lease(over: actor.attachment)), for: self, Self.renewal)
@@ -25,6 +48,8 @@ extension ClientConnection {
     func onRenewed() {
         endpoint.renewing[number] = nil
         guard confirmation?.onRenewed(at: endpoint.now) == true else { return endUnconfirmed() }
+        if isResponseHeld { renewSessionForResponse() }
+        endpoint.noteOutput(of: self)
         advance()
     }
 

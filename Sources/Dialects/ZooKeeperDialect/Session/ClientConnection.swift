@@ -59,6 +59,8 @@ final class ClientConnection: ServiceCaller, TurnReader {
     var wasHeard = true
     /// Nil before the session is requested, and in read-only mode.
     var confirmation: SessionConfirmation?
+    /// Whether a response in `output` waits for a renewal.
+    var isResponseHeld: Bool = false
     var changes = ChangeOrder()
     /// That came while changes of its own were on their way.
     var heldChanges: [TreeChange] = []
@@ -106,6 +108,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
     func receive(_ frame: UnsafeRawBufferPointer) {
         noteArrival(bytes: frame.count)
         wasHeard = true
+        confirmation?.onHeard(at: endpoint.now)
         var reader = JuteReader(frame)
         if case .connecting = phase { return connect(&reader) }
         guard !hasEnded, let header = try? RequestHeader(reading: &reader) else { return end() }
@@ -147,7 +150,7 @@ final class ClientConnection: ServiceCaller, TurnReader {
         guard isOpen else { return }
         begin(in: view)
         tell()
-        if isDraining, requests.isEmpty { end() }
+        if isDraining, requests.isEmpty, !isResponseHeld { end() }
     }
 
     private func begin(in view: TreeView?) {
@@ -266,10 +269,10 @@ final class ClientConnection: ServiceCaller, TurnReader {
     /// What has arrived is served, and the connection ends.
     func drain() {
         isDraining = true
-        if requests.isEmpty { end() }
+        if requests.isEmpty, !isResponseHeld { end() }
     }
 
-    /// What is written leaves; the session goes on, where there is one, until its time is over.
+    /// What is written leaves if `maySend`; the session goes on, where there is one, until its time is over.
     func end() {
         guard !hasEnded else { return }
         phase = .ended
