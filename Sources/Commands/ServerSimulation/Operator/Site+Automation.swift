@@ -46,6 +46,15 @@ extension Site {
             await World.wait(World.span(milliseconds: 0...1500))
         }
         await disturbSometimes()
+        await awaitHealth()
+        for server: ServerUnit in moving {
+            await World.expect("\(server.name) records its new address", within: .seconds(60)) {
+                await World.wait(.seconds(1))
+                return await server.admin("member", "list").split(separator: "\n").contains {
+                    $0.contains(server.name + " ") && $0.contains(server.peerURL)
+                }
+            }
+        }
     }
 
     /// Two rolling restarts, and the cluster must be whole after each server's.
