@@ -59,11 +59,11 @@ private func at(_ milliseconds: UInt64) -> Instant { .zero + .milliseconds(milli
         var session = fresh
         session.onHeard(at: at(1_000))
         let steps = [
-            session.beginRenewalIfHeard(at: at(1_200)), session.onRenewed(at: at(1_210)),
-            session.beginRenewalIfHeard(at: at(1_700)),
+            session.beginRenewalIfHeard(at: at(1_200)), session.beginRenewalIfHeard(at: at(1_300)),
+            session.onRenewed(at: at(1_310)), session.beginRenewalIfHeard(at: at(1_800)),
         ]
-        #expect(steps == [true, true, false])
-        #expect(session.maySend(at: at(5_000)) && !session.maySend(at: at(5_200)))
+        #expect(steps == [false, true, true, false])
+        #expect(session.maySend(at: at(5_000)) && !session.maySend(at: at(5_050)))
     }
 
     @Test("a busy client is renewed before its requests have to wait, one renewal at a time")

@@ -11,8 +11,8 @@ import Automata
 /// The last response leaves before 1/4, so the client gives up by 11/12 even if the member freezes at that moment. A member
 /// that runs disconnects it earlier, which leaves time to resume the session on another member.
 ///
-/// A watch event, or the response to a request that has waited for the log, may leave until 1/3. That is the latest time at
-/// which the client still gives up first, and an earlier limit would delay the events of an idle client until its next ping.
+/// A watch event, or the response to a request that has waited for the log, may leave until `margin` before 1/3. A client with
+/// watches is renewed once more when it has been silent for `margin`, so that its events need not wait for its next ping.
 package struct SessionConfirmation: Hashable, Sendable {
     private let timeout: TimeSpan
     /// The session lasts at least until `timeout` after this.
@@ -36,7 +36,7 @@ package struct SessionConfirmation: Hashable, Sendable {
     /// Call it regularly for a client with watches, so that `maySend` holds until its next ping. If it returns true, the host
     /// asks the leader for a renewal.
     package mutating func beginRenewalIfHeard(at now: Instant) -> Bool {
-        guard renewing == nil, confirmed < lastHeard else { return false }
+        guard renewing == nil, confirmed < lastHeard + margin, lastHeard + margin <= now else { return false }
         renewing = now
         return true
     }
@@ -50,7 +50,7 @@ package struct SessionConfirmation: Hashable, Sendable {
 
     package func mayRespond(at now: Instant) -> Bool { now < confirmed + part(1, of: 4) }
 
-    package func maySend(at now: Instant) -> Bool { now < confirmed + part(1, of: 3) }
+    package func maySend(at now: Instant) -> Bool { now + margin < confirmed + part(1, of: 3) }
 
     /// A renewal always gets a quarter of the timeout, so that an election rarely costs a connection. A silent client
     /// expects no response and is left alone.
@@ -64,6 +64,9 @@ package struct SessionConfirmation: Hashable, Sendable {
     package static func refusesResumption(timeout: TimeSpan, silence: TimeSpan) -> Bool {
         silence * 8 >= timeout
     }
+
+    /// For the network, and for the 100 ms that ZooKeeper's Java client takes to report a lost connection.
+    private var margin: TimeSpan { min(.milliseconds(250), part(1, of: 12)) }
 
     private func part(_ numerator: UInt64, of denominator: UInt64) -> TimeSpan {
         TimeSpan(nanoseconds: timeout.nanoseconds / denominator * numerator)

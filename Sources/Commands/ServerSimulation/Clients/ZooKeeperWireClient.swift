@@ -59,11 +59,15 @@ import Automata
             .body
         let (czxid, _, owner) = body.readStat()
         guard owner == session.id else { return }
+        lock.onAcquired(by: client, token: czxid)
         do {
-            lock.onAcquired(by: client, token: czxid)
-            defer { lock.onGivenUp(by: client) }
             try await session.idle(for: Workload.holdingTime()) { lock.isReleaseRequested }
+        } catch {
+            // The Java client sleeps after it closes its socket, and only then tells the application.
+            await client.wait(.milliseconds(100))
+            return lock.onGivenUp(by: client)
         }
+        lock.onGivenUp(by: client)
         try await session.call(.delete, path.int(-1))
     }
 
