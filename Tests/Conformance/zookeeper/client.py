@@ -32,7 +32,7 @@ def complete(name, *values):
 
 
 #: Each server removes these when its own minute is over, whatever is asked meanwhile.
-GONE_BY_TIME = ("<deleted '/container'>", "<deleted '/m/t1'>")
+GONE_BY_TIME = ("<deleted '/container'>", "<deleted '/m/create-0-/t1'>")
 
 
 class Client:

@@ -14,7 +14,8 @@ def modes(s):
     for flags in range(8):
         a.createTTL(f"/m/ttl-{flags}-", b"", OPEN, flags, 100_000)
     for ttl in (0, -1, 1, (1 << 40) - 1, 1 << 40, 1 << 62):
-        a.createTTL(f"/m/t{ttl}", b"", OPEN, TTL, ttl)
+        # The shortest can expire at any moment, so its parent must be one that is never read.
+        a.createTTL("/m/create-0-/t1" if ttl == 1 else f"/m/t{ttl}", b"", OPEN, TTL, ttl)
     a.getChildren2("/m")
     a.getEphemerals("/")
     for path in ("/m/createContainer-4-", "/m/ttl-5-"):
