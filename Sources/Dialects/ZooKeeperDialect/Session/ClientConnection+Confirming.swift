@@ -21,7 +21,7 @@ extension ClientConnection {
         if !watches.isEmpty, confirmation?.beginRenewalIfHeard(at: endpoint.now) == true { renewSession() }
     }
 
-    /// Call it when `output` contains a response. The client may not ping while it waits for that.
+    /// Call it when `output` contains a response. The client might not ping while it waits for that.
     func renewSessionForResponse() {
         if !maySend { renewSessionIfDue() }
         isResponseHeld = !maySend
@@ -35,6 +35,8 @@ extension ClientConnection {
 
     private func renewSession() {
         guard !endpoint.server.service.status.isOnlyMember else {
+            // `lookAfterSessions` then renews the lease, which must not end before the confirmation does.
+            wasHeard = true
             confirmation = SessionConfirmation(
                 timeout: .milliseconds(UInt64(sessionTimeout)), requested: endpoint.now)
             return endpoint.noteOutput(of: self)
