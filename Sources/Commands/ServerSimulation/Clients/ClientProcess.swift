@@ -20,6 +20,7 @@ struct RequestFailure: Error {
     var waitsAt: Machine?
     /// A server that has not responded lately. New connections go to another.
     var avoided: Machine?
+    var onNextRequest: (@Simulated (_ server: Machine) -> Void)?
     var onCrash: [@Simulated () -> Void] = []
 
     init(_ name: String, on machine: Machine, servers: @escaping @Simulated () -> [Machine]) {

@@ -6,6 +6,8 @@ import Automata
     var deadline: Instant = World.now + .seconds(3)
     /// When bytes last arrived, which can be long before they are read.
     private(set) var lastArrival: Instant = World.now
+    /// The server sent what was read last at this time or later.
+    private(set) var departure: Instant = World.now
 
     private let client: ClientProcess
     private let server: Machine
@@ -30,6 +32,7 @@ import Automata
 
     func send(_ bytes: [UInt8]) {
         client.latestServer = server
+        client.onNextRequest.take()?(server)
         socket.send(.data(bytes))
     }
 
@@ -68,6 +71,7 @@ import Automata
         case .end, .failed: hasEnded = true
         case .consumed: break
         case .data(let bytes):
+            if received.isEmpty { departure = socket.lastDeparture }
             received += bytes
             lastArrival = World.now
             unreported += UInt64(bytes.count)

@@ -72,7 +72,12 @@ import ProtobufWire
             stream?.send { $0.write(lease, as: 1) }
             let response: Message? = try await stream?.receive(within: ttl)
             kept = stream
-            return Int64(bitPattern: response?.number(3) ?? 0) > 0
+            guard let stream, let seconds: UInt64 = response?.number(3), Int64(bitPattern: seconds) > 0 else {
+                return false
+            }
+            // The Go client counts from the arrival. No server can allow for the time on the client's network.
+            session.extend(until: stream.departure + .milliseconds(seconds * 1000 - 250))
+            return true
         }
         try await session.hold {
             guard queues else { return try await put("lock", client.name, ifVersion: 0, lease: lease) }

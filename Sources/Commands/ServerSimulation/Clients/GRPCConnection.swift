@@ -47,6 +47,8 @@ import ProtobufWire
         queue(.windowUpdate, gibibyte)
     }
 
+    var departure: Instant { connection.departure }
+
     func open(_ method: String, requiresLeader: Bool = false) {
         (stream, self.method, received) = (stream + 2, method, [])
         var fields: [(name: String, value: String)] = [

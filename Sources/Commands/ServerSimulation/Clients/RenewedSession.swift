@@ -27,11 +27,15 @@ import Automata
                 if exists == false {
                     World.fail("the session of \(client.name) has ended \(safeUntil.since(World.now)) early")
                 }
-                if exists == true { safeUntil = sent + guarantee }
+                if exists == true { extend(until: sent + guarantee) }
                 lock.onRenewed(by: client, until: safeUntil)
                 await client.wait(exists == nil ? .milliseconds(500) : interval)
             }
         }
+    }
+
+    func extend(until end: Instant) {
+        if isAlive { safeUntil = max(safeUntil, end) }
     }
 
     /// Tries to acquire the lock while the session lasts, holds it for a while, and stops.

@@ -133,7 +133,11 @@ import Automata
                 response.readInt(), response.readLong(), response.readInt()
             )
             onHeard()
-            if number == Self.eventID { watched = nil }
+            if number == Self.eventID {
+                // The event's type and the session's state precede the path.
+                response.take(8)
+                if String(decoding: response.readBuffer(), as: UTF8.self) == watched { watched = nil }
+            }
             guard number > 0 else { continue }
             guard number == lastRequest else { World.fail("\(client.name) has got a response out of order") }
             if error == 0, zxid < lastZxid {

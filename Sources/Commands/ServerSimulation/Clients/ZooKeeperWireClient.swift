@@ -48,7 +48,11 @@ import Automata
     /// Like a user of Curator or kazoo, the holder relies on its ephemeral znode for as long as it is connected.
     func contend(for lock: LockChecker) async throws {
         let path = JuteRecord(path: "/lock")
-        try await session.idle(for: Workload.retryPause())
+        if session.watched == nil {
+            try await session.idle(for: Workload.retryPause())
+        } else {
+            try await session.idle(for: .seconds(600)) { session.watched == nil }
+        }
         if World.random.coin() {
             // Each event of this persistent watch postpones the moment at which the client gives its connection up.
             try await session.call(.addWatch, JuteRecord(path: "/" + Workload.key).int(0))
@@ -58,7 +62,7 @@ import Automata
         var body: JuteRecord = try await session.call(.exists, path.flag(false), accepting: [Self.noNode])
             .body
         let (czxid, _, owner) = body.readStat()
-        guard owner == session.id else { return }
+        guard owner == session.id else { return try await watchLock() }
         lock.onAcquired(by: client, token: czxid)
         do {
             try await session.idle(for: Workload.holdingTime()) { lock.isReleaseRequested }
@@ -69,6 +73,11 @@ import Automata
         }
         lock.onGivenUp(by: client)
         try await session.call(.delete, path.int(-1))
+    }
+
+    /// A waiter with a watch takes the lock the moment that it is free, so even a short overlap shows.
+    private func watchLock() async throws {
+        if try await getData("lock", watches: true).version != 0 { session.watched = "/lock" }
     }
 
     private func getData(_ key: String, watches: Bool) async throws -> Versioned {

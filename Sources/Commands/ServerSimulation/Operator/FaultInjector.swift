@@ -23,9 +23,9 @@ import CSimulatedLibc
         end(after: span, with: begin(kind, at: server, in: site))
     }
 
-    func cutOff(_ client: Machine, from servers: [ServerUnit], for span: TimeSpan) {
+    func cutOff(_ client: Machine, from servers: [ServerUnit], for span: TimeSpan, isOneWay: Bool? = nil) {
         let machines: [Machine] = servers.map(\.machine)
-        let isOneWay: Bool = World.random.coin()
+        let isOneWay: Bool = isOneWay ?? World.random.coin()
         World.trace("fault: \(isOneWay ? "cannotSend" : "clientPartition") at \(client.name) for \(span)")
         end(after: span, with: isOneWay ? drop(machines.map { (client, $0) }) : cut(client, from: machines))
     }

@@ -86,6 +86,9 @@ extension Site {
 
     func cutClientsOff() async {
         await workload.awaitLongHolds()
+        if World.oneIn(4), !workload.holders.isEmpty {
+            return await delayLastResponse(to: World.random.element(workload.holders))
+        }
         // A renewal must count although its server fails right after the response.
         if !World.oneIn(3), let holder: ClientProcess = await workload.awaitRenewal(),
             let server: ServerUnit = servers.first(where: { $0.machine === holder.latestServer })
@@ -99,6 +102,23 @@ extension Site {
             World.random.element(clients.isEmpty ? workload.machines : clients), from: servers,
             for: longOutage)
         await disturbSometimes()
+    }
+
+    /// A server freezes while it waits for its peers on behalf of a client, whose later requests are lost.
+    private func delayLastResponse(to client: ClientProcess) async {
+        var slow: ServerUnit?
+        let asked = Condition()
+        client.onNextRequest = { [self] machine in
+            slow = servers.first { $0.machine === machine }
+            asked.signal()
+        }
+        _ = await asked.wait(until: World.now + .seconds(10)) { slow != nil }
+        if let slow {
+            faults.inject(.cannotReceive, at: slow, in: self, for: .milliseconds(100))
+            await World.wait(.milliseconds(50))
+            faults.inject(.freeze, at: slow, in: self, for: World.span(milliseconds: 500...4000))
+        }
+        faults.cutOff(client.machine, from: servers, for: longOutage, isOneWay: true)
     }
 
     /// Nobody reads a server's stdout and stderr. It must keep serving, and stop when it is told to.

@@ -18,9 +18,11 @@ import Glibc
     /// TCP_USER_TIMEOUT.
     var timeout: TimeSpan = .seconds(900)
     private(set) var isClosed: Bool = false
+    /// When the peer sent the segment that arrived last.
+    private(set) var lastDeparture: Instant = .zero
     private var peer: Socket?
     private var retransmits: Bool = true
-    private var unsent: [(segment: Segment, arrival: Instant)] = []
+    private var unsent: [(segment: Segment, departure: Instant, arrival: Instant)] = []
 
     init(on machine: Machine) { self.machine = machine }
 
@@ -33,7 +35,7 @@ import Glibc
             return send(.data(Array(bytes[cut...])))
         }
         guard peer != nil else { return }
-        unsent.append((segment, Network.arrival()))
+        unsent.append((segment, World.now, Network.arrival()))
         if unsent.count == 1 { scheduleNext() }
     }
 
@@ -52,10 +54,11 @@ import Glibc
     }
 
     private func transmit(backoff: TimeSpan) {
-        guard let peer, let (segment, arrival) = unsent.first else { return }
+        guard let peer, let (segment, departure, arrival) = unsent.first else { return }
         if machine.reaches(peer.machine) {
             unsent.removeFirst()
             scheduleNext()
+            peer.lastDeparture = departure
             peer.receive(segment)
         } else if retransmits, World.now < arrival + timeout {
             World.schedule(at: min(World.now + backoff, arrival + timeout)) {
