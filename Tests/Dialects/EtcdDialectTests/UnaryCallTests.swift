@@ -140,6 +140,27 @@ import Testing
         #expect(transport.status == .ok)
     }
 
+    @Test(
+        "a slow renewal is repeated, or its delay is subtracted from the TTL",
+        arguments: [
+            ([249], [10]), ([250, 0], [10]), ([1250], [8]), ([9250, 250], [9]), ([300, 9249], [1]),
+            ([300, 9250], []),
+        ]
+            as [([Int64], [Int64])])
+    func slowKeepAlive(delays: [Int64], ttls: [Int64]) throws {
+        let harness = EndpointHarness()
+        let (stream, transport) = harness.open(.leaseKeepAlive)
+        try harness.send(EtcdLeaseKeepAliveRequest.with { $0.id = 7 }, to: try #require(stream))
+        for delay in delays {
+            #expect(transport.messages.isEmpty)
+            harness.loop.advanceTime(by: .milliseconds(delay))
+            let token = try #require(harness.port.submitted.last).token
+            harness.deliver([.answer(token: token, .success(.leaseRenewed(seconds: 10)))])
+        }
+        #expect(try transport.take(EtcdLeaseKeepAliveResponse.self).map(\.ttl) == ttls)
+        #expect(transport.status?.code == (ttls.isEmpty ? .unavailable : nil))
+    }
+
     @Test("a drain answers what was asked, tells watchers what was applied, and only then ends streams")
     func drain() throws {
         let harness = EndpointHarness()
