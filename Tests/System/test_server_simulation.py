@@ -2,6 +2,9 @@
 
 import os
 import re
+import shlex
+import shutil
+import signal
 import subprocess
 from pathlib import Path
 
@@ -10,13 +13,18 @@ from harness import places
 
 
 @pytest.fixture(scope="module")
-def simulate():
-    server = Path(places.synod())
-    program = Path(os.environ.get("SYNOD_SIMULATOR") or server.with_name("synod-sim"))
-    if not program.with_name("libsimulated.so").exists():
+def program():
+    path = Path(os.environ.get("SYNOD_SIMULATOR") or Path(places.synod()).with_name("synod-sim"))
+    if not path.with_name("libsimulated.so").exists():
         pytest.skip("the server simulator is not built; run `make simulator`")
+    return path
 
-    def run(*options, code=0):
+
+@pytest.fixture(scope="module")
+def simulate(program):
+    server = places.synod()
+
+    def run(*options, code=0, program=program):
         done = subprocess.run([program, f"--server={server}", *options], capture_output=True, text=True, timeout=1500, check=False)
         assert done.returncode == code, done.stdout[-3000:] + done.stderr
         return done.stdout + done.stderr
@@ -59,3 +67,37 @@ def test_clients_notice_servers_that_form_separate_clusters(simulate):
     flags = ["--server-flag=--initial-cluster=", "--server-flag=--join=", "--server-flag=--bootstrap-expect=0"]
     output = simulate(*flags, "--procedures=outage", "--apis=consul", "--seed=2", code=1)
     assert re.search("was confirmed|has forked|two holders|has the token|was refused|has ended .* early", output), output
+
+
+def test_a_server_never_runs_without_the_simulated_libc(simulate, program, tmp_path):
+    folder = tmp_path / "a b's"
+    folder.mkdir()
+    copy = shutil.copy(program, folder)
+    (folder / "libsimulated.so").write_text("damaged")
+    assert "cannot be preloaded" in simulate("--server-flag=--unknown", code=2, program=copy)
+    shutil.copy(program.with_name("libsimulated.so"), folder)
+    output = simulate("--server-flag=--unknown", "--trace", code=1, program=copy)
+    # Only the simulated libc passes a server's output on to the trace.
+    assert re.search(r"s\d \| .*--unknown", output), output
+    assert shlex.split(re.search("replay: (.*)", output).group(1))[0] == copy
+
+
+def test_options_add_up_or_are_refused(simulate):
+    options = ["--procedures=wipe", "--procedures=pause", "--apis=consul", "--apis=etcd", "--length=4", "--servers=5"]
+    output = simulate(*options, "--server-flag=--unknown", code=1)
+    assert "--procedures=pause,wipe --apis=etcd,consul --servers=5 --length=4" in output
+    for option in ["--environment=A", "--server-flag=--log-level=error", "--servers=2"]:
+        assert "must be" in simulate(option, code=2)
+
+
+def test_an_interrupted_sweep_leaves_nothing_behind(program):
+    command = [program, f"--server={places.synod()}", "--length=30", "--trace"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as sweep:
+        # The run cannot end while nobody reads its trace.
+        next(line for line in sweep.stdout if " starts " in line)
+        run = Path("/proc", subprocess.check_output(["pgrep", "-P", str(sweep.pid)], text=True).strip())
+        directory = (run / "cwd").resolve(strict=True)
+        sweep.terminate()
+        assert "interrupted: 0 passed, 0 failed" in sweep.stdout.read()
+    assert sweep.returncode == 128 + signal.SIGTERM
+    assert not run.exists() and not directory.exists()

@@ -4,6 +4,7 @@
 #include <spawn.h>
 #include <stdint.h>
 #include <sys/personality.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -20,6 +21,9 @@ static inline void sim_interrupt_after(unsigned seconds) {
     sigaction(SIGALRM, &(struct sigaction){.sa_handler = sim_on_alarm}, 0);
     alarm(seconds);
 }
+
+/// Lets this process wait for the guests of a run that has ended.
+static inline void sim_adopt_orphans(void) { prctl(PR_SET_CHILD_SUBREAPER, 1); }
 
 /// Binds this process and its children to one of the permitted CPUs. Only one thread of a run is ever runnable, and waking
 /// it on another CPU costs several times as much.

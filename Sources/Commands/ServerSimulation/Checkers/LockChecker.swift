@@ -38,6 +38,7 @@ import Automata
 
     func onRenewed(by client: ClientProcess, until deadline: Instant) {
         guard holder === client else { return }
+        World.trace("\(client.name) relies on \(name) until \(deadline)")
         (hold, renewedAt) = ((client, deadline), World.now)
     }
 

@@ -31,6 +31,9 @@ import Automata
     deinit { Simulated.start { [socket] in socket.close() } }
 
     func send(_ bytes: [UInt8]) {
+        if client.latestServer !== server {
+            World.trace("\(client.name) on \(client.machine.name) uses \(server.name)")
+        }
         client.latestServer = server
         client.onNextRequest.take()?(server)
         socket.send(.data(bytes))

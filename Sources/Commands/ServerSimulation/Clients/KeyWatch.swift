@@ -9,11 +9,13 @@
 
     /// A read may skip changes, but must not go back.
     func onValue(_ next: String) {
+        World.trace("\(client.name) reads a value that ends in \(next.suffix(12))")
         checker.onSeen(next, atLeast: value)
         value = next
     }
 
     func onEvent(_ next: String) {
+        World.trace("\(client.name) gets an event that ends in \(next.suffix(12))")
         checker.onEvent(next, after: value)
         value = next
     }

@@ -93,7 +93,9 @@ import Automata
         (timeoutMilliseconds, id, password) = (
             UInt64(granted), response.readLong(), Array(response.readBuffer())
         )
-        World.trace("\(client.name) is connected to \(server.name) with a timeout of \(granted) ms")
+        World.trace(
+            "\(client.name) has session 0x\(String(id, radix: 16)) at \(server.name) with a timeout of \(granted) ms"
+        )
         (connection, lastSent) = (open, World.now)
         onHeard()
         guard let watched else { return }
@@ -136,7 +138,9 @@ import Automata
             if number == Self.eventID {
                 // The event's type and the session's state precede the path.
                 response.take(8)
-                if String(decoding: response.readBuffer(), as: UTF8.self) == watched { watched = nil }
+                let path = String(decoding: response.readBuffer(), as: UTF8.self)
+                World.trace("\(client.name) gets an event for \(path)")
+                if path == watched { watched = nil }
             }
             guard number > 0 else { continue }
             guard number == lastRequest else { World.fail("\(client.name) has got a response out of order") }

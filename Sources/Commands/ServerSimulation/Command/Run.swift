@@ -8,7 +8,8 @@ import Glibc
 
     static func perform(_ settings: SweepSettings) async {
         World.begin(settings)
-        let procedures: [Procedure] = (0..<World.random.number(in: 1...3)).map { _ in
+        let procedures: [Procedure] = (0..<(settings.procedureCount ?? World.random.number(in: 1...3))).map {
+            _ in
             World.random.element(settings.procedures)
         }
         let site = Site(SitePlan(for: procedures))

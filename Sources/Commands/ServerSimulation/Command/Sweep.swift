@@ -1,6 +1,5 @@
 import CSimulatedLibc
 import FileAccess
-import FoundationEssentials
 import Glibc
 import TextForms
 
@@ -18,9 +17,10 @@ import TextForms
     }
 
     private let settings: SweepSettings
-    private var running: [pid_t: (job: Int, seed: UInt64, directory: String)] = [:]
+    private var running: [pid_t: (job: Int, seed: UInt64, directory: RunDirectory)] = [:]
     private var passed: Int = 0
     private var failed: Int = 0
+    private var skipped: Int = 0
 
     static func main() {
         let arguments: [String] = Array(CommandLine.arguments.dropFirst())
@@ -41,16 +41,27 @@ import TextForms
             })
     }
 
-    private mutating func run() throws(OptionError) -> Int32 {
+    private func checkSetup() throws(OptionError) {
         for path: String in [settings.server, settings.library] where access(path, R_OK) != 0 {
             throw OptionError("\(path) is missing; run make simulator")
         }
         guard !settings.procedures.isEmpty else { throw OptionError("no procedure is left to draw") }
+        let trial = try RunDirectory(settings)
+        defer { trial.remove() }
+        guard try trial.canPreloadLibrary(into: settings.server) else {
+            throw OptionError("\(settings.library) cannot be preloaded into \(settings.server)")
+        }
+    }
+
+    private mutating func run() throws(OptionError) -> Int32 {
+        try checkSetup()
+        Interruption.install()
+        sim_adopt_orphans()
         if sim_fix_addresses() == 0 {
             print("warning: address space randomization cannot be turned off, so a seed may not replay")
         }
         for offset: Int in 0..<settings.seeds {
-            if running.count == settings.jobs { awaitOne() }
+            while running.count == settings.jobs { awaitOne() }
             guard failed < settings.maxFailures else { break }
             try start(settings.firstSeed &+ UInt64(offset))
         }
@@ -58,6 +69,7 @@ import TextForms
         guard passed + failed > 0 else {
             throw OptionError("none of these seeds draws what --only-seeds-with names")
         }
+        if skipped > 0 { print("\(skipped) skipped") }
         var usage = rusage()
         getrusage(RUSAGE_CHILDREN.rawValue, &usage)
         let milliseconds: Int = [usage.ru_utime, usage.ru_stime].reduce(0) {
@@ -69,10 +81,7 @@ import TextForms
     }
 
     private mutating func start(_ seed: UInt64) throws(OptionError) {
-        // The path has the same length in every run, because servers send it to each other.
-        var template: [CChar] = Array("/dev/shm/synod-sim-XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else { throw OptionError("cannot create a directory in /dev/shm") }
-        let directory = String(decoding: template.dropLast().map { UInt8($0) }, as: UTF8.self)
+        let directory = try RunDirectory(settings)
         let job: Int = (0...).first { number in !running.values.contains { $0.job == number } } ?? 0
         var single: SweepSettings = settings
         single.firstSeed = seed
@@ -82,19 +91,34 @@ import TextForms
             arguments.append("--only-seeds-with=\(settings.required.joined(separator: ","))")
         }
         let id: pid_t = try Subprocess.start(
-            arguments, environment: Subprocess.inherited(["LLVM_PROFILE_FILE"]), in: directory)
+            arguments, environment: Subprocess.inherited(["LLVM_PROFILE_FILE"]), in: directory.path)
         running[id] = (job, seed, directory)
     }
 
     private mutating func awaitOne() {
         var status: Int32 = 0
-        guard let (_, seed, directory) = running.removeValue(forKey: wait(&status)) else { return }
+        let id: pid_t = wait(&status)
+        if Interruption.signal != 0 { abandonRuns(ended: id) }
+        guard let (_, seed, directory) = running.removeValue(forKey: id) else { return }
         let isSkipped: Bool = status >> 8 == Run.skippedCode
-        if status == 0 { passed += 1 } else if !isSkipped { failed += 1 }
+        if status == 0 { passed += 1 } else if isSkipped { skipped += 1 } else { failed += 1 }
         if status & 0x7F != 0 {
             print("seed \(seed): FAILED: the simulator has crashed with signal \(status & 0x7F)")
         }
-        if settings.keepsFiles, !isSkipped { return print("the files of seed \(seed) are in \(directory)") }
-        try? FileManager.default.removeItem(atPath: directory)
+        if isSkipped { directory.remove() } else { dispose(of: directory, seed: seed) }
+    }
+
+    /// Guests exit when their run has, and may create files until then.
+    private func abandonRuns(ended: pid_t) -> Never {
+        for id: pid_t in running.keys where id != ended { kill(id, SIGKILL) }
+        while wait(nil) > 0 {}
+        for (_, seed, directory) in running.values { dispose(of: directory, seed: seed) }
+        print("interrupted: \(passed) passed, \(failed) failed")
+        exit(128 + Interruption.signal)
+    }
+
+    private func dispose(of directory: RunDirectory, seed: UInt64) {
+        guard settings.keepsFiles else { return directory.remove() }
+        print("the files of seed \(seed) are in \(directory.path)")
     }
 }

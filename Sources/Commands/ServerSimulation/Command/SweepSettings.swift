@@ -16,14 +16,25 @@ struct SweepSettings: Sendable {
     var maxFailures: Int = 10
     var traces: Bool = false
     var keepsFiles: Bool = false
-    var procedures: [Procedure] = Procedure.allCases
-    var apis: [API] = API.allCases
+    var serverCount: Int?
+    var procedureCount: Int?
+    var namedProcedures: [Procedure] = []
+    var excludedProcedures: [Procedure] = []
+    var namedAPIs: [API] = []
     /// The procedures and APIs that a seed must draw to be run.
     var required: [String] = []
     var serverFlags: [String] = []
     var environment: [String] = []
     /// Set in the process that carries out one seed of a sweep.
     var job: Int?
+
+    var procedures: [Procedure] {
+        Procedure.allCases.filter {
+            (namedProcedures.isEmpty || namedProcedures.contains($0)) && !excludedProcedures.contains($0)
+        }
+    }
+
+    var apis: [API] { API.allCases.filter { namedAPIs.isEmpty || namedAPIs.contains($0) } }
 
     static var options: OptionTable<Self> {
         OptionTable([
@@ -45,26 +56,33 @@ struct SweepSettings: Sendable {
                 "--procedures", list(of: Procedure.self),
                 "Draw only these of: \(names(Procedure.allCases, ", "))."
             ) {
-                $0.procedures = $1
+                $0.namedProcedures += $1
             },
             .value("--without", list(of: Procedure.self), "Do not draw these procedures.") {
-                $0.procedures.removeAll(where: $1.contains)
+                $0.excludedProcedures += $1
             },
-            .value("--apis", list(of: API.self), "Draw only clients of these APIs.") { $0.apis = $1 },
+            .value(
+                "--apis", list(of: API.self), "Draw only clients of these of: \(names(API.allCases, ", "))."
+            ) { $0.namedAPIs += $1 },
+            .value("--servers", clusterSize, "Start 3 or 5 servers. Default: each seed draws 1, 3 or 5.") {
+                $0.serverCount = $1
+            },
+            .value("--length", .number(1...30), "How many procedures a seed draws. Default: 1 to 3.") {
+                $0.procedureCount = $1
+            },
             .value(
                 "--only-seeds-with", requirements,
                 "Skip the seeds that do not draw all of these procedures and APIs. The others run unchanged."
             ) {
-                $0.required = $1
+                $0.required += $1
             },
-            .value("--environment", .text("NAME=VALUE"), "Set a variable for every process. Can be repeated.")
-            {
+            .value("--environment", variable, "Set a variable for every process. Can be repeated.") {
                 $0.environment.append($1)
             },
-            .value("--server-flag", .text("FLAG"), "Add a flag to every server. Can be repeated.") {
+            .value("--server-flag", serverFlag, "Add a flag to every server. Can be repeated.") {
                 $0.serverFlags.append($1)
             },
-            .flag("--trace", "Print faults, commands, server logs and what clients see.") {
+            .flag("--trace", "Print faults, commands, server logs and what clients do.") {
                 $0.traces = true
             },
             .flag("--keep", "Keep the machines' files, and print where they are.") { $0.keepsFiles = true },
@@ -82,13 +100,35 @@ struct SweepSettings: Sendable {
             words.append("--without=\(Self.names(omitted))")
         }
         if apis != API.allCases { words.append("--apis=\(Self.names(apis))") }
+        if let serverCount { words.append("--servers=\(serverCount)") }
+        if let procedureCount { words.append("--length=\(procedureCount)") }
         return words + serverFlags.map { "--server-flag=\($0)" } + environment.map { "--environment=\($0)" }
     }
 
-    var replayCommand: String { (runArguments + ["--trace"]).joined(separator: " ") }
+    var replayCommand: String { (runArguments + ["--trace"]).map(Self.shellQuoted).joined(separator: " ") }
+
+    private static func shellQuoted(_ word: String) -> String {
+        let isPlain: Bool = word.allSatisfy { $0.isLetter || $0.isNumber || "-_=/.,:".contains($0) }
+        return isPlain ? word : "'" + word.replacing("'", with: #"'\''"#) + "'"
+    }
 
     static func names(_ values: [some RawRepresentable<String>], _ separator: String = ",") -> String {
         values.map(\.rawValue).joined(separator: separator)
+    }
+
+    private static var clusterSize: OptionValue<Int> {
+        OptionValue("N", is: "3 or 5") { ["3", "5"].contains($0) ? Int($0) : nil }
+    }
+
+    private static var variable: OptionValue<String> {
+        OptionValue("NAME=VALUE", is: "NAME=VALUE") { $0.dropFirst().contains("=") ? $0 : nil }
+    }
+
+    private static var serverFlag: OptionValue<String> {
+        OptionValue("FLAG", is: "a flag that leaves info messages on stderr, where the checks read them") {
+            let mayHideLog: Bool = $0.hasPrefix("--log-level") || $0.hasPrefix("--log-outputs")
+            return !mayHideLog || ["--log-level=debug", "--log-level=info"].contains($0) ? $0 : nil
+        }
     }
 
     private static var requirements: OptionValue<[String]> {

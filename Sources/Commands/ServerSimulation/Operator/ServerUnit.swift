@@ -64,7 +64,7 @@ import Glibc
             guest = nil
             guard isEnabled, exit != .killed else { return }
             guard exit == .restart || mayExit else {
-                World.fail("\(name) has exited:\n  \(started.lastLines)")
+                World.fail("\(name) has exited with \(exit):\n  \(started.lastLines)")
             }
             World.schedule(at: World.now + (exit == .restart ? .zero : .seconds(5))) { self.resume() }
         }

@@ -28,7 +28,9 @@
     private(set) var flags: [String] = []
 
     init(for procedures: [Procedure]) {
-        size = procedures.allSatisfy(\.suitsOneServer) && World.oneIn(2) ? 1 : World.oneIn(10) ? 5 : 3
+        size =
+            World.settings.serverCount
+            ?? (procedures.allSatisfy(\.suitsOneServer) && World.oneIn(2) ? 1 : World.oneIn(10) ? 5 : 3)
         bootstrap = procedures.contains(.secondCluster) ? .growth : World.random.element(Bootstrap.allCases)
         let trimsOften: Bool = procedures.contains(.catchUp) || World.oneIn(3)
         walSegmentBytes = World.oneIn(3) != (trimsOften || procedures.contains(.fullDisk)) ? 8192 : nil

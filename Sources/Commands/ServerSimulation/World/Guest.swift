@@ -164,6 +164,9 @@ import Glibc
         machine.guests.removeAll { $0 === self }
         machine.listeners = machine.listeners.filter { $0.value.guest !== self }
         for id: UInt64 in sockets.keys.sorted() { sockets[id]?.close() }
+        if process.hasTimedOut {
+            World.fail("a process on \(machine.name) hangs in real time and was killed:\n  \(lastLines)")
+        }
         if cause == nil, status & 0x7F != 0 {
             World.fail(
                 "a process on \(machine.name) has crashed with signal \(status & 0x7F):\n  \(lastLines)")

@@ -10,6 +10,7 @@ import Glibc
     private static var reads: Int = 0
     private static let chunk = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 16, alignment: 8)
 
+    private(set) var hasTimedOut: Bool = false
     private let id: pid_t
     private let (input, output): (Int32, Int32)
     private var unsent: [UInt8] = []
@@ -22,7 +23,7 @@ import Glibc
         defer { for end: Int32 in [inward[0], outward[1]] { close(end) } }
         // The TLS libraries would otherwise use the CPU's random numbers and its cycle counter.
         var environment: [String] = [
-            "LD_PRELOAD=\(World.settings.library)", "OPENSSL_ia32cap=~0x4000000000000010", "TZ=UTC",
+            "LD_PRELOAD=../\(RunDirectory.library)", "OPENSSL_ia32cap=~0x4000000000000010", "TZ=UTC",
             "TMPDIR=.",
             "SWIFT_BACKTRACE=enable=no", "SWIFT_DETERMINISTIC_HASHING=1",
         ]
@@ -68,7 +69,10 @@ import Glibc
             if Self.reads.isMultiple(of: Self.limit.reads) { sim_interrupt_after(Self.limit.seconds) }
             Self.reads += 1
             let size: Int = read(output, Self.chunk.baseAddress, Self.chunk.count)
-            if size < 0 { kill(id, SIGKILL) }
+            if size < 0 {
+                hasTimedOut = true
+                kill(id, SIGKILL)
+            }
             guard size > 0 else { return nil }
             received = (Array(received) + UnsafeRawBufferPointer(rebasing: Self.chunk[..<size]))[...]
         }
