@@ -31,6 +31,7 @@ import ProtobufWire
     }
 
     private static let (endStream, acknowledgment, endHeaders): (UInt8, UInt8, UInt8) = (1, 1, 4)
+    private static let maxFrameBytes: Int = 16_384
 
     let server: Machine
     private let connection: Connection
@@ -68,7 +69,12 @@ import ProtobufWire
         let message: [UInt8] = ProtobufWriter.message(fields)
         var prefix: [UInt8] = [0]
         prefix.appendBigEndian(UInt32(message.count))
-        queue(.data, flags: isLast ? Self.endStream : 0, stream: stream, prefix + message)
+        var rest: ArraySlice<UInt8> = (prefix + message)[...]
+        while !rest.isEmpty {
+            let payload: [UInt8] = Array(rest.prefix(Self.maxFrameBytes))
+            rest = rest.dropFirst(payload.count)
+            queue(.data, flags: isLast && rest.isEmpty ? Self.endStream : 0, stream: stream, payload)
+        }
         flush()
     }
 
