@@ -23,6 +23,7 @@ enum Procedure: String, CaseIterable, Sendable {
     case preferredLeader = "preferred-leader"
     case largeDeletion = "large-deletion"
     case moreAPIs = "more-apis"
+    case lateResponse = "late-response"
 
     var losesData: Bool {
         [
@@ -80,6 +81,7 @@ extension Site {
         case .preferredLeader: await preferLeader()
         case .largeDeletion: await deleteLargeTrees()
         case .moreAPIs: await turnOnAllAPIs()
+        case .lateResponse: await delayLastResponse()
         }
     }
 }

@@ -7,8 +7,7 @@ import Glibc
 extension Site {
     /// The server restarts empty, with its usual flags.
     func wipe() async {
-        let founder: ServerUnit? = World.random.coin() ? servers.first(where: \.mayBootstrapAlone) : nil
-        let server: ServerUnit = founder ?? anyServer()
+        let server: ServerUnit = anyServerFavoringFounder()
         // A server that may bootstrap alone does so if it cannot reach its cluster, which is a known limitation.
         if server.mayBootstrapAlone { await World.wait(.seconds(3)) }
         let isCalm: Bool = server.mayBootstrapAlone || World.oneIn(3)
@@ -49,7 +48,7 @@ extension Site {
     }
 
     func rollBack() async {
-        let server: ServerUnit = anyServer()
+        let server: ServerUnit = anyServerFavoringFounder()
         // A snapshot of the disk looks like the original, so it is safe only while a peer that knows better is reachable.
         let isSnapshot: Bool = World.oneIn(3)
         server.machine.copy("data", to: "old")
@@ -130,6 +129,11 @@ extension Site {
         faults.endAll()
         maybeLoseAnother(for: World.span(milliseconds: 4000...10_000))
         server.start()
+    }
+
+    /// The flags and old files of the server from which the cluster grew can make it pass for the only voter.
+    private func anyServerFavoringFounder() -> ServerUnit {
+        (World.random.coin() ? servers.first(where: \.mayBootstrapAlone) : nil) ?? anyServer()
     }
 
     private func lastSegment(of server: ServerUnit) -> String {

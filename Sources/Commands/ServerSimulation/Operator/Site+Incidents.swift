@@ -50,6 +50,11 @@ extension Site {
 
     /// A waiter's server is cut off. Every lock passes on, and the server returns with whatever it still had to propose.
     func passLocksOnDuringOutage() async {
+        // Only etcd's waiters leave a request at their server.
+        for _ in 0..<(plan.clientAPIs.contains(.etcd) ? 3 : 1) { await cutWaiterOff() }
+    }
+
+    private func cutWaiterOff() async {
         await workload.awaitLongHolds()
         let used: [ServerUnit] = servers.filter { server in
             workload.waiters.contains { $0.waitsAt === server.machine }
@@ -86,9 +91,6 @@ extension Site {
 
     func cutClientsOff() async {
         await workload.awaitLongHolds()
-        if World.oneIn(4), !workload.holders.isEmpty {
-            return await delayLastResponse(to: World.random.element(workload.holders))
-        }
         // A renewal must count although its server fails right after the response.
         if !World.oneIn(3), let holder: ClientProcess = await workload.awaitRenewal(),
             let server: ServerUnit = servers.first(where: { $0.machine === holder.latestServer })
@@ -104,8 +106,10 @@ extension Site {
         await disturbSometimes()
     }
 
-    /// A server freezes while it waits for its peers on behalf of a client, whose later requests are lost.
-    private func delayLastResponse(to client: ClientProcess) async {
+    /// A server freezes while it waits for its peers on behalf of a lock holder, whose later requests are lost.
+    func delayLastResponse() async {
+        await workload.awaitLongHolds()
+        guard let client: ClientProcess = World.random.shuffled(workload.holders).first else { return }
         var slow: ServerUnit?
         let asked = Condition()
         client.onNextRequest = { [self] machine in

@@ -146,6 +146,10 @@ extension Site {
         await awaitHealth()
         // The flag takes effect again only after a start without it.
         if survivors[0].clusterFlags.contains("--force-new-cluster") {
+            if servers.count < plan.size, World.random.coin() {
+                addServer()
+                await awaitHealth()
+            }
             await restartInTurn { _ in updateJoinLists() }
         }
         while servers.count < plan.size { addServer() }

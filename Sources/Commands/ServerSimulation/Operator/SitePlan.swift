@@ -31,8 +31,11 @@
         size =
             World.settings.serverCount
             ?? (procedures.allSatisfy(\.suitsOneServer) && World.oneIn(2) ? 1 : World.oneIn(10) ? 5 : 3)
-        bootstrap = procedures.contains(.secondCluster) ? .growth : World.random.element(Bootstrap.allCases)
-        let trimsOften: Bool = procedures.contains(.catchUp) || World.oneIn(3)
+        let grows: Bool =
+            procedures.contains(.secondCluster) || procedures.contains(.rollback) && World.random.coin()
+        bootstrap = grows ? .growth : World.random.element(Bootstrap.allCases)
+        let trimsOften: Bool =
+            procedures.contains(.catchUp) || World.oneIn(3) != procedures.contains(.powerFailure)
         walSegmentBytes = World.oneIn(3) != (trimsOften || procedures.contains(.fullDisk)) ? 8192 : nil
         trimsWAL = trimsOften && walSegmentBytes != nil
         clientAPIs = Array(World.random.shuffled(World.settings.apis).prefix(World.oneIn(4) ? 2 : 1))
