@@ -78,7 +78,7 @@ def test_a_server_never_runs_without_the_simulated_libc(simulate, program, tmp_p
     shutil.copy(program.with_name("libsimulated.so"), folder)
     output = simulate("--server-flag=--unknown", "--trace", code=1, program=copy)
     # Only the simulated libc passes a server's output on to the trace.
-    assert re.search(r"s\d \| .*--unknown", output), output
+    assert re.search(r"s\d \| .*not defined: -unknown", output), output
     assert shlex.split(re.search("replay: (.*)", output).group(1))[0] == copy
 
 
