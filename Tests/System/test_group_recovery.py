@@ -25,7 +25,9 @@ NAMES = ["anna", "bob", "carol"]
 SECONDS = float(os.environ.get("SYNOD_GROUP_SECONDS", "25"))
 PATIENCE = 120
 # Writes each line at once, so that the sidecar's log cannot split it.
-LINE_BUFFERED = "import runpy, sys; sys.stdout.reconfigure(line_buffering=True); del sys.argv[0]; runpy.run_path(sys.argv[0])"
+LINE_BUFFERED = (
+    "import runpy, sys; sys.stdout.reconfigure(line_buffering=True, write_through=False); "
+    "del sys.argv[0]; runpy.run_path(sys.argv[0])")
 
 
 class Machines:
