@@ -86,7 +86,8 @@ def test_options_add_up_or_are_refused(simulate):
     options = ["--procedures=wipe", "--procedures=pause", "--apis=consul", "--apis=etcd", "--length=4", "--servers=5"]
     output = simulate(*options, "--server-flag=--unknown", code=1)
     assert "--procedures=pause,wipe --apis=etcd,consul --servers=5 --length=4" in output
-    for option in ["--environment=A", "--server-flag=--log-level=error", "--servers=2"]:
+    for option in ["--environment=A", "--environment=LD_PRELOAD=", "--server-flag=-log-level=error",
+                   "--server-flag=--log-level=error", "--servers=2"]:
         assert "must be" in simulate(option, code=2)
 
 

@@ -121,12 +121,15 @@ struct SweepSettings: Sendable {
     }
 
     private static var variable: OptionValue<String> {
-        OptionValue("NAME=VALUE", is: "NAME=VALUE") { $0.dropFirst().contains("=") ? $0 : nil }
+        OptionValue("NAME=VALUE", is: "NAME=VALUE, for a variable other than LD_PRELOAD") {
+            $0.dropFirst().contains("=") && !$0.hasPrefix("LD_PRELOAD=") ? $0 : nil
+        }
     }
 
     private static var serverFlag: OptionValue<String> {
         OptionValue("FLAG", is: "a flag that leaves info messages on stderr, where the checks read them") {
-            let mayHideLog: Bool = $0.hasPrefix("--log-level") || $0.hasPrefix("--log-outputs")
+            let mayHideLog: Bool = ["log-level", "log-outputs"].contains(
+                where: $0.drop { $0 == "-" }.hasPrefix)
             return !mayHideLog || ["--log-level=debug", "--log-level=info"].contains($0) ? $0 : nil
         }
     }
