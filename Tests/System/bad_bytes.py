@@ -21,7 +21,7 @@ import time
 
 from harness.gateway import GatewayError
 from harness.report import Report, Skip, expect
-from harness.servers import KINDS, Cluster, free_port
+from harness.servers import KINDS, Cluster, Member, free_port
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
@@ -170,6 +170,24 @@ class Relay:
                 pass
 
 
+def expect_running(member: Member, after: str) -> None:
+    """The failure quotes the start of the crash report, which the end of the log does not include."""
+    if member.running:
+        return
+    lines = [line for line in member.log_tail(2000).splitlines() if line and not line[:4].isdigit()]
+    raise AssertionError("\n".join([f"{member.name} ended with {member.process.returncode} after {after}", *lines[:25]]))
+
+
+def abandoned_pipelines(member: Member) -> None:
+    """The client leaves after the first 100 Continue, so the server's second one finds the connection reset."""
+    request = b'POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 14\r\n\r\n{"key":"Zm9v"}'
+    for _ in range(500):
+        with socket.create_connection(("127.0.0.1", member.client_port), 5) as stream:
+            stream.sendall((request * 3)[:-1])
+            stream.recv(4096)
+        member.gateway.put("after", "x")
+
+
 def assault(member, port, valid, count, chance, left_open):
     """Sends the streams; every refusal is fine, silence too."""
     sent = 0
@@ -197,7 +215,7 @@ def assault(member, port, valid, count, chance, left_open):
         except OSError:
             pass
         if n % 500 == 499:
-            expect(member.running, f"{member.name} ended with {member.process.returncode} after {n + 1} streams")
+            expect_running(member, f"{n + 1} streams")
             member.gateway.put("still", str(n), timeout=10)
     expect(sent > count * 0.9, f"only {sent} of {count} streams could be sent")
 
@@ -296,6 +314,7 @@ def main():
                 name = "the port of ZooKeeper's clients takes random and mutated streams"
                 valid = list(zookeeper_streams())
                 report.check(name, survives, cluster, member, zookeeper, valid, options, options.seed + 2)
+            report.check("a client may leave in the middle of pipelined requests", abandoned_pipelines, member)
             report.check("requests over the limits are refused", too_large, member)
             if report.failed:
                 for each in cluster.members:

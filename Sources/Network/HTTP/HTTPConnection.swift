@@ -46,8 +46,8 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     private var abandonsInput = false
     private var isDraining = false
     private var isEnding = false
-    /// The connection is no more.
-    private var isClosed = false
+    /// No request may be served after the last response (RFC 9112, 9.6), although the client may have sent more.
+    private var hasSentLastResponse: Bool = false
     private var timer: Scheduled<Void>?
     private var meter: HTTPRequestMeter?
     private var direct: DirectRequestHandler?
@@ -104,7 +104,6 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     }
 
     package func channelInactive(context: ChannelHandlerContext) {
-        isClosed = true
         abandon()
         context.fireChannelInactive()
     }
@@ -156,9 +155,9 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     }
 
     func receive(_ part: HTTPServerRequestPart) {
-        // What the decoder held when a write met the closed connection comes when NIO's handlers are removed, though the
-        // response before it may have begun.
-        guard !isClosed else { return }
+        // When a write finds the connection closed, NIO's handlers release their pipelined requests out of turn, some of them
+        // even before `channelInactive` arrives here. A response to one would violate a precondition of those handlers.
+        guard !hasSentLastResponse, channel?.isActive == true else { return }
         switch part {
         case .head(let head):
             self.head = head
@@ -380,6 +379,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
             awaitRequest()
             return writeEnd()
         }
+        hasSentLastResponse = true
         let lingers = abandonsInput || isDraining
         let promise = context.eventLoop.makePromise(of: Void.self)
         promise.futureResult.assumeIsolated().whenComplete { [self] _ in
@@ -446,7 +446,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
         // HTTP's codecs are still at this request.
         context?.eventLoop.assumeIsolated().execute { [self] in
             guard let context, head != nil else { return }
-            head = nil
+            (head, hasSentLastResponse) = (nil, true)
             write(.head(HTTPResponseHead(version: .http1_1, status: .switchingProtocols, headers: answer)))
             context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
             let pipeline = context.pipeline.syncOperations

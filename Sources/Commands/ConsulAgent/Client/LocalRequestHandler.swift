@@ -44,6 +44,8 @@ final class LocalRequestHandler: ChannelInboundHandler, @unchecked Sendable {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        // `HTTPConnection.receive` explains why requests can arrive on a closed connection.
+        guard context.channel.isActive else { return }
         let part: HTTPServerRequestPart = unwrapInboundIn(data)
         if case .head(let head) = part { begin(head, context) }
         switch (phase, part) {
