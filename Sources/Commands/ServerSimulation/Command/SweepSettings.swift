@@ -62,7 +62,7 @@ struct SweepSettings: Sendable {
                 $0.excludedProcedures += $1
             },
             .value(
-                "--apis", list(of: API.self), "Draw only clients of these of: \(names(API.allCases, ", "))."
+                "--apis", list(of: API.self), "Use only these APIs. Choices: \(names(API.allCases, ", "))."
             ) { $0.namedAPIs += $1 },
             .value("--servers", clusterSize, "Start 3 or 5 servers. Default: each seed draws 1, 3 or 5.") {
                 $0.serverCount = $1
