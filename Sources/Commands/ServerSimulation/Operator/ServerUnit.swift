@@ -68,11 +68,15 @@ import Glibc
             }
             World.schedule(at: World.now + (exit == .restart ? .zero : .seconds(5))) { self.resume() }
         }
-        (guest, mayBootstrapAlone) = (
-            started, [flagsToBootstrapAlone, [soleMemberFlag]].contains(clusterFlags)
-        )
+        (guest, mayBootstrapAlone) = (started, hasFlagsToBootstrapAlone)
         starts += 1
         if World.oneIn(6) { interruptStartup(of: started) }
+    }
+
+    /// The flags may still name an address from which the server has moved.
+    private var hasFlagsToBootstrapAlone: Bool {
+        guard clusterFlags.count == 1 else { return clusterFlags.contains("--bootstrap-expect=1") }
+        return clusterFlags[0].hasPrefix("--initial-cluster=") && !clusterFlags[0].contains(",")
     }
 
     /// Ends the process at one of its first fsyncs, where a start, a join or a repair is half done.

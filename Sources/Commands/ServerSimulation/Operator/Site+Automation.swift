@@ -55,6 +55,8 @@ extension Site {
                 }
             }
         }
+        // A server that later loses its data directory has only its flags, and does not start from outdated ones.
+        updateJoinLists()
     }
 
     /// Two rolling restarts, and the cluster must be whole after each server's.
