@@ -14,6 +14,7 @@ from harness.gateway import encode
 from harness.peer_filter import PeerFilter
 from harness.servers import free_port, until
 from harness.session import ANYONE, Closed, Connection, Silent
+from test_joining import make_leave
 
 EPHEMERAL = 1
 EVENT_XID, PING_XID = -1, -2
@@ -169,6 +170,39 @@ def test_holders_are_told_before_their_locks_pass_on(cluster, pool, fault):
     cluster.network.heal()
     other.gateway.put(fault, "after")
     assert encode("after").encode() in plain.readline()
+
+
+def test_queries_that_are_reading_fail_when_the_loss_is_noticed(pool):
+    # The member notices the loss after 8 s, and requests time out after 15 s.
+    cluster = Agents(3, "--election-timeout=5000")
+    with contextlib.closing(PeerFilter(cluster)) as network, cluster:
+        cluster.wait_ready()
+        follower = roles(cluster)[1]
+        consul = cluster.of(follower)
+        until(60, lambda: node_is_healthy(cluster, follower), "the node is not healthy")
+        _, query = hold_consul_lock(consul, "reading")
+        network.drop_requests(follower)
+        etcd_read = pool.submit(open_stream(follower, "/v3/kv/range", {"key": encode("any")}).getresponse)
+        blocking, plain = (pool.submit(ask_and_time, consul, path) for path in (query, "kv/reading"))
+        assert blocking.result()[0] == NO_LEADER
+        # This one waits for 2 s. Had the first one timed out, etcd's read would have too by then.
+        assert consul.ask("GET", "kv/reading")[:2] == NO_LEADER
+        assert plain.result()[0] == NO_LEADER
+        assert not etcd_read.done()
+
+
+def test_a_member_that_has_left_ends_its_blocking_queries(pool):
+    with Agents(3) as cluster:
+        cluster.wait_ready()
+        leader, follower, _ = roles(cluster)
+        until(60, lambda: node_is_healthy(cluster, follower), "the node is not healthy")
+        _, query = hold_consul_lock(cluster.of(follower), "left", LockDelay="5s")
+        rival = wait_for_consul_lock(cluster.of(leader), "left")
+        blocking = pool.submit(ask_and_time, cluster.of(follower), query)
+        leaving = pool.submit(make_leave, follower)
+        rival()
+        assert blocking.done(), "the lock has passed on before its holder was told"
+        leaving.result()
 
 
 def test_a_holder_whose_pings_do_not_arrive_gets_no_watch_event(cluster):

@@ -87,6 +87,9 @@ package final class EndpointShell: @unchecked Sendable {
         hasUnflushed = true
     }
 
+    /// The callers whose requests the service has not answered yet.
+    package var pendingCallers: [any ServiceCaller] { waiting.values.compactMap(\.caller) }
+
     /// Hands an answer to who waits for it.
     package func answer(_ token: UInt64, _ answer: Result<ServiceAnswer, ServiceError>) {
         guard let (caller, tag) = waiting.remove(token) else {

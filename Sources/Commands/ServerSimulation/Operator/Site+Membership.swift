@@ -48,7 +48,8 @@ extension Site {
         let leaving: ServerUnit = anyServer()
         leaving.isEnabled = false
         await leaving.run(["leave", "--data-dir=data"])
-        await World.expect("\(leaving.name) exits", within: .seconds(30)) { leaving.guest == nil }
+        // Until it exits, its clients do not learn that the sessions of its node have ended.
+        await World.expect("\(leaving.name) exits", within: .seconds(4)) { leaving.guest == nil }
         forget(leaving)
     }
 

@@ -76,7 +76,11 @@ struct ServerProcess: Sendable {
             }
             kill(getpid(), failure)
         }
-        options.left = { kill(getpid(), SIGTERM) }
+        let hasLeft: Atomic<Bool> = Atomic(false)
+        options.left = {
+            hasLeft.store(true, ordering: .releasing)
+            kill(getpid(), SIGTERM)
+        }
         let repairSignal: Mutex<Int32?> = Mutex(nil)
         options.waitDuringStoreRepair = { milliseconds in
             guard let signal = signals.wait(milliseconds: milliseconds) else { return true }
@@ -234,7 +238,7 @@ struct ServerProcess: Sendable {
         if signal != failure {
             leaveIfConfigured(after: signal)
             signals.release()
-            let limit = drainLimit
+            let limit: Duration = hasLeft.load(ordering: .acquiring) ? Self.drainAfterLeaving : drainLimit
             try? wait {
                 async let isHandedOver: Void = server.handOver()
                 async let isAdminDrained: Void = admin.drain(limit: limit)
@@ -262,6 +266,10 @@ struct ServerProcess: Sendable {
     private var drainLimit: Duration {
         .nanoseconds(Int64(settings.server.limits.requestTimeout.nanoseconds))
     }
+
+    /// A member that has left can only send the responses that it has. The Consul sessions of its node are over, and
+    /// their clients must learn that well within the lock-delay.
+    private static let drainAfterLeaving: Duration = .seconds(1)
 
     /// As etcd does, a server opens its doors when there is a leader and the cluster knows what clients are told about
     /// it; but not later than after some seconds, so that a member without a quorum can be asked what it lacks. It says that

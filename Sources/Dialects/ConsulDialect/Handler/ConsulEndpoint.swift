@@ -25,7 +25,8 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var nextAgentTick: Instant = Instant.zero
     private var hadLeader: Bool = false
     private var isFlushDue = false
-    /// The reads that have begun since contact with the quorum was lost, oldest first.
+    private var wasQuorumLost: Bool = false
+    /// The reads that wait although contact with the quorum is lost, by deadline.
     private var readsAfterLoss: [(call: ConsulCall, deadline: Instant)] = []
     /// Shared by the reads of one view.
     private var statusOfView: ServiceStatus?
@@ -88,7 +89,10 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     func checkQuorum() {
         guard !shell.isClosed else { return }
         server.quorum.tick(isNeeded: !waiting.isEmpty, probingThrough: shell)
-        if server.quorum.isLost {
+        let isLost: Bool = server.quorum.isLost
+        if isLost, !wasQuorumLost { limitPendingReads() }
+        wasQuorumLost = isLost
+        if isLost {
             let now: Instant = Self.now
             let overdue: [ConsulCall] = readsAfterLoss.prefix { $0.deadline <= now }.map(\.call)
             readsAfterLoss.removeFirst(overdue.count)
@@ -97,6 +101,13 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
             readsAfterLoss = []
         }
         flush()
+    }
+
+    /// A blocking query is not in `waiting` while it reads: when it begins, after a change, and when its wait ends.
+    private func limitPendingReads() {
+        for case let call as ConsulCall in shell.pendingCallers {
+            if call.isBlockingQuery { call.onQuorumLost() } else { noteLinearizableRead(of: call) }
+        }
     }
 
     // MARK: Waiting for a change

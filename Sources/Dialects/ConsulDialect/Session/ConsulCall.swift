@@ -297,6 +297,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
+    var isBlockingQuery: Bool { options?.index ?? 0 > 0 }
+
     /// Fails a query that waits for a quorum or for a change, unless it is `stale`. A lock's holder takes the silence of
     /// its blocking query to mean that it still has the lock.
     func onQuorumLost() {
