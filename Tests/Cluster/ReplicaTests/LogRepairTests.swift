@@ -207,7 +207,9 @@ extension Entry {
         #expect(
             try verdict(voters: 3, records: 2, wasFsynced: true)
                 == .refuse("its latest promise may be among the lost records"))
-        #expect(try verdict(voters: 1, records: 1, wasFsynced: true) == .refuse("no other voter has a copy"))
+        #expect(
+            try verdict(voters: 1, records: 1, wasFsynced: true)
+                == .refuse("its readable data lists no other voter"))
         #expect(try verdict(voters: 1, records: 1, wasFsynced: false) == .discardLastWrite)
     }
 }

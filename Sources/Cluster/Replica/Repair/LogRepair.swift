@@ -131,7 +131,7 @@ package struct LogRepair: Sendable {
         -> Verdict
     {
         guard acceptsLoss || state.hasVoters(besides: process) else {
-            return hasLostFsyncedData ? .refuse("no other voter has a copy") : .discardLastWrite
+            return hasLostFsyncedData ? .refuse("its readable data lists no other voter") : .discardLastWrite
         }
         guard !isPromiseUnknown else { return .refuse("its latest promise may be among the lost records") }
         closeGap(upTo: LostVotes.unbounded)

@@ -14,6 +14,8 @@ import Glibc
     var peerScheme: String = "http"
     /// Whether its disk gives it a reason to exit. Any other exit that the operator has not asked for fails the run.
     var mayExit: Bool = false
+    /// What the operator does before the next start if the server exits with this message.
+    var remedy: (message: String, apply: @Simulated () -> Void)?
     /// Whether the supervisor keeps it running.
     var isEnabled: Bool = false
     private(set) var guest: Guest?
@@ -63,7 +65,9 @@ import Glibc
         started.onExit = { [self] exit in
             guest = nil
             guard isEnabled, exit != .killed else { return }
-            guard exit == .restart || mayExit else {
+            if let remedy, started.lastLines.contains(remedy.message) {
+                remedy.apply()
+            } else if exit != .restart, !mayExit {
                 World.fail("\(name) has exited with \(exit):\n  \(started.lastLines)")
             }
             World.schedule(at: World.now + (exit == .restart ? .zero : .seconds(5))) { self.resume() }

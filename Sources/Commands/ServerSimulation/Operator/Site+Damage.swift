@@ -70,6 +70,13 @@ extension Site {
 
     func makeBlockUnreadable() async {
         let server: ServerUnit = anyServer()
+        // Just after a cluster of one has grown, the block may hold its first server's only record of the other voters.
+        func startEmpty() {
+            updateJoinLists()
+            server.machine.remove("data")
+        }
+        if server.mayBootstrapAlone { server.remedy = ("its readable data lists no other voter", startEmpty) }
+        defer { server.remedy = nil }
         await restart(server, amidOutages: true) {
             let path: String = server.machine.path(lastSegment(of: server))
             var status = stat()
