@@ -30,6 +30,8 @@ import Automata
 
     deinit { Simulated.start { [socket] in socket.close() } }
 
+    var isHalfOpen: Bool { socket.isHalfOpen }
+
     func send(_ bytes: [UInt8]) {
         if client.latestServer !== server {
             World.trace("\(client.name) on \(client.machine.name) uses \(server.name)")

@@ -63,15 +63,15 @@ import TextForms
             await client.wait(Workload.retryPause())
             if let token: UInt64 = try await acquire("lock", id) { lock.onAcquired(by: client, token: token) }
         }
+        let observer = ConsulWireClient(renewer)
         Simulated.start { [self] in
-            await ConsulWireClient(renewer).monitor("lock", id)
+            await observer.monitor("lock", id)
             lock.onGivenUp(by: client)
         }
         // An agent that cannot respond at all leaves the query silent, as in Consul. Only a fencing token covers that.
         let end: Instant = World.now + Workload.holdingTime()
         while lock.holder === client, World.now < end, !lock.isReleaseRequested, agent.hasPower,
-            !agent.isFrozen,
-            agent.reaches(client.machine)
+            !agent.isFrozen, agent.reaches(client.machine), observer.http.latestConnection?.isHalfOpen != true
         {
             await client.wait(.milliseconds(50))
         }

@@ -34,6 +34,8 @@ import TextForms
     var server: Machine? {
         didSet { connection = nil }
     }
+    /// The connection of the latest request.
+    private(set) weak var latestConnection: Connection?
     private let client: ClientProcess
     private let port: UInt64
     private var connection: Connection?
@@ -53,6 +55,7 @@ import TextForms
             if let kept: Connection = connection.take() { kept } else {
                 try await Connection(client, to: server ?? client.anyServer(), port: port)
             }
+        latestConnection = open
         open.deadline = World.now + timeout
         let head: [String] = ["\(line) HTTP/1.1", "Host: localhost", "Content-Length: \(body.utf8.count)"]
         open.send(Array((head + headers + ["", body]).joined(separator: "\r\n").utf8))

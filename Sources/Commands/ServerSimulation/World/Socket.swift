@@ -21,10 +21,14 @@ import Glibc
     /// When the peer sent the segment that arrived last.
     private(set) var lastDeparture: Instant = .zero
     private var peer: Socket?
+    private var hasFailed: Bool = false
     private var retransmits: Bool = true
     private var unsent: [(segment: Segment, departure: Instant, arrival: Instant)] = []
 
     init(on machine: Machine) { self.machine = machine }
+
+    /// The other end has failed without sending anything that would tell this one.
+    var isHalfOpen: Bool { !isClosed && peer?.hasFailed == true }
 
     func pair(with other: Socket) { (peer, other.peer) = (other, self) }
 
@@ -77,7 +81,7 @@ import Glibc
             send(.failed(errno: ECONNRESET))
         case _ where isClosed: break
         case .failed:
-            isClosed = true
+            (isClosed, hasFailed) = (true, true)
             onSegment(segment)
         default: onSegment(segment)
         }
