@@ -143,8 +143,10 @@ extension Site {
         (World.random.coin() ? servers.first(where: \.mayBootstrapAlone) : nil) ?? anyServer()
     }
 
+    /// The segment in use. The spares beside it hold nothing that the server needs.
     private func lastSegment(of server: ServerUnit) -> String {
-        "data/log/" + (server.machine.names(in: "data/log").last { $0.hasSuffix(".wal") } ?? "")
+        let names: [String] = server.machine.names(in: "data/log")
+        return "data/log/" + (names.last { $0.hasSuffix(".wal") && !$0.hasPrefix("spare-") } ?? "")
     }
 
     private static func contents(_ path: String) -> (bytes: [UInt8], usedBytes: Int) {
