@@ -40,9 +40,9 @@ static off_t size_of(int descriptor) {
 }
 
 int reserve_space(struct inode *inode, int descriptor, off_t end) {
-    if (end <= inode->reserved) return 0;
+    if (end <= inode->reserved && !machine.is_thinly_provisioned) return 0;
     if (machine.is_disk_full && end > roundup(size_of(descriptor), BLOCK_BYTES)) return fail(ENOSPC);
-    inode->reserved = end;
+    inode->reserved = MAX(inode->reserved, end);
     return 0;
 }
 

@@ -101,6 +101,13 @@ int fsync(int descriptor) {
 
 int fdatasync(int descriptor) { return fsync(descriptor); }
 
+int fallocate(int descriptor, int mode, off_t offset, off_t count) {
+    struct file *file = object_of(descriptor, &file_operations);
+    if (!file) return fail(EBADF);
+    if (mode != FALLOC_FL_KEEP_SIZE) unsupported("this mode of fallocate");
+    return machine.is_thinly_provisioned ? 0 : reserve_space(file->inode, descriptor, offset + count);
+}
+
 static int report_removal(const char *path, int result) {
     if (result == 0) emit_bytes(SIM_REMOVED, 0, path, strlen(path));
     return result;
@@ -168,7 +175,7 @@ long file_call(long number, const long a[6]) {
     struct file *file = object_of((int)a[0], &file_operations);
     const struct iovec *piece = (const struct iovec *)a[1];
     switch (number) {
-    case SYS_fallocate: return file ? reserve_space(file->inode, a[0], a[2] + a[3]) : fail(EBADF);
+    case SYS_fallocate: return fallocate(a[0], a[1], a[2], a[3]);
     case SYS_pwritev2: return file ? write_at(file, piece->iov_base, piece->iov_len, a[3], a[5] & RWF_DSYNC) : fail(EBADF);
     case SYS_io_setup:
         if (context_count == MAX_CONTEXTS) return fail(EAGAIN);

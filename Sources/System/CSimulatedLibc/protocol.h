@@ -64,7 +64,7 @@ struct sim_machine {
     /// Reading this 4 KiB block fails with EIO. The inode is 0 if there is none.
     uint64_t unreadable_inode, unreadable_block;
     _Bool is_disk_full, is_output_blocked;
-    /// Whether a full disk still reports free space.
+    /// Whether a full disk still reports free space, and grants reservations that it does not honor.
     _Bool is_thinly_provisioned;
     /// Whether other programs compete for the CPUs, so that a thread often waits for some milliseconds.
     _Bool is_cpu_busy;
