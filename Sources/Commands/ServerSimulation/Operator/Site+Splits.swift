@@ -23,27 +23,27 @@ extension Site {
         server.start()
     }
 
-    /// A server returns on a snapshot of its disk while the only one that knows better is down, and forms a quorum with the third.
+    /// A minority returns on snapshots of its disks while the only server that knows better is down, and forms a quorum with
+    /// the servers that have missed the writes since the snapshots.
     func forkLog() async {
-        guard servers.count == 3 else { return }
         let roles: [ServerUnit] = World.random.shuffled(servers)
-        let (witness, forgetful, absent): (ServerUnit, ServerUnit, ServerUnit) = (
-            roles[0], roles[1], roles[2]
-        )
-        await absent.stop()
-        forgetful.machine.copy("data", to: "old")
+        let witness: ServerUnit = roles[0]
+        let forgetful: [ServerUnit] = Array(roles[1...roles.count / 2])
+        let absent: [ServerUnit] = roles.suffix(roles.count / 2)
+        for server: ServerUnit in absent { await server.stop() }
+        for server: ServerUnit in forgetful { server.machine.copy("data", to: "old") }
         let atSnapshot: [ListChecker.Knowledge] = workload.knowledge
-        await expectService(from: [witness, forgetful], within: .seconds(30))
+        await expectService(from: [witness] + forgetful, within: .seconds(30))
         let witnessed: [ListChecker.Knowledge] = await knowledge(at: witness)
         // A member records what it knows of the others' votes about once a second.
         await World.wait(.seconds(3))
         await stopEverything()
         let latest: [ListChecker.Knowledge] = workload.knowledge
 
-        forgetful.machine.copy("old", to: "data")
+        for server: ServerUnit in forgetful { server.machine.copy("old", to: "data") }
         workload.rewind(between: atSnapshot, and: latest)
-        for server: ServerUnit in [forgetful, absent] { server.start() }
-        await expectService(from: [forgetful, absent], within: .seconds(90))
+        for server: ServerUnit in forgetful + absent { server.start() }
+        await expectService(from: forgetful + absent, within: .seconds(90))
 
         workload.rewind(between: witnessed, and: latest)
         for server: ServerUnit in servers { server.mayExit = true }
