@@ -2,6 +2,12 @@ import Automata
 
 /// A client's TCP connection, which is closed when it is released.
 @Simulated final class Connection {
+    enum Ending: CaseIterable {
+        case close, reset
+        /// The client sends nothing more, but still reads.
+        case halfClose
+    }
+
     /// Reads fail after this.
     var deadline: Instant = World.now + .seconds(3)
     /// When bytes last arrived, which can be long before they are read.
@@ -31,6 +37,16 @@ import Automata
     deinit { Simulated.start { [socket] in socket.close() } }
 
     var isHalfOpen: Bool { socket.isHalfOpen }
+
+    var isReleasedByServer: Bool { socket.isPeerReleased }
+
+    func end(with ending: Ending) {
+        switch ending {
+        case .close: socket.close()
+        case .reset: socket.close(resets: true)
+        case .halfClose: socket.send(.end)
+        }
+    }
 
     func send(_ bytes: [UInt8]) {
         if client.latestServer !== server {

@@ -57,14 +57,18 @@ import TextForms
             }
         latestConnection = open
         open.deadline = World.now + timeout
-        let head: [String] = ["\(line) HTTP/1.1", "Host: localhost", "Content-Length: \(body.utf8.count)"]
-        open.send(Array((head + headers + ["", body]).joined(separator: "\r\n").utf8))
+        open.send(Self.request(line, body, headers: headers))
         let response: Response = try await Self.response(from: open)
         guard statuses?.contains(response.status) ?? true else {
             throw RequestFailure("\(line): \(response.status) \(response.body.prefix(200))")
         }
         if response.headers["connection"] != "close" { connection = open }
         return response
+    }
+
+    static func request(_ line: String, _ body: String, headers: [String]) -> [UInt8] {
+        let head: [String] = ["\(line) HTTP/1.1", "Host: localhost", "Content-Length: \(body.utf8.count)"]
+        return Array((head + headers + ["", body]).joined(separator: "\r\n").utf8)
     }
 
     private static func response(from connection: Connection) async throws -> Response {

@@ -24,6 +24,7 @@ enum Procedure: String, CaseIterable, Sendable {
     case largeDeletion = "large-deletion"
     case moreAPIs = "more-apis"
     case lateResponse = "late-response"
+    case abortedRequests = "aborted-requests"
 
     var losesData: Bool {
         [
@@ -36,7 +37,7 @@ enum Procedure: String, CaseIterable, Sendable {
         [
             .requests, .faults, .powerFailure, .clientCrash, .clientOutage, .blockedOutput, .fullDisk,
             .failedSync, .unmountedWAL, .join, .restart, .undo, .restore, .keptRevisions, .standby,
-            .largeDeletion,
+            .largeDeletion, .abortedRequests,
         ].contains(self)
     }
 }
@@ -82,6 +83,7 @@ extension Site {
         case .largeDeletion: await deleteLargeTrees()
         case .moreAPIs: await turnOnAllAPIs()
         case .lateResponse: await delayLastResponse()
+        case .abortedRequests: await abortRequests()
         }
     }
 }

@@ -65,7 +65,8 @@ struct RequestScript: Sendable {
         }
     }
 
-    private static func encoded(_ line: Substring) -> String {
+    /// Replaces each `<text>` with the text in base64.
+    static func encoded(_ line: Substring) -> String {
         line.split(omittingEmptySubsequences: false) { $0 == "<" || $0 == ">" }.enumerated().map {
             index, part in
             index.isMultiple(of: 2)

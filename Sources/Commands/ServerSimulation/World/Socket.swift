@@ -22,6 +22,7 @@ import Glibc
     private(set) var lastDeparture: Instant = .zero
     private var peer: Socket?
     private var hasFailed: Bool = false
+    private var isReleased: Bool = false
     private var retransmits: Bool = true
     private var unsent: [(segment: Segment, departure: Instant, arrival: Instant)] = []
 
@@ -29,6 +30,9 @@ import Glibc
 
     /// The other end has failed without sending anything that would tell this one.
     var isHalfOpen: Bool { !isClosed && peer?.hasFailed == true }
+
+    /// Whether the process at the other end has closed its descriptor, or has exited.
+    var isPeerReleased: Bool { peer?.isReleased == true }
 
     func pair(with other: Socket) { (peer, other.peer) = (other, self) }
 
@@ -45,6 +49,7 @@ import Glibc
 
     /// Without power, the peer learns nothing until it sends to the restarted machine.
     func close(resets: Bool = false) {
+        isReleased = true
         guard !isClosed else { return }
         (isClosed, retransmits) = (true, machine.hasPower)
         if machine.hasPower { send(resets ? .failed(errno: ECONNRESET) : .end) }
