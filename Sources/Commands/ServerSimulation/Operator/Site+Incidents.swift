@@ -24,10 +24,25 @@ extension Site {
         await expectService(from: servers.filter { $0 !== lost }, within: .seconds(30))
         await World.wait(end.since(World.now))
         faults.endAll()
+        if kind != .cannotSend { await dropOutgoingPackets() }
+    }
+
+    /// This outage is the hardest for a server to notice, because it still hears its leader. It lasts until the clients know.
+    private func dropOutgoingPackets() async {
+        guard plan.servedAPIs.contains(.etcd) || plan.servedAPIs.contains(.zookeeper) else { return }
+        await awaitHealth()
+        let server: ServerUnit = anyServer()
+        let timers: [Watchdog] = await expectClientsToBeTold(by: server)
+        faults.inject(.cannotSend, at: server, in: self, for: .seconds(600))
+        while !timers.allSatisfy(\.isStopped) { await World.wait(.milliseconds(200)) }
+        faults.endAll()
     }
 
     /// Opens the connections that a server must end when it has lost its quorum, which it is about to.
-    private func expectClientsToBeTold(by server: ServerUnit) async {
+    ///
+    /// - Returns: A timer for each connection, which stops when it ends.
+    @discardableResult
+    private func expectClientsToBeTold(by server: ServerUnit) async -> [Watchdog] {
         let observer = ClientProcess("observer", on: workload.operatorMachine) { [server.machine] }
         var waits: [(name: String, wait: @Simulated () async throws -> Void)] = []
         if plan.servedAPIs.contains(.etcd) {
@@ -39,12 +54,13 @@ extension Site {
         if plan.servedAPIs.contains(.zookeeper), (try? await session.idle(for: .zero)) != nil {
             waits.append(("a ZooKeeper connection", { try await session.idle(for: .seconds(60)) }))
         }
-        for (name, wait) in waits {
+        return waits.map { name, wait in
             let timer = Watchdog(.seconds(11), "\(server.name) keeps \(name) open without a quorum")
             Simulated.start {
                 try? await wait()
                 timer.stop()
             }
+            return timer
         }
     }
 
