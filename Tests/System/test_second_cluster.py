@@ -51,7 +51,7 @@ def has_other(member):
 
 
 def assert_stops(member):
-    assert member.process.wait(PATIENCE) == 1 and SECOND_CLUSTER in member.log_tail(10)
+    assert member.process.wait(PATIENCE) == 1 and SECOND_CLUSTER in member.fatal_error()
 
 
 def synod(*words):

@@ -139,6 +139,12 @@ class Member:
         with open(self.log, errors="replace") as file:
             return "".join(file.readlines()[-lines:])
 
+    def fatal_error(self) -> str:
+        """What ended the latest run, or "". Other threads can log any number of lines after it."""
+        with open(self.log, errors="replace") as file:
+            latest_run = file.read().rpartition(" info starting synod ")[2]
+        return "".join(line for line in latest_run.splitlines(keepends=True) if line.split()[1:2] == ["fatal"])
+
 
 class Cluster:
     """`with Cluster("synod", 3) as cluster:` starts it, waits for a leader, and cleans up after it."""

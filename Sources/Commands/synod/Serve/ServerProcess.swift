@@ -302,7 +302,8 @@ struct ServerProcess: Sendable {
             let mayLackVote: Bool = !hasCaughtUp || status.membersWithoutVote.contains(status.memberID)
             let awaitsVote: Bool = limit == nil && mayLackVote
             if status.leaderID != 0, isKnown, !awaitsVote, !server.options.control.awaitsUsage {
-                return nil
+                // A server that has failed during its start still has a status, but must not say that it serves.
+                return signals.wait(milliseconds: 0)
             }
             if let signal = signals.wait(milliseconds: limit == nil ? 20 : 5) { return signal }
         }
