@@ -9,7 +9,6 @@ import ProtobufWire
     private var connection: GRPCConnection?
     /// The revision of the latest read or write.
     private var revision: UInt64 = 0
-    private var watchedUpTo: UInt64?
 
     init(_ client: ClientProcess) { self.client = client }
 
@@ -25,31 +24,31 @@ import ProtobufWire
 
     /// Follows the key until the stream fails. After a compaction, it reads the key again.
     func watch(_ watch: KeyWatch) async throws {
-        if watchedUpTo == nil {
+        if watch.revision == nil {
             watch.onValue(try await read(watch.key).value)
-            watchedUpTo = revision
+            watch.revision = revision
         }
         let stream = try await GRPCConnection(client, port: API.etcd.port)
         stream.open("/etcdserverpb.Watch/Watch", requiresLeader: World.random.coin())
         stream.send { request in
             request.nest(as: 1) {
                 $0.write(watch.key, as: 1)
-                $0.write((watchedUpTo ?? 0) + 1, as: 3)
+                $0.write((watch.revision ?? 0) + 1, as: 3)
                 $0.write(true, as: 6)
             }
         }
-        while watchedUpTo != nil {
+        while watch.revision != nil {
             let response: Message = try await stream.receive(within: .seconds(600), pingingEvery: .seconds(5))
             let (isCreated, isCanceled): (Bool, Bool) = (response.number(3) != 0, response.number(4) != 0)
             for event: Message in response.all(11) {
                 watch.onEvent(event[2].text(5))
-                watchedUpTo = event[2].number(3)
+                watch.revision = event[2].number(3)
             }
             // A progress notification promises that no earlier event is still to come.
             if response.all(11).isEmpty, !isCreated {
-                watchedUpTo = max(watchedUpTo ?? 0, response[1].number(3))
+                watch.revision = max(watch.revision ?? 0, response[1].number(3))
             }
-            if isCanceled { watchedUpTo = nil }
+            if isCanceled { watch.revision = nil }
             if World.oneIn(8) { stream.send { $0.write([UInt8](), as: 3, always: true) } }
         }
     }

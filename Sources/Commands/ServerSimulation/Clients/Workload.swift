@@ -14,6 +14,8 @@ import Automata
 
     private var locks: [(checker: LockChecker, contend: Contention)] = []
     private var watches: [KeyWatch] = []
+    /// The next etcd watcher resumes this one's watch, also after a restore or a cutover.
+    private var latestEtcdWatch: KeyWatch?
     private var processes: [ClientProcess] = []
     private let longestPause: UInt64 = World.random.element([300, 1000, 2000])
 
@@ -48,6 +50,7 @@ import Automata
             list.checker.knowledge = .init(
                 confirmed: earliest[index].confirmed, possible: latest[index].possible)
         }
+        latestEtcdWatch?.mayBeAhead = true
     }
 
     func start() {
@@ -114,7 +117,11 @@ import Automata
         }
     }
 
-    func forgetTokens() { for (lock, _) in locks { lock.forgetTokens() } }
+    /// Accepts that revisions and fencing tokens repeat.
+    func forgetRevisions() {
+        for (lock, _) in locks { lock.forgetTokens() }
+        latestEtcdWatch = nil
+    }
 
     func releaseLocks() { for (lock, _) in locks { lock.isReleaseRequested = true } }
 
@@ -170,7 +177,10 @@ import Automata
         let client: ClientProcess = process("\(api)-watcher", on: World.random.element(machines))
         let watch = KeyWatch(client, checker)
         switch api {
-        case .etcd: client.loop { [etcd = EtcdWireClient(client)] in try await etcd.watch(watch) }
+        case .etcd:
+            if let latestEtcdWatch { watch.resume(after: latestEtcdWatch) }
+            latestEtcdWatch = watch
+            client.loop { [etcd = EtcdWireClient(client)] in try await etcd.watch(watch) }
         case .zookeeper:
             client.loop { [keeper = ZooKeeperWireClient(client)] in try await keeper.watch(watch) }
         case .consul: client.loop { try await ConsulWireClient(client).watch(watch) }

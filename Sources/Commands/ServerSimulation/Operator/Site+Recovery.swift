@@ -120,7 +120,7 @@ extension Site {
         await World.expect("a ZooKeeper client gets a session", within: .seconds(60)) {
             (try? await session.call(.exists, JuteRecord(path: "/").flag(false))) != nil
         }
-        workload.forgetTokens()
+        workload.forgetRevisions()
         workload.start()
     }
 
