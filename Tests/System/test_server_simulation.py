@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from harness import places
+from harness.servers import until
 
 
 @pytest.fixture(scope="module")
@@ -55,6 +56,28 @@ def test_a_seed_replays_exactly(simulate):
     assert first != trace(5)
 
 
+def test_a_guest_does_not_learn_where_the_programs_are(program):
+    """The length of such a path would change its addresses, and with them the rest of some runs."""
+    seen = []
+    command = [program, f"--server={places.synod()}", "--length=30", "--trace"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as sweep:
+        try:
+            # The run cannot end while nobody reads its trace.
+            next(line for line in sweep.stdout if " starts " in line)
+            run = subprocess.check_output(["pgrep", "-P", str(sweep.pid)], text=True).strip()
+
+            def read_guests():
+                guests = subprocess.run(["pgrep", "-P", run], capture_output=True, text=True, check=False).stdout.split()
+                seen.extend(Path("/proc", guest, name).read_text() for guest in guests for name in ["cmdline", "maps"])
+                return "libsimulated.so" in "".join(seen)
+
+            until(60, read_guests, "no guest is running")
+        finally:
+            sweep.terminate()
+    for original in [program, Path(places.synod())]:
+        assert str(original.resolve().parent) not in "".join(seen)
+
+
 def test_a_power_failure_exposes_servers_that_do_not_fsync(simulate):
     output = simulate("--server-flag=--unsafe-no-fsync", "--procedures=power-failure", "--seeds=20", "--max-failures=1", code=1)
     replay = re.search(r"replay: \S+ \S+ (.*)", output).group(1).split()
@@ -82,23 +105,26 @@ def test_a_server_never_runs_without_the_simulated_libc(simulate, program, tmp_p
     assert shlex.split(re.search("replay: (.*)", output).group(1))[0] == copy
 
 
-def test_options_add_up_or_are_refused(simulate):
+def test_options_add_up_or_are_refused(simulate, tmp_path):
     options = ["--procedures=wipe", "--procedures=pause", "--apis=consul", "--apis=etcd", "--length=4", "--servers=5"]
     output = simulate(*options, "--server-flag=--unknown", code=1)
     assert "--procedures=pause,wipe --apis=etcd,consul --servers=5 --length=4" in output
     for option in ["--environment=A", "--environment=LD_PRELOAD=", "--server-flag=-log-level=error",
                    "--server-flag=--log-level=error", "--servers=2"]:
         assert "must be" in simulate(option, code=2)
+    assert "would exceed" in simulate(f"--seed={2**64 - 1}", "--seeds=2", code=2)
+    assert "there is no file" in simulate(f"--server={tmp_path}", code=2)
 
 
-def test_an_interrupted_sweep_leaves_nothing_behind(program):
-    command = [program, f"--server={places.synod()}", "--length=30", "--trace"]
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
+def test_an_interrupted_sweep_leaves_nothing_behind(program, number):
+    command = ["env", "--default-signal=HUP", program, f"--server={places.synod()}", "--length=30", "--trace"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as sweep:
         # The run cannot end while nobody reads its trace.
         next(line for line in sweep.stdout if " starts " in line)
         run = Path("/proc", subprocess.check_output(["pgrep", "-P", str(sweep.pid)], text=True).strip())
         directory = (run / "cwd").resolve(strict=True)
-        sweep.terminate()
+        sweep.send_signal(number)
         assert "interrupted: 0 passed, 0 failed" in sweep.stdout.read()
-    assert sweep.returncode == 128 + signal.SIGTERM
+    assert sweep.returncode == 128 + number
     assert not run.exists() and not directory.exists()

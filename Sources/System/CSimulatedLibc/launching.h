@@ -1,5 +1,6 @@
 // What the simulator needs to start guests, and Swift's Glibc module leaves out.
 #pragma once
+#include <linux/memfd.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdint.h>
@@ -13,6 +14,12 @@ extern int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *
 
 /// Gives child processes the same addresses in every run. The order of a hash table can depend on them.
 static inline int sim_fix_addresses(void) { return personality(ADDR_NO_RANDOMIZE) != -1; }
+
+/// A file in memory that ends with this process. Returns its descriptor, or -1.
+static inline int sim_create_memory_file(const char *name) {
+    extern int memfd_create(const char *name, unsigned flags);
+    return memfd_create(name, MFD_CLOEXEC);
+}
 
 static inline void sim_on_alarm(int signal) {}
 

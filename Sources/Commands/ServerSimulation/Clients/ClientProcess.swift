@@ -44,7 +44,7 @@ struct RequestFailure: Error {
     func useClientAgent() {
         let hosts: String = servers().map(\.host).joined(separator: ",")
         launch([
-            World.settings.server, "agent", "--join=\(hosts)", "--node=\(name)",
+            RunDirectory.server, "agent", "--join=\(hosts)", "--node=\(name)",
             "--listen=\(machine.host):\(API.consul.port)",
         ])
         servers = { [machine] in [machine] }

@@ -10,7 +10,7 @@ enum LibraryContender {
 
     @Simulated static func start(as client: ClientProcess, _ api: API, _ lock: LockChecker) {
         let hosts: [String] = World.random.shuffled(client.servers().map(\.host))
-        let guest: Guest = client.launch([SweepSettings.program, command, api.rawValue] + hosts)
+        let guest: Guest = client.launch([RunDirectory.simulator, command, api.rawValue] + hosts)
         guest.onLine = { line in
             if let token = UInt64(line) {
                 lock.onAcquired(by: client, token: token)

@@ -17,6 +17,7 @@ import TextForms
     }
 
     private let settings: SweepSettings
+    private let programs: GuestPrograms
     private var running: [pid_t: (job: Int, seed: UInt64, directory: RunDirectory)] = [:]
     private var passed: Int = 0
     private var failed: Int = 0
@@ -36,19 +37,22 @@ import TextForms
                     signal(SIGPIPE, SIG_IGN)
                     Simulated.run { await Run.perform(settings) }
                 }
-                var sweep = Sweep(settings: settings)
+                var sweep = Sweep(settings: settings, programs: try GuestPrograms(settings))
                 return try sweep.run()
             })
     }
 
     private func checkSetup() throws(OptionError) {
-        for path: String in [settings.server, settings.library] where access(path, R_OK) != 0 {
-            throw OptionError("\(path) is missing; run make simulator")
+        guard access(settings.server, X_OK) == 0 else {
+            throw OptionError("\(settings.server) is not executable")
+        }
+        guard UInt64(settings.seeds - 1) <= .max - settings.firstSeed else {
+            throw OptionError("the last seed would exceed \(UInt64.max)")
         }
         guard !settings.procedures.isEmpty else { throw OptionError("no procedure is left to draw") }
-        let trial = try RunDirectory(settings)
+        let trial = try RunDirectory(programs)
         defer { trial.remove() }
-        guard try trial.canPreloadLibrary(into: settings.server) else {
+        guard try trial.canPreloadLibrary() else {
             throw OptionError("\(settings.library) cannot be preloaded into \(settings.server)")
         }
     }
@@ -63,7 +67,7 @@ import TextForms
         for offset: Int in 0..<settings.seeds {
             while running.count == settings.jobs { awaitOne() }
             guard failed < settings.maxFailures else { break }
-            try start(settings.firstSeed &+ UInt64(offset))
+            try start(settings.firstSeed + UInt64(offset))
         }
         while !running.isEmpty { awaitOne() }
         guard passed + failed > 0 else {
@@ -81,7 +85,7 @@ import TextForms
     }
 
     private mutating func start(_ seed: UInt64) throws(OptionError) {
-        let directory = try RunDirectory(settings)
+        let directory = try RunDirectory(programs)
         let job: Int = (0...).first { number in !running.values.contains { $0.job == number } } ?? 0
         var single: SweepSettings = settings
         single.firstSeed = seed

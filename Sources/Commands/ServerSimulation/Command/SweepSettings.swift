@@ -46,10 +46,13 @@ struct SweepSettings: Sendable {
             },
             .value("--seed", .seed, "The first seed. Default: 1.") { $0.firstSeed = $1 },
             .value("--seeds", .number(from: 1), "How many seeds to run. Default: 1.") { $0.seeds = $1 },
-            .value("--jobs", .number(1...1024), "How many seeds to run at a time. Default: 1.") {
+            .value("--jobs", .number(1...1024), "How many seeds to run at a time, up to 1024. Default: 1.") {
                 $0.jobs = $1
             },
-            .value("--max-failures", .number(from: 1), "Stop after this many failed seeds. Default: 10.") {
+            .value(
+                "--max-failures", .number(from: 1),
+                "Start no more seeds once this many have failed. Default: 10."
+            ) {
                 $0.maxFailures = $1
             },
             .value(
@@ -67,7 +70,9 @@ struct SweepSettings: Sendable {
             .value("--servers", clusterSize, "Start 3 or 5 servers. Default: each seed draws 1, 3 or 5.") {
                 $0.serverCount = $1
             },
-            .value("--length", .number(1...30), "How many procedures a seed draws. Default: 1 to 3.") {
+            .value(
+                "--length", .number(1...30), "How many procedures a seed draws, up to 30. Default: 1 to 3."
+            ) {
                 $0.procedureCount = $1
             },
             .value(

@@ -52,7 +52,7 @@ import Glibc
         let flags: [[String]] = [
             identityFlags, listenerFlags, plan.flags, clusterFlags, extraFlags, World.settings.serverFlags,
         ]
-        let started = Guest([World.settings.server, "serve"] + flags.joined(), on: machine)
+        let started = Guest([RunDirectory.server, "serve"] + flags.joined(), on: machine)
         hasReportedReady = false
         started.onLine = { [self] line in
             if !plan.damagesDisks, line.contains("the store is damaged") || line.contains("stores differ") {
@@ -121,7 +121,7 @@ import Glibc
     /// Runs a `synod` command on the server's machine.
     func attempt(_ arguments: [String]) async -> (succeeded: Bool, output: String) {
         guard machine.hasPower else { return (false, "the machine is off") }
-        let command = Guest([World.settings.server] + arguments, on: machine)
+        let command = Guest([RunDirectory.server] + arguments, on: machine)
         let ended = Condition()
         command.onExit = { _ in ended.signal() }
         guard await ended.wait(until: World.now + .seconds(300), { command.exit != nil }) else {

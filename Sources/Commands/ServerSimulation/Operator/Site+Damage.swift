@@ -131,7 +131,7 @@ extension Site {
         maybeLoseAnother(for: .seconds(600))
         await World.wait(World.span(milliseconds: 1000...5000))
         await server.stop()
-        World.trace("the files of \(server.name) are damaged")
+        World.trace("the files of \(server.name) are damaged, removed or rolled back")
         damage()
         faults.endAll()
         maybeLoseAnother(for: World.span(milliseconds: 4000...10_000))

@@ -23,7 +23,7 @@ import Glibc
         defer { for end: Int32 in [inward[0], outward[1]] { close(end) } }
         // The TLS libraries would otherwise use the CPU's random numbers and its cycle counter.
         var environment: [String] = [
-            "LD_PRELOAD=../\(RunDirectory.library)", "OPENSSL_ia32cap=~0x4000000000000010", "TZ=UTC",
+            "LD_PRELOAD=\(RunDirectory.library)", "OPENSSL_ia32cap=~0x4000000000000010", "TZ=UTC",
             "TMPDIR=.",
             "SWIFT_BACKTRACE=enable=no", "SWIFT_DETERMINISTIC_HASHING=1",
         ]
