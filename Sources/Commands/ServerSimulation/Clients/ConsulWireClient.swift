@@ -32,6 +32,21 @@ import TextForms
         }
     }
 
+    /// Starts a blocking query that no write ends, and gives the server time to read the key.
+    ///
+    /// - Returns: A function that waits for the query to end.
+    func openIdleQuery() async -> @Simulated () async -> Void {
+        var hasEnded: Bool = false
+        let end = Condition()
+        Simulated.start { [http] in
+            _ = try? await http.send("GET /v1/kv/idle?consistent&index=\(1 << 53)", timeout: .seconds(60))
+            hasEnded = true
+            end.signal()
+        }
+        await client.wait(.milliseconds(500))
+        return { _ = await end.wait(until: World.now + .seconds(60)) { hasEnded } }
+    }
+
     /// As Patroni does: no health check and no lock-delay, and a renewal counts for twice the TTL.
     func contendByRenewing(for lock: LockChecker) async throws {
         try await http.send("PUT /v1/catalog/register", #"{"Node": "database", "Address": "127.0.0.1"}"#)

@@ -29,7 +29,7 @@ extension Site {
 
     /// This outage is the hardest for a server to notice, because it still hears its leader. It lasts until the clients know.
     private func dropOutgoingPackets() async {
-        guard plan.servedAPIs.contains(.etcd) || plan.servedAPIs.contains(.zookeeper) else { return }
+        guard plan.servedAPIs != [.chubby] else { return }
         await awaitHealth()
         let server: ServerUnit = anyServer()
         let timers: [Watchdog] = await expectClientsToBeTold(by: server)
@@ -45,6 +45,9 @@ extension Site {
     private func expectClientsToBeTold(by server: ServerUnit) async -> [Watchdog] {
         let observer = ClientProcess("observer", on: workload.operatorMachine) { [server.machine] }
         var waits: [(name: String, wait: @Simulated () async throws -> Void)] = []
+        if plan.servedAPIs.contains(.consul) {
+            waits.append(("a Consul blocking query", await ConsulWireClient(observer).openIdleQuery()))
+        }
         if plan.servedAPIs.contains(.etcd) {
             for stream in (try? await EtcdWireClient(observer).openStreamsThatNeedQuorum()) ?? [] {
                 waits.append(("an etcd stream", { _ = try await stream.receive(within: .seconds(60)) }))
