@@ -128,3 +128,13 @@ def test_an_interrupted_sweep_leaves_nothing_behind(program, number):
         assert "interrupted: 0 passed, 0 failed" in sweep.stdout.read()
     assert sweep.returncode == 128 + number
     assert not run.exists() and not directory.exists()
+
+
+def test_a_sweep_under_nohup_continues_after_a_hangup(program):
+    command = ["nohup", program, f"--server={places.synod()}", "--procedures=faults", "--seed=2", "--length=3", "--trace"]
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as sweep:
+        # The run cannot end while nobody reads its trace.
+        next(line for line in sweep.stdout if " starts " in line)
+        sweep.send_signal(signal.SIGHUP)
+        assert sweep.stdout.read().endswith("\n1 passed, 0 failed\n")
+    assert sweep.returncode == 0
