@@ -41,8 +41,10 @@ extension PeerNetwork {
         let greeting = PeerGreeting(
             purpose: .administration, clusterID: clusterID, sender: own, receiver: member,
             formation: formation.known?.nonce ?? 0)
-        return try await loop.flatSubmit { [self] in
-            PeerInquiry.administer(route, greeting, request, by: encryption, on: loop, within: time)
-        }.get()
+        do {
+            return try await loop.flatSubmit { [self] in
+                PeerInquiry.administer(route, greeting, request, by: encryption, on: loop, within: time)
+            }.get()
+        } catch { throw ServerError(.failed, reason(of: error)) }
     }
 }

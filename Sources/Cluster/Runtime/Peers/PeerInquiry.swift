@@ -85,6 +85,7 @@ enum PeerInquiry {
         .whenComplete { result in
             switch result {
             case .success(let channel):
+                channel.enableKeepAlive()
                 answer.futureResult.whenComplete { _ in channel.close(promise: nil) }
             case .failure(let error): answer.fail(error)
             }

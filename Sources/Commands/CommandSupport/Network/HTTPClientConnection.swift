@@ -43,6 +43,7 @@ package final class HTTPClientConnection {
                 channel = try bootstrap.withConnectedSocket(socket).wait()
             } else {
                 channel = try bootstrap.connect(host: call.url.host, port: Int(call.url.port)).wait()
+                channel.enableKeepAlive()
             }
         } catch {
             throw error as? MemberCall.Failure ?? MemberCall.Failure(reason: Runtime.reason(of: error))
