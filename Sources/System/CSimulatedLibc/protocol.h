@@ -37,6 +37,7 @@ typedef enum sim_kind : uint32_t {
     SIM_CONNECT,    // socket; a: the address
     SIM_PAIR,       // socket; a: the other socket of a socketpair
     SIM_TIMEOUT,    // socket; a: TCP_USER_TIMEOUT in milliseconds
+    SIM_KEEPALIVE,  // socket; a: TCP_KEEPIDLE in seconds, if SO_KEEPALIVE is set already
     SIM_CLOSE,      // socket; a: 1 if unread data makes it a reset
     SIM_PRINTED,    // payload: what was written to stdout or stderr
     SIM_REWRITTEN,  // the unreadable block has been overwritten

@@ -18,7 +18,7 @@ struct socket {
     uint64_t id, local, remote;
     int family, type, error;
     enum state state;
-    bool has_input_ended, has_output_ended;
+    bool has_input_ended, has_output_ended, keeps_alive;
     /// The received bytes. For a listener, the descriptors that wait to be accepted.
     struct bytes received;
     /// Bytes that were sent and that the peer has not read, and bytes that were read without telling the peer yet.
@@ -215,6 +215,8 @@ ssize_t recv(int descriptor, void *bytes, size_t count, int flags) {
 int setsockopt(int descriptor, int level, int name, const void *value, socklen_t size) {
     FIND_SOCKET(self, descriptor);
     if (level == IPPROTO_TCP && name == TCP_USER_TIMEOUT) emit(SIM_TIMEOUT, self->id, *(const int *)value);
+    if (level == SOL_SOCKET && name == SO_KEEPALIVE) self->keeps_alive = *(const int *)value != 0;
+    if (level == IPPROTO_TCP && name == TCP_KEEPIDLE && self->keeps_alive) emit(SIM_KEEPALIVE, self->id, *(const int *)value);
     if (level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO)) {
         const struct timeval *time = value;
         *(name == SO_RCVTIMEO ? &self->receive_timeout : &self->send_timeout) = time->tv_sec * SECOND + time->tv_usec * 1000;

@@ -118,8 +118,9 @@ import Glibc
 
     func stop() async { if World.random.coin() { kill() } else { await terminate() } }
 
-    /// Runs a `synod` command on the server's machine.
-    func attempt(_ arguments: [String]) async -> (succeeded: Bool, output: String) {
+    /// Runs a `synod` command, by default on the server's machine.
+    func attempt(_ arguments: [String], on other: Machine? = nil) async -> (succeeded: Bool, output: String) {
+        let machine: Machine = other ?? machine
         guard machine.hasPower else { return (false, "the machine is off") }
         let command = Guest([RunDirectory.server] + arguments, on: machine)
         let ended = Condition()

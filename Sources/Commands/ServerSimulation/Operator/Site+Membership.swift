@@ -91,7 +91,9 @@ extension Site {
             let server: ServerUnit = anyServer()
             switch World.random.index(4) {
             case 0: await server.admin("leader", "transfer", anyServer().name)
-            case 1: await server.admin("defrag")
+            case 1:
+                if World.random.coin() { await failPowerDuringDefragmentation(through: server) }
+                await server.admin("defrag")
             case 2: await server.admin("compact", "--yes")
             default: await server.admin(World.random.element(["status", "doctor", "du", "locks"]))
             }

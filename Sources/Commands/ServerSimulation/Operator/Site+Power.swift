@@ -36,6 +36,19 @@ extension Site {
         }
     }
 
+    /// A member loses power while it serves a long command, and is back at once. The command may fail, but must end.
+    func failPowerDuringDefragmentation(through relay: ServerUnit) async {
+        await awaitHealth()
+        let target: ServerUnit = anyServer()
+        faults.inject(.slowDisk, at: target, in: self, for: .seconds(1))
+        World.schedule(at: World.now + World.span(milliseconds: 100...600)) { [self] in
+            faults.inject(.powerFailure, at: target, in: self, for: .milliseconds(100))
+        }
+        let endpoint: String = "--endpoint=\(relay.machine.host):\(ServerUnit.adminPort)"
+        _ = await relay.attempt(["admin", "defrag", target.name, endpoint], on: workload.operatorMachine)
+        await awaitHealth()
+    }
+
     /// Slow disks widen the gap between a write and its fsync.
     private func slowDownDisks(of slow: [ServerUnit]) async {
         for server: ServerUnit in slow { faults.inject(.slowDisk, at: server, in: self, for: .seconds(8)) }

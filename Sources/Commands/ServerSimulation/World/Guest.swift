@@ -141,6 +141,7 @@ import Glibc
         case SIM_CONNECT: Network.connect(socket(id), to: message.a)
         case SIM_PAIR: socket(id).pair(with: socket(message.a))
         case SIM_TIMEOUT: if message.a > 0 { socket(id).timeout = .milliseconds(message.a) }
+        case SIM_KEEPALIVE: socket(id).keepAlive(every: .seconds(message.a))
         case SIM_CLOSE:
             sockets.removeValue(forKey: id)?.close(resets: message.a != 0)
             machine.listeners = machine.listeners.filter { $0.value.guest !== self || $0.value.socket != id }

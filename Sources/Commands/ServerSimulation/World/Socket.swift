@@ -22,6 +22,7 @@ import Glibc
     private(set) var lastDeparture: Instant = .zero
     private var peer: Socket?
     private var hasFailed: Bool = false
+    private var hasInputEnded: Bool = false
     private var isReleased: Bool = false
     private var retransmits: Bool = true
     private var unsent: [(segment: Segment, departure: Instant, arrival: Instant)] = []
@@ -57,6 +58,17 @@ import Glibc
 
     func fail(_ errno: Int32) { receive(.failed(errno: errno)) }
 
+    /// TCP keepalive: a peer that has forgotten the connection answers with a reset. Lost probes never time out here.
+    func keepAlive(every interval: TimeSpan) {
+        World.schedule(at: World.now + interval) { [self] in
+            guard !isClosed, !hasInputEnded else { return }
+            guard let peer, peer.isClosed, peer.unsent.isEmpty, machine.reaches(peer.machine),
+                peer.machine.reaches(machine)
+            else { return keepAlive(every: interval) }
+            fail(ECONNRESET)
+        }
+    }
+
     private func scheduleNext() {
         guard let arrival: Instant = unsent.first?.arrival else { return }
         World.schedule(at: arrival) { self.transmit(backoff: Self.firstBackoff) }
@@ -87,6 +99,9 @@ import Glibc
         case _ where isClosed: break
         case .failed:
             (isClosed, hasFailed) = (true, true)
+            onSegment(segment)
+        case .end:
+            hasInputEnded = true
             onSegment(segment)
         default: onSegment(segment)
         }
