@@ -69,6 +69,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
 
     package func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        ReentrantReadFilter.add(to: context.channel)
         meter = HTTPRequestMeter.add(to: context.channel)
         awaitRequest()
     }

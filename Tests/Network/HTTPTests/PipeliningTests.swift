@@ -6,16 +6,19 @@ import Testing
 @testable import HTTP
 
 @Suite("Pipelined requests on a connection that ends") struct PipeliningTests {
-    /// Closes the channel from within a flush, as a socket does that its peer has reset.
+    /// Delivers the unread input and closes the channel from within a flush, as a socket does that its peer has reset.
     private final class ResettingPeer: ChannelOutboundHandler {
         typealias OutboundIn = ByteBuffer
         private var flushesLeft: Int
+        private let unread: String
 
-        init(after flushes: Int) { flushesLeft = flushes }
+        init(after flushes: Int, unread: String) { (flushesLeft, self.unread) = (flushes, unread) }
 
         func flush(context: ChannelHandlerContext) {
             flushesLeft -= 1
-            if flushesLeft == -1 { context.close(promise: nil) } else { context.flush() }
+            guard flushesLeft == -1 else { return context.flush() }
+            if !unread.isEmpty { context.fireChannelRead(NIOAny(ByteBuffer(string: unread))) }
+            context.close(promise: nil)
         }
     }
 
@@ -26,9 +29,10 @@ import Testing
 
     /// Sends the input in one piece, and returns the paths that were served. `/slow` makes the others queue up.
     private func serve(
-        _ input: String, rules: HTTPConnection.Rules = .init(), resetAfter flushes: Int = .max
+        _ input: String, rules: HTTPConnection.Rules = .init(), resetAfter flushes: Int = .max,
+        unread: String = ""
     ) throws -> [String] {
-        let channel = EmbeddedChannel(handler: ResettingPeer(after: flushes))
+        let channel = EmbeddedChannel(handler: ResettingPeer(after: flushes, unread: unread))
         defer { _ = try? channel.finish(acceptAlreadyClosed: true) }
         let loop = channel.embeddedEventLoop
         var paths: [String] = []
@@ -59,6 +63,13 @@ import Testing
                 }
             }
         }
+    }
+
+    @Test("input that a failed write uncovers is not parsed", arguments: 0..<5, ["\u{1} /\r\n\r\n", put])
+    func unreadInput(flushes: Int, unread: String) throws {
+        let input = Self.slow + Self.expecting + Self.expecting
+        #expect(
+            try serve(input, resetAfter: flushes, unread: unread) == serve(input, resetAfter: flushes))
     }
 
     @Test("no request is served after a response that closes the connection")

@@ -30,6 +30,7 @@ final class LocalRequestHandler: ChannelInboundHandler, @unchecked Sendable {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        ReentrantReadFilter.add(to: context.channel)
         meter = HTTPRequestMeter.add(to: context.channel, buffersBodies: false)
     }
 

@@ -42,6 +42,7 @@ import ProtobufWire
             if World.oneIn(12) { headers.append("Connection: close") }
             requests.append((line, HTTPClient.request(line, body, headers: headers)))
         }
+        if World.oneIn(3) { requests.append(("a malformed request", Array("\u{1} /\r\n\r\n".utf8))) }
     }
 
     private static var etcdRequests: [HTTPRequest] {
