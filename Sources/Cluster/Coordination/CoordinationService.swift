@@ -246,6 +246,8 @@ public struct ServiceStatus: Sendable {
     public var reachedMembers: [UInt64] = []
     /// Voters that run with another disk than the configured one and so cannot vote. This process may be among them.
     public var membersWithoutVote: [UInt64] = []
+    /// This member may have lost acknowledged writes, so an election can need more than a quorum that includes it.
+    package var isRepairingWAL: Bool = false
     public var storeBytes: Int = 0
     public var storeBytesInUse: Int = 0
     public var isLearner = false

@@ -204,6 +204,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             log: recovery.log, markers: recovery.markers, host: inbox, network: network,
             instruments: instruments)
         if recovery.beginsLogRepair { instruments.logRepair.begin() }
+        instruments.logRepair.hasLostVotes.store(recovery.member.replica.isRepairingLog, ordering: .relaxed)
         scrubber = StoreScrubber(
             store: store, interval: options.scrubInterval,
             peers: KnownPeers(directory, own: identity.memberID),
@@ -462,6 +463,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         {
             status.membersWithoutVote.append(status.memberID)
         }
+        status.isRepairingWAL = instruments.logRepair.hasLostVotes.load(ordering: .relaxed)
         status.alarms = state.member.alarms
         (status.isReadOnly, status.sourceClusterID) = (state.member.isReadOnly, state.member.sourceClusterID)
         status.importedSpace = state.member.importedSpace

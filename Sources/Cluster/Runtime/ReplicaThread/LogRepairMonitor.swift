@@ -14,11 +14,15 @@ final class LogRepairMonitor: Sendable {
 
     private let state: Mutex<State> = Mutex(State())
 
+    /// Also true for a copied data directory, which has no damage to report. Every response of the etcd API reads this.
+    let hasLostVotes = Atomic(false)
+
     /// Notes that the server started with a damaged WAL, or with a repair that an earlier start began.
     func begin() { state.withLock { $0.isPending = true } }
 
     /// Takes the replica's state. The replica thread calls this periodically.
     func update(isRepairing: Bool, hasLeader: Bool, at now: Instant, _ report: Reporter) {
+        hasLostVotes.store(isRepairing, ordering: .relaxed)
         state.withLock { state in
             guard state.isPending else { return }
             guard isRepairing else {

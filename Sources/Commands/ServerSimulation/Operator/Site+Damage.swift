@@ -66,6 +66,17 @@ extension Site {
         await restart(server, amidOutages: true) {
             if segment == lastSegment(of: server) { server.machine.copy("old", to: segment) }
         }
+        // A rolling restart stops the next server at this sign, and the repair might then never end.
+        if World.random.coin() {
+            await server.awaitReadyMessage()
+        } else {
+            await faults.awaitEnd()
+            await expectService(from: [server], within: .seconds(90))
+            server.guest?.onDiskBusy = {}
+        }
+        if await metric("synod_wal_repair_pending", of: server) == 1 {
+            World.fail("\(server.name) reports that it is ready while it repairs its WAL")
+        }
     }
 
     func makeBlockUnreadable() async {

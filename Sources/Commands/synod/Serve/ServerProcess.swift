@@ -300,7 +300,7 @@ struct ServerProcess: Sendable {
             // A member without its vote accepts connections, but is not ready. One that is behind may be
             // looking at an outdated configuration.
             let mayLackVote: Bool = !hasCaughtUp || status.membersWithoutVote.contains(status.memberID)
-            let awaitsVote: Bool = limit == nil && mayLackVote
+            let awaitsVote: Bool = limit == nil && (mayLackVote || status.isRepairingWAL)
             if status.leaderID != 0, isKnown, !awaitsVote, !server.options.control.awaitsUsage {
                 // A server that has failed during its start still has a status, but must not say that it serves.
                 return signals.wait(milliseconds: 0)

@@ -167,8 +167,11 @@ enum HealthCheck: String {
     static func run(_ check: HealthCheck, on endpoint: EtcdEndpoint, _ done: @escaping (String?) -> Void) {
         switch check {
         case .dataCorruption:
-            let isCorrupt = endpoint.refreshStatus().alarms.contains { $0.kind == .corrupt }
-            done(isCorrupt ? "alarm activated: CORRUPT" : nil)
+            let status: ServiceStatus = endpoint.refreshStatus()
+            if status.alarms.contains(where: { $0.kind == .corrupt }) {
+                return done("alarm activated: CORRUPT")
+            }
+            done(status.isRepairingWAL ? "this member is repairing its WAL" : nil)
         case .nonLearner: done(endpoint.refreshStatus().isLearner ? "member is a learner" : nil)
         case .serializableRead:
             do {
