@@ -66,7 +66,7 @@ extension Site {
         await restart(server, amidOutages: true) {
             if segment == lastSegment(of: server) { server.machine.copy("old", to: segment) }
         }
-        // A rolling restart stops the next server at this sign, and the repair might then never end.
+        // A rolling restart stops the next server after the ready message or /readyz, so the repair must be over by then.
         if World.random.coin() {
             await server.awaitReadyMessage()
         } else {
