@@ -16,7 +16,7 @@ while true {
                 let result = try await etcd.transaction(if: [.holding(token)]) {
                     Put("report", "\(greeting) from \(name)")
                 }
-                guard result.succeeded else { return }
+                guard result.succeeded else { return print("\(name) stands again: it was replaced") }
                 try await Task.sleep(for: .milliseconds(200))
             }
         }
