@@ -55,6 +55,28 @@ import Testing
         #expect(result.window < 2 * Self.batch, "\(result)")
     }
 
+    @Test("the first large entry on a slow link is sent once")
+    func firstLargeEntry() {
+        // 1 Mbit/s: the entry takes twelve heartbeats.
+        let result = carry(entry: 150_000, bytesPerPulse: 12_500, pulses: 60)
+        #expect(result.distinct == 5 && result.copies == 0, "\(result)")
+    }
+
+    @Test("a lost large message is sent again at once on a link that is known to be fast")
+    func lostLargeMessage() {
+        func heartbeatsUntilResend(_ pace: Pace) -> Int? {
+            var pace = pace
+            return (1...100).first { _ in pace.noteStall(awaiting: Self.batch) }
+        }
+        var pace = Pace(batchBytes: Self.batch, messages: 16)
+        #expect(heartbeatsUntilResend(pace) == 20)
+        pace.noteAnswer(Self.batch, age: 0, at: 1)
+        pace.noteAnswer(100, age: 0, at: 1)
+        #expect(heartbeatsUntilResend(pace) == 1)
+        pace.noteAnswer(Self.batch / 2, age: 3, at: 5)
+        #expect(heartbeatsUntilResend(pace) == 8)
+    }
+
     @Test("on a fast link as much may be under way as the settings allow")
     func fastLink() {
         let result = carry(entry: 100_000, bytesPerPulse: 100_000_000, pulses: 20)

@@ -18,6 +18,8 @@ struct Pace: Hashable, Sendable {
     private static let narrowest = 64 << 10
     /// A process that has not moved is sent to again at least this often, in heartbeats.
     private static let longestPatience: UInt64 = 20
+    /// Bytes per heartbeat that a link is assumed to carry until responses have shown more.
+    private static let lowestThroughput: Int = 8 << 10
 
     private let floor: Int
     private let ceiling: Int
@@ -31,6 +33,8 @@ struct Pace: Hashable, Sendable {
     private var stalled: UInt64 = 0
     /// How many of them it takes until it is sent to again.
     private var resendAt: UInt64 = 1
+    /// Estimated bytes per heartbeat. Quick responses to small messages say nothing about the time that a large one needs.
+    private var throughput: Int = Pace.lowestThroughput
 
     init(batchBytes: Int, messages: Int) {
         floor = min(batchBytes, Pace.narrowest)
@@ -43,6 +47,7 @@ struct Pace: Hashable, Sendable {
     mutating func noteAnswer(_ bytes: Int, age: UInt64, at now: UInt64) {
         // Down by a quarter at most, since a small message is quicker than the large one that may come next.
         patience = min(max(age + 1, patience - (patience + 3) / 4), Pace.longestPatience)
+        throughput = max(age <= Pace.quick ? throughput : Pace.lowestThroughput, bytes / Int(age + 1))
         if age <= Pace.quick {
             windowBytes = min(ceiling, windowBytes + bytes)
         } else if age >= Pace.late, now > lastNarrowed {
@@ -61,9 +66,12 @@ struct Pace: Hashable, Sendable {
     }
 
     /// One more heartbeat has passed without a move; whether to send again what may be lost.
-    mutating func noteStall() -> Bool {
+    ///
+    /// - Parameter bytes: the size of the oldest unanswered message, which is not lost while it may still be in transit.
+    mutating func noteStall(awaiting bytes: Int = 0) -> Bool {
         stalled += 1
-        guard stalled >= resendAt else { return false }
+        let transit: UInt64 = min(UInt64(bytes / throughput), Pace.longestPatience)
+        guard stalled >= max(resendAt, transit) else { return false }
         resendAt = stalled + min(stalled, Pace.longestPatience)
         return true
     }

@@ -97,7 +97,7 @@ extension Peer {
         // the confirmation of what it says to have accepted may have been lost.
         let reached = min(accepted ?? confirmed, confirmed)
         if reached.next < next, reached == reachedAtPulse {
-            if pace.noteStall() {
+            if pace.noteStall(awaiting: unanswered.first?.bytes ?? 0) {
                 // When it has everything, only its answer is missing, and any copy brings that.
                 let start = (accepted ?? confirmed).next
                 rewind(to: start < next ? start : Slot(next.rawValue - 1))
