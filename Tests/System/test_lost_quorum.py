@@ -11,6 +11,7 @@ import pytest
 from consul_agent import Agent
 from harness.consul import Agents
 from harness.gateway import encode
+from harness.limited import metric
 from harness.peer_filter import PeerFilter
 from harness.servers import free_port, until
 from harness.session import ANYONE, Closed, Connection, Silent
@@ -140,7 +141,6 @@ def test_holders_are_told_before_their_locks_pass_on(cluster, pool, fault):
     assert all(b"result" in stream.readline() for stream in (plain, required, observer))
 
     short, moving = ZnodeLock(victim, f"/{fault}-short", 6), ZnodeLock(victim, f"/{fault}-moving", 20)
-    znode_rival = ZnodeLock(other, short.path, 40)
     assert short.acquire() and moving.acquire()
     short_told, moving_told = pool.submit(short.hold), pool.submit(moving.hold)
 
@@ -154,7 +154,7 @@ def test_holders_are_told_before_their_locks_pass_on(cluster, pool, fault):
     cluster.wait_ready(members=[other])
     moving.connect(other)
     assert not moving.acquire() and moving.ask("exists", moving.path, False)
-    znode_taken = time_when(znode_rival.acquire)
+    znode_taken = time_when(ZnodeLock(other, short.path, 40).acquire)
     assert short_told.result() < znode_taken
     # By then the client would have given up by itself, had the member frozen instead of disconnecting it.
     assert short.last_response + short.seconds * 2 / 3 < znode_taken
@@ -325,3 +325,25 @@ def test_client_agents_move_their_queries_off_a_server_without_a_quorum(cluster,
         cluster.of(leader).put("kv/moved", "changed")
         responses = [query.result()[0] for query in queries]
         assert [(status, status == 200 and found[0]["Value"]) for status, found in responses] == [(200, encode("changed"))] * 3
+
+
+def test_a_member_that_serves_again_keeps_its_new_connections(cluster):
+    follower = roles(cluster)[1]
+
+    def failed_reads():
+        return metric(follower.client_port, "etcd_server_read_indexes_failed_total")
+
+    # A connection makes the member probe its quorum. The network heals just after a probe has timed out.
+    first = ZnodeLock(follower, "/before", 20)
+    assert first.acquire()
+    before = failed_reads()
+    cluster.network.drop_requests(follower)
+    assert first.hold()
+    deadline = time.monotonic() + 60
+    while failed_reads() == before:
+        assert time.monotonic() < deadline, "no probe times out"
+        time.sleep(0.005)
+    cluster.network.heal()
+    cluster.wait_ready(members=[follower])
+    second = ZnodeLock(follower, "/after", 20)
+    assert second.acquire() and second.hold(1) is None

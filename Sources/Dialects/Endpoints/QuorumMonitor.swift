@@ -42,7 +42,7 @@ package final class QuorumMonitor: Sendable {
         guard isDue else { return }
         wasUsed.store(false, ordering: .relaxed)
         guard !shell.service.status.isOnlyMember else { return onProbeEnded(succeeded: true) }
-        shell.submit(.linearizableRead, for: self)
+        shell.submit(.linearizableRead, for: Probe(monitor: self, shell: shell, sent: now))
     }
 
     private static var now: Instant { Instant(nanoseconds: NIODeadline.now().uptimeNanoseconds) }
@@ -55,12 +55,28 @@ package final class QuorumMonitor: Sendable {
     }
 }
 
-extension QuorumMonitor: ServiceCaller {
-    package var isOver: Bool { false }
+extension QuorumMonitor {
+    private final class Probe: ServiceCaller {
+        private let monitor: QuorumMonitor
+        private unowned let shell: EndpointShell
+        private let sent: Instant
 
-    package func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
-        onProbeEnded(succeeded: (try? answer.get()) != nil)
+        init(monitor: QuorumMonitor, shell: EndpointShell, sent: Instant) {
+            (self.monitor, self.shell, self.sent) = (monitor, shell, sent)
+        }
+
+        var isOver: Bool { false }
+
+        func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
+            let succeeded: Bool = (try? answer.get()) != nil
+            monitor.onProbeEnded(succeeded: succeeded)
+            // A probe that has timed out is replaced at once. If the quorum came back while none was pending, the next
+            // tick would disconnect the clients that this member has just begun to serve again.
+            if !succeeded, sent + QuorumContact.probeInterval <= QuorumMonitor.now {
+                monitor.tick(isNeeded: true, probingThrough: shell)
+            }
+        }
+
+        func onStop() { monitor.onProbeEnded(succeeded: false) }
     }
-
-    package func onStop() { onProbeEnded(succeeded: false) }
 }
