@@ -172,9 +172,7 @@ private struct World {
         #expect(world.caughtUp(51) == [])
     }
 
-    @Test(
-        "a follower asks the leader, anew when no answer comes, and passes on only the answer to the last time"
-    )
+    @Test("a follower asks the leader again when no answer comes, and passes on the first answer to any copy")
     func follower() {
         var world = World()
         #expect(world.ask(.renew(World.lease)) == [])
@@ -182,10 +180,21 @@ private struct World {
         #expect(world.retry() == ["ask p2 50"])
         #expect(world.retry(sentAgo: 1) == [])
         world.pass(seconds: 1)
-        #expect(world.retry(sentAgo: 1) == ["ask p2 51"])
+        #expect(world.retry(sentAgo: 1) == ["ask p2 50"])
+        #expect(world.answered(.renewed(seconds: 10), to: 50) == ["1: renewed(seconds: 10)"])
+        #expect(world.answered(.renewed(seconds: 10), to: 50) == [])
+        #expect(world.retry() == [])
+    }
+
+    @Test("the answer of a former leader does not count once the next one has been asked")
+    func formerLeader() {
+        var world = World()
+        world.leader = .other(World.other)
+        #expect(world.ask(.renew(World.lease)) == ["ask p2 50"])
+        world.leader = .other(ProcessID(3))
+        #expect(world.retry() == ["ask p3 51"])
         #expect(world.answered(.renewed(seconds: 10), to: 50) == [])
         #expect(world.answered(.renewed(seconds: 10), to: 51) == ["1: renewed(seconds: 10)"])
-        #expect(world.answered(.renewed(seconds: 10), to: 51) == [])
     }
 
     @Test("a member that does not lead says so to others, and asks another who did when it is told so")

@@ -57,18 +57,32 @@ struct TableTests {
         #expect(table.release().map(\.number) == [4])
     }
 
-    @Test("a read is answered once its slot is applied, and an answer to an earlier id means nothing")
+    @Test("a read is answered once its slot is applied")
     func reads() {
         var table = ReadTable()
         let first = table.add([], state: .requested(at: .zero), begun: .zero, deadline: .zero + .seconds(7))
         let second = table.renew(requestedBefore: .zero + .seconds(1), now: .zero + .seconds(1))
         #expect(second.count == 1 && second[0] != first)
-        table.confirm(first, at: Slot(1))
+        table.confirm(ReadID(99), at: Slot(1))
         #expect(table.removeReady(applied: Slot(9)).isEmpty)
         table.confirm(second[0], at: Slot(10))
         #expect(table.removeReady(applied: Slot(9)).isEmpty)
         #expect(table.removeReady(applied: Slot(10)).count == 1)
         #expect(table.isEmpty)
+    }
+
+    @Test("the response to a read's first request counts although the request has been repeated")
+    func slowRead() {
+        var table = ReadTable()
+        let first = table.add([], state: .requested(at: .zero), begun: .zero, deadline: .zero + .seconds(7))
+        let repeated = table.renew(requestedBefore: .zero + .seconds(1), now: .zero + .seconds(1))
+        _ = table.add([], state: .held, begun: .zero + .seconds(1), deadline: .zero + .seconds(8))
+        table.confirm(first, at: Slot(10))
+        table.hold(repeated[0])
+        table.confirm(repeated[0], at: Slot(11))
+        #expect(table.removeReady(applied: Slot(9)).isEmpty)
+        #expect(table.removeReady(applied: Slot(10)).map(\.begun) == [.zero])
+        #expect(table.removeReady(applied: Slot(11)).isEmpty, "the later read needs a response of its own")
     }
 
     @Test("a segment of the log goes only when no record up to its end is needed")

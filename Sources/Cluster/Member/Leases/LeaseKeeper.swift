@@ -39,6 +39,8 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
         var isCaughtUp = false
         /// When it was last sent to the leader.
         var sent = Instant.zero
+        /// A retry to the same leader keeps the number, or a response that is slower than the retries would never count.
+        var asked: (leader: ProcessID, number: UInt64)?
     }
 
     private var clock: LeaseClock
@@ -134,7 +136,7 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
         if let request = catchingUp.remove(number) { end(request, error, &outputs) }
     }
 
-    /// An answer to a question that was asked anew, or given up, means nothing.
+    /// An answer to a question that was since put to another leader, or given up, means nothing.
     public mutating func onAnswer(_ answer: LeaseAnswer, to number: UInt64, into outputs: inout [Output]) {
         guard let request = sent.remove(number) else { return }
         if answer == .notLeader { held.append(request) } else { end(request, answer, &outputs) }
@@ -177,7 +179,9 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
             } else {
                 var request = request
                 request.sent = now
-                let number = takeNumber()
+                let kept: UInt64? = request.asked?.leader == leader ? request.asked?.number : nil
+                let number: UInt64 = kept ?? takeNumber()
+                request.asked = (leader, number)
                 sent[number] = request
                 outputs.append(.ask(request.question, of: leader, number: number))
             }

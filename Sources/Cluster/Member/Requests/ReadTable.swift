@@ -26,6 +26,9 @@ struct ReadTable {
         var waiters: [Waiter]
         var begun: Instant
         var deadline: Instant
+        /// Of requests that were repeated. Their responses still count, or a read that is slower than the retries
+        /// would never complete.
+        var earlierIDs: [ReadID] = []
     }
 
     private(set) var pending: [Pending] = []
@@ -46,8 +49,12 @@ struct ReadTable {
     }
 
     mutating func confirm(_ id: ReadID, at slot: Slot) {
-        guard let index = pending.firstIndex(where: { $0.id == id }) else { return }
+        guard let index = pending.firstIndex(where: { $0.id == id || $0.earlierIDs.contains(id) }) else {
+            return
+        }
         pending[index].state = .confirmed(slot)
+        // The outcomes of its other requests no longer matter.
+        (pending[index].id, pending[index].earlierIDs) = (freshID(), [])
     }
 
     mutating func hold(_ id: ReadID) {
@@ -63,6 +70,7 @@ struct ReadTable {
             case .confirmed: continue
             case .requested(let time) where !(time < limit): continue
             case .held, .requested:
+                pending[index].earlierIDs.append(pending[index].id)
                 pending[index].id = freshID()
                 pending[index].state = .requested(at: now)
                 renewed.append(pending[index].id)

@@ -25,6 +25,7 @@ enum Procedure: String, CaseIterable, Sendable {
     case moreAPIs = "more-apis"
     case lateResponse = "late-response"
     case abortedRequests = "aborted-requests"
+    case slowNetwork = "slow-network"
 
     var losesData: Bool {
         [
@@ -84,6 +85,7 @@ extension Site {
         case .moreAPIs: await turnOnAllAPIs()
         case .lateResponse: await delayLastResponse()
         case .abortedRequests: await abortRequests()
+        case .slowNetwork: await delayPeerTraffic()
         }
     }
 }

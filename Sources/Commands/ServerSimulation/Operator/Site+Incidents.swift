@@ -144,6 +144,16 @@ extension Site {
         faults.cutOff(client.machine, from: servers, for: longOutage, isOneWay: true)
     }
 
+    /// The servers are as far apart as continents. Round trips stay well below the election timeout, so all must serve.
+    func delayPeerTraffic() async {
+        let latency: TimeSpan = World.span(milliseconds: 100...200)
+        World.trace("packets between servers take \(latency) longer")
+        for server: ServerUnit in servers { server.machine.extraLatency = latency }
+        await World.wait(World.span(milliseconds: 2000...8000))
+        await expectService(from: servers, within: .seconds(60))
+        for server: ServerUnit in servers { server.machine.extraLatency = .zero }
+    }
+
     /// Nobody reads a server's stdout and stderr. It must keep serving, and stop when it is told to.
     func blockOutput() async {
         let server: ServerUnit = anyServer()

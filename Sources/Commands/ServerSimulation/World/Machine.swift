@@ -24,6 +24,8 @@ import Glibc
     }
     /// The machines to which its packets are dropped, once for each fault that does so.
     var cutOff: [Machine] = []
+    /// Added to the latency of its packets to other machines that also have one.
+    var extraLatency: TimeSpan = .zero
 
     init(_ name: String) {
         self.name = name

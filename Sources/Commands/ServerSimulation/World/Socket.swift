@@ -43,8 +43,10 @@ import Glibc
             send(.data(Array(bytes[..<cut])))
             return send(.data(Array(bytes[cut...])))
         }
-        guard peer != nil else { return }
-        unsent.append((segment, World.now, Network.arrival()))
+        guard let peer else { return }
+        let extra: TimeSpan =
+            peer.machine === machine ? .zero : min(machine.extraLatency, peer.machine.extraLatency)
+        unsent.append((segment, World.now, Network.arrival() + extra))
         if unsent.count == 1 { scheduleNext() }
     }
 
