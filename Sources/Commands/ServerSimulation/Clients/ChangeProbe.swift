@@ -32,7 +32,7 @@ import ProtobufWire
         // If this connection outlasts the write at the same server, that server has not restarted in between.
         let stream = try await GRPCConnection(client, port: API.etcd.port)
         let written: UInt64 = try await etcd.call("KV/Put") { $0.write(key, as: 1) }[1].number(3)
-        let isSameServer: Bool = client.latestServer === stream.server
+        let isSameServer: Bool = etcd.latestResponder === stream.server
         Simulated.start { for _ in 0..<3 { _ = try? await etcd.call("KV/Put") { $0.write(key, as: 1) } } }
         await client.wait(World.span(milliseconds: 0...World.random.element([0, 3, 30])))
         stream.open("/etcdserverpb.Watch/Watch")

@@ -5,6 +5,8 @@ import ProtobufWire
 @Simulated final class EtcdWireClient: KeyClient {
     typealias Message = GRPCConnection.Message
 
+    /// The server that responded to the latest `call`.
+    private(set) var latestResponder: Machine?
     private let client: ClientProcess
     private var connection: GRPCConnection?
     /// The revision of the latest read or write.
@@ -152,6 +154,7 @@ import ProtobufWire
         open.send(isLast: true, fields)
         let response: Message = try await open.receive(within: .seconds(8))
         connection = World.oneIn(20) ? nil : open
+        latestResponder = open.server
         return response
     }
 }
