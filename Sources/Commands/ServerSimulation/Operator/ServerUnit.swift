@@ -29,6 +29,7 @@ import Glibc
     init(_ name: String, _ plan: SitePlan) {
         (machine, self.plan, servedAPIs) = (Machine(name), plan, plan.servedAPIs)
         machine.properties.is_cpu_busy = plan.hasBusyCPUs
+        machine.extraLatency = plan.peerLatency
     }
 
     var name: String { machine.name }

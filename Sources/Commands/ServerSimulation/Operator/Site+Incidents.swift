@@ -151,7 +151,7 @@ extension Site {
         for server: ServerUnit in servers { server.machine.extraLatency = latency }
         await World.wait(World.span(milliseconds: 2000...8000))
         await expectService(from: servers, within: .seconds(60))
-        for server: ServerUnit in servers { server.machine.extraLatency = .zero }
+        for server: ServerUnit in servers { server.machine.extraLatency = plan.peerLatency }
     }
 
     /// Nobody reads a server's stdout and stderr. It must keep serving, and stop when it is told to.

@@ -1,3 +1,5 @@
+import Automata
+
 /// How the operator of a run has set the cluster up.
 @Simulated struct SitePlan {
     enum Bootstrap: CaseIterable {
@@ -26,6 +28,8 @@
     let hasConsulACLs: Bool
     let walSegmentBytes: Int?
     private(set) var flags: [String] = []
+    /// Added to the latency between servers, if they are in different regions.
+    private(set) var peerLatency: TimeSpan = .zero
 
     init(for procedures: [Procedure]) {
         size =
@@ -62,14 +66,20 @@
         // Small numbers make a short run flush, trim, compact and compare.
         if trimsOften { flags += ["--snapshot-count=20", "--snapshot-catchup-entries=5"] }
         let comparison: String = "--corrupt-check-time=5s"
+        let longTimeouts: [String] = ["--heartbeat-interval=200", "--election-timeout=2000"]
         let options: [[String]] = [
             ["--auto-compaction-mode=periodic", "--auto-compaction-retention=10s"],
             [comparison], ["--scrub-interval=10s"], ["--history-retention=5m"],
             ["--audit-log=\(World.random.element(["audit.log", "stdout"]))"],
             ["--log-level=debug", "--log-format=json"],
-            ["--heartbeat-interval=200", "--election-timeout=2000"], ["--lease-reads-clock-drift=1000"],
+            longTimeouts, ["--lease-reads-clock-drift=1000"],
         ]
         for option: [String] in options where World.oneIn(3) { flags += option }
         if procedures.contains(.largeDeletion), !flags.contains(comparison) { flags.append(comparison) }
+        // With the smallest TCP window, such links would carry less than the clients write.
+        if flags.contains(longTimeouts[0]), Network.windowBytes >= 64 << 10, World.oneIn(3) {
+            peerLatency = World.span(milliseconds: 30...100)
+            World.trace("packets between servers take \(peerLatency) longer")
+        }
     }
 }
