@@ -1,4 +1,6 @@
 extension RequestScript {
+    /// Between regions, the calls take longer than one lease of 12 s, so the script renews its session on the way.
+    /// It caches nothing and acknowledges all notices, since an unacknowledged one prevents the renewal.
     static let chubby = RequestScript(
         api: .chubby, isLocal: true,
         text: """
@@ -13,6 +15,7 @@ extension RequestScript {
             200 CALL GetSequencer {CALLER,"handle":"$file"} | has $proof
             200 CALL CheckSequencer {CALLER,"sequencer":"$proof"}
             200 CALL SetContents {CALLER,"handle":"$file","contents":"<two>","sequencer":"$proof"}
+            200 CALL KeepAlive {CALLER,"acknowledged":1000} | lacks ended
             200 CALL Open {CALLER,"path":"/ls/local/s/a","rights":{"write":true}} | save rival handle
             0 CALL Acquire {CALLER,"handle":"$rival"} | abandon 1
             200 CALL Release {CALLER,"handle":"$file"}
@@ -21,6 +24,7 @@ extension RequestScript {
             409 POST /v1/check $proof
             409 POST /v1/write/ls/local/s/a?sequencer=$proof late
             200 CALL GetContentsAndStat {CALLER,"handle":"$file"} | has <two>
+            200 CALL KeepAlive {CALLER,"acknowledged":1000} | lacks ended
             200 CALL Open {CALLER,"path":"/ls/local/acl","creation":"IF_ABSENT","directory":true}
             200 POST /v1/write/ls/local/acl/owners?principal=owner owner
             200 CALL SetACL {CALLER,"handle":"$file","acl":{"read":"owners"}}
