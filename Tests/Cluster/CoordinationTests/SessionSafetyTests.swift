@@ -92,6 +92,16 @@ private func at(_ milliseconds: UInt64) -> Instant { .zero + .milliseconds(milli
         #expect(!session.mustDisconnect(at: at(deadline - 1)) && session.mustDisconnect(at: at(deadline)))
     }
 
+    @Test(
+        "a silent client is disconnected at the last check before its session can expire",
+        arguments: [(0, 500, 11_250), (0, 6_000, 9_000), (5_500, 500, 11_500)] as [(UInt64, UInt64, UInt64)])
+    func silentClient(heard: UInt64, interval: UInt64, deadline: UInt64) {
+        var session = fresh
+        session.onHeard(at: at(heard))
+        #expect(!session.mustDisconnectIfSilent(at: at(deadline - 1), interval: .milliseconds(interval)))
+        #expect(session.mustDisconnectIfSilent(at: at(deadline), interval: .milliseconds(interval)))
+    }
+
     @Test("a member that wakes after the timeout does not take a response for a confirmation")
     func lateResponse() {
         var session: SessionConfirmation = fresh

@@ -52,11 +52,20 @@ package struct SessionConfirmation: Hashable, Sendable {
 
     package func maySend(at now: Instant) -> Bool { now + margin < confirmed + part(1, of: 3) }
 
-    /// A renewal always gets a quarter of the timeout, so that an election rarely costs a connection. A silent client
-    /// expects no response and is left alone.
+    /// A renewal always gets a quarter of the timeout, so that an election rarely costs a connection. For a silent client,
+    /// see `mustDisconnectIfSilent`.
     package func mustDisconnect(at now: Instant) -> Bool {
         guard let renewing else { return false }
         return max(confirmed + part(7, of: 12), renewing + part(1, of: 4)) <= now
+    }
+
+    /// Whether the session of a silent client could expire before the host asks again, after `interval`.
+    ///
+    /// A message that a partition has delayed postpones the moment at which the client gives up, while its pings may still
+    /// wait for a retransmission. The end of the connection follows that message, and tells the client in time.
+    package func mustDisconnectIfSilent(at now: Instant, interval: TimeSpan) -> Bool {
+        guard renewing == nil, lastHeard + part(1, of: 2) <= now else { return false }
+        return confirmed + part(3, of: 4) <= now && confirmed + timeout <= now + interval + margin
     }
 
     /// Whether a client that wants to resume its session should try another member, given `QuorumContact.silence`. It has

@@ -235,6 +235,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
                     if connection.wasHeard { heard.append(session.lease) }
                     connection.wasHeard = false
                     connection.renewSessionForWatches()
+                    connection.endIfSessionIsAboutToExpire()
                 }
             }
         } catch { note(failedReading: error) }

@@ -92,7 +92,7 @@ public final class ZooKeeperServer: Sendable {
         endpoints.endpoint(on: eventLoop) {
             let endpoint = ZooKeeperEndpoint(server: self, eventLoop: eventLoop)
             // A session is heard at the leader a quarter of a tick late at most.
-            let interval = TimeAmount.milliseconds(max(1, settings.tickTime / 4))
+            let interval = TimeAmount.milliseconds(settings.sessionCheckMilliseconds)
             let task = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
                 endpoint.lookAfterSessions()
                 endpoint.server.log.endPeriods()

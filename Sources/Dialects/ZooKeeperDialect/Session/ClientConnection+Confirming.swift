@@ -68,6 +68,16 @@ extension ClientConnection {
         }
     }
 
+    /// The client can resume its session until that expires.
+    func endIfSessionIsAboutToExpire() {
+        let interval: TimeSpan = .milliseconds(UInt64(endpoint.settings.sessionCheckMilliseconds))
+        guard confirmation?.mustDisconnectIfSilent(at: endpoint.now, interval: interval) == true else {
+            return
+        }
+        note(.lostConnection, "was disconnected: it has been silent, and its session is about to expire")
+        end()
+    }
+
     /// Whether the client should not wait here for its session.
     func isCutOff(for request: ConnectRequest, _ silence: TimeSpan) -> Bool {
         let timeout: TimeSpan = .milliseconds(

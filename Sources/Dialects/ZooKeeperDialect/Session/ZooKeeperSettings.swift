@@ -52,6 +52,9 @@ public struct ZooKeeperSettings: Sendable {
 
     public init() {}
 
+    /// How often `lookAfterSessions` runs.
+    var sessionCheckMilliseconds: Int64 { max(1, tickTime / 4) }
+
     func sessionTimeout(wanted: Int32) -> Int64 {
         min(max(Int64(wanted), minSessionTimeout ?? 2 * tickTime), maxSessionTimeout ?? 20 * tickTime)
     }
