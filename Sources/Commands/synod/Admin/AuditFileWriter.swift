@@ -24,6 +24,9 @@ final class AuditFileWriter: Sendable {
 
     func reopen() { file.reopen() }
 
+    /// Call it before any listener opens, because clients can write before the member is ready.
+    func prepare(_ starting: Server) { attempt { try starting.read(file.includeChanges) } }
+
     /// Follows the change history of a member that is ready.
     func start(_ running: Server) {
         _ = try? running.call(.linearizableRead, on: MultiThreadedEventLoopGroup.singleton.any())

@@ -192,6 +192,7 @@ struct ServerProcess: Sendable {
             }
             return true
         }
+        auditFile?.prepare(server)
         guard open(waitingForCluster: false) else { return 1 }
         follower.start(on: server, consul: host.consul, quorum: host.zookeeper.sourceQuorum, log: log)
         signal = signal ?? waitUntilPublished(server, signals, for: Self.doorPatience)

@@ -76,6 +76,12 @@ package final class AuditFile: Sendable {
             ])
     }
 
+    /// Makes the changes start no later than the view's revision, if the file tells none. The view may be behind.
+    package func includeChanges(after view: any OrderedReader) throws {
+        let revision: Int64 = try LedgerReader(view).revision()
+        state.withLock { $0.position = $0.position ?? Position(revision: revision) }
+    }
+
     /// Starts the changes at the view's revision, unless the file already tells an earlier one. The view must be current.
     package func begin(in view: any OrderedReader) throws {
         let current: Int64 = try LedgerReader(view).revision()
