@@ -31,6 +31,8 @@ package enum FenceAgent {
         switch record.phase {
         case .loading, .following, .verifying, .aborted: return mark == nil ? .unchanged : .lifted
         case .finished: mayStop = !waitsForOperator
+        // An alarm fences etcd, whose members must run until their last writes and their leases have been copied.
+        case .fencing where record.importedSpace == nil: return .unchanged
         case .fencing:
             // A forced cutover first copies what it can from the running servers.
             let spared: String = record.ensemble.spared

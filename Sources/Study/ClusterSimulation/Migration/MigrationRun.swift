@@ -43,6 +43,9 @@ package struct MigrationRun: CutoverRun {
     /// An etcd has one alarm for each attempt, and accepts one that arrives after its release. Nil for a Synod primary.
     private var alarms: [UInt64]?
     private var isSourceDown: Bool = false
+    /// Whether `synod migrate fence` runs beside the source, if that is an etcd. It is as fast as it can be.
+    private let hasAgent: Bool
+    private var mark: FenceAgent.Mark?
     private var followers: [Follower] = Array(repeating: Follower(), count: 3)
     private var leaders: [Int] = [0]
     private var network: [Message] = []
@@ -54,12 +57,14 @@ package struct MigrationRun: CutoverRun {
     package private(set) var trace: [String] = []
 
     private var record: MigrationRecord { records[records.count - 1] }
+    private var isSourceRunning: Bool { !isSourceDown && mark == nil }
     package var fences: UInt64 { record.attempt }
     package var isAborted: Bool { record.phase == .aborted }
 
     package init(seed: UInt64) throws {
         random = SeededRandom(seed: seed)
         (alarms, mayAbort) = (random.coin() ? [] : nil, random.index(5) == 0)
+        hasAgent = random.coin()
         (source, target) = (try SimulatedLedger(), try SimulatedLedger())
         var attach = MigrationCommand(.attach)
         (attach.slot.secret, attach.slot.limitBytes) = ("secret", .max)
@@ -84,6 +89,7 @@ package struct MigrationRun: CutoverRun {
 
     private mutating func step(isFaulty: Bool) throws {
         now = now + .milliseconds(20)
+        if hasAgent, alarms != nil { stepAgent() }
         switch random.index(100) {
         case 0..<30: try act(random.element(leaders), isFaulty: isFaulty)
         case 30..<70:
@@ -115,7 +121,7 @@ package struct MigrationRun: CutoverRun {
 
     private mutating func writeToSource() throws -> Bool {
         let key: [UInt8] = Array("key \(acknowledged.count)".utf8)
-        guard !isSourceDown, alarms?.isEmpty != false, try source.put(key) else { return false }
+        guard isSourceRunning, alarms?.isEmpty != false, try source.put(key) else { return false }
         acknowledged.append(key)
         guard record.phase != .finished else {
             throw Violation(description: "the source accepts a write after the cutover")
@@ -142,6 +148,16 @@ package struct MigrationRun: CutoverRun {
         command.record.request.isCutover = !isFaulty || random.index(4) > 0
         command.record.request.timeoutSeconds = isFaulty ? 1 : 30
         _ = try applyToTarget(command)
+    }
+
+    private mutating func stepAgent() {
+        switch FenceAgent.goal(
+            for: "etcd", in: record, marked: mark, waitsForOperator: false, isRunning: { isSourceRunning })
+        {
+        case .unchanged: break
+        case .lifted: mark = nil
+        case .fenced(let wanted): mark = wanted
+        }
     }
 
     private mutating func applyToTarget(_ command: MigrationCommand) throws -> Bool {
@@ -214,7 +230,7 @@ package struct MigrationRun: CutoverRun {
             guard isAwaited else { return }
             followers[index].seen = records.count - 1
             if command.action == .apply { try onCopied(by: index) } else { finish(index, .done) }
-        case _ where isSourceDown: fail(message)
+        case _ where !isSourceRunning: fail(message)
         case .read(let after, let withDigests):
             guard isAwaited else { return }
             let (last, items): (UInt64, [MigrationItem]) = try source.entries(
