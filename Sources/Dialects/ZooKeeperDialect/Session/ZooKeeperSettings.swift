@@ -52,8 +52,8 @@ public struct ZooKeeperSettings: Sendable {
 
     public init() {}
 
-    /// How often `lookAfterSessions` runs.
-    var sessionCheckMilliseconds: Int64 { max(1, tickTime / 4) }
+    /// How often `lookAfterSessions` runs: four times per tick, and at least eight times within the shortest session.
+    var sessionCheckMilliseconds: Int64 { max(1, min(tickTime / 4, sessionTimeout(wanted: 0) / 8)) }
 
     func sessionTimeout(wanted: Int32) -> Int64 {
         min(max(Int64(wanted), minSessionTimeout ?? 2 * tickTime), maxSessionTimeout ?? 20 * tickTime)

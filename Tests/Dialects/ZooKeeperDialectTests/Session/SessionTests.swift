@@ -62,6 +62,21 @@ import Testing
         #expect(try harness.client(silent.session).session?.timeout == 0)
     }
 
+    @Test(
+        "a silent client is disconnected while it can still resume its session, however long a tick is",
+        arguments: [2_000, 60_000] as [Int64])
+    func silentClient(tickTime: Int64) throws {
+        var settings = ZooKeeperSettings()
+        (settings.tickTime, settings.minSessionTimeout) = (tickTime, 4_000)
+        let harness = try SessionHarness(settings)
+        let client = try harness.client()
+        harness.pass(milliseconds: 7_000)
+        #expect(client.isOpen)
+        harness.pass(milliseconds: 2_500)
+        #expect(!client.isOpen)
+        #expect(try harness.client(client.session).session?.timeout == 10_000)
+    }
+
     @Test("a session has its full time from when it was heard last, though its connection ended right then")
     func heardBeforeEnd() throws {
         let harness = try SessionHarness()
