@@ -7,7 +7,8 @@ package struct QuorumHealth: Hashable, Sendable {
     package let membersWithoutVote: Int
     /// Whether this member is a voter that has its vote.
     package let hasVote: Bool
-    /// How many more voters can fail before writes stop. It is 0 while this member knows no leader.
+    /// How many more voters can fail before writes stop. It is 0 while this member knows no leader. This member does
+    /// not count while it repairs its WAL, because an election may then need every other voter.
     package let failureTolerance: Int
 
     package init(_ status: ServiceStatus) {
@@ -19,7 +20,8 @@ package struct QuorumHealth: Hashable, Sendable {
         }
         membersWithoutVote = status.membersWithoutVote.count
         hasVote = configured.contains { $0.id == status.memberID && status.hasVote($0) }
-        failureTolerance = status.leaderID == 0 ? 0 : max(0, healthyVoters - (voters / 2 + 1))
+        let dependableVoters: Int = healthyVoters - (hasVote && status.isRepairingWAL ? 1 : 0)
+        failureTolerance = status.leaderID == 0 ? 0 : max(0, dependableVoters - (voters / 2 + 1))
     }
 }
 

@@ -31,6 +31,15 @@ import Testing
         return ClusterSurvey(status: status, members: members)
     }
 
+    @Test("a member does not count toward the failure tolerance while it repairs its WAL")
+    func repairingMember() {
+        var status = survey().status
+        status.reachedMembers = [2, 3]
+        #expect(QuorumHealth(status).failureTolerance == 1)
+        status.isRepairingWAL = true
+        #expect(QuorumHealth(status).failureTolerance == 0)
+    }
+
     private func verdict(_ survey: ClusterSurvey) throws -> String {
         let status = try AdminStatus(json: survey.json)
         let obstacles = UpgradeCheck.obstacles(status, survey.findings)

@@ -171,7 +171,9 @@ enum HealthCheck: String {
             if status.alarms.contains(where: { $0.kind == .corrupt }) {
                 return done("alarm activated: CORRUPT")
             }
-            done(status.isRepairingWAL ? "this member is repairing its WAL" : nil)
+            let reason: String =
+                "this member is catching up after damage to its WAL or a copy of its data directory"
+            done(status.isRepairingWAL ? reason : nil)
         case .nonLearner: done(endpoint.refreshStatus().isLearner ? "member is a learner" : nil)
         case .serializableRead:
             do {
