@@ -12,13 +12,13 @@ extension Site {
                 "DELETE /v1/operator/raft/peer?address=\(lost.machine.host):\(ServerUnit.peerPort)")
         case .chubby: break
         }
-        await survivor.admin("member", "remove", lost.name, "--yes", orFind: "no member")
+        await survivor.admin("member", "remove", lost.name, "--yes", orFind: "no member is named")
     }
 
     /// Commands that visit every member, such as `doctor` and `defrag`, fail while a dead learner remains.
     func removeInterruptedJoins() async {
         while let name: String = interruptedJoins.popLast() {
-            await anyServer().admin("member", "remove", name, "--yes", orFind: "no member")
+            await anyServer().admin("member", "remove", name, "--yes", orFind: "no member is named")
         }
     }
 
