@@ -24,6 +24,7 @@ enum Procedure: String, CaseIterable, Sendable {
     case largeDeletion = "large-deletion"
     case moreAPIs = "more-apis"
     case lateResponse = "late-response"
+    case lateEvent = "late-event"
     case abortedRequests = "aborted-requests"
     case slowNetwork = "slow-network"
 
@@ -38,7 +39,7 @@ enum Procedure: String, CaseIterable, Sendable {
         [
             .requests, .faults, .powerFailure, .clientCrash, .clientOutage, .blockedOutput, .fullDisk,
             .failedSync, .unmountedWAL, .join, .restart, .undo, .restore, .keptRevisions, .standby,
-            .largeDeletion, .abortedRequests,
+            .largeDeletion, .abortedRequests, .lateEvent,
         ].contains(self)
     }
 }
@@ -84,6 +85,7 @@ extension Site {
         case .largeDeletion: await deleteLargeTrees()
         case .moreAPIs: await turnOnAllAPIs()
         case .lateResponse: await delayLastResponse()
+        case .lateEvent: await delayLastEvent()
         case .abortedRequests: await abortRequests()
         case .slowNetwork: await delayPeerTraffic()
         }

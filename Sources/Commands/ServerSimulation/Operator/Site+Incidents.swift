@@ -144,6 +144,16 @@ extension Site {
         faults.cutOff(client.machine, from: servers, for: longOutage, isOneWay: true)
     }
 
+    /// A partition of a lock holder heals in one direction only, so what its server has sent meanwhile arrives late.
+    func delayLastEvent() async {
+        await workload.awaitLongHolds()
+        guard let client: ClientProcess = World.random.shuffled(workload.holders).first else { return }
+        // TCP's backoff delays a message to about a third of one of the session timeouts in use, or a little more.
+        let partition: TimeSpan = .seconds(World.random.element([1, 2, 4]))
+        faults.cutOff(client.machine, from: servers, for: partition, isOneWay: false)
+        faults.cutOff(client.machine, from: servers, for: longOutage, isOneWay: true)
+    }
+
     /// The servers are as far apart as continents. Round trips stay well below the election timeout, so all must serve.
     func delayPeerTraffic() async {
         let latency: TimeSpan = World.span(milliseconds: 100...200)

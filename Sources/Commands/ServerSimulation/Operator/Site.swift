@@ -49,6 +49,7 @@ import Automata
         servers = (0..<plan.size).map { _ in newServer() }
         let isDisturbed: Bool = World.oneIn(4)
         workload.start()
+        let audit: AuditChecker? = plan.hasAuditFile ? AuditChecker(of: anyServer(), in: self) : nil
         for server: ServerUnit in World.random.shuffled(servers) {
             server.clusterFlags =
                 switch plan.bootstrap {
@@ -61,6 +62,7 @@ import Automata
         }
         if isDisturbed { await disturb(times: 2) }
         await awaitHealth()
+        await audit?.finish()
         guard plan.bootstrap == .initialCluster, plan.size > 1, World.random.coin() else { return }
         for server: ServerUnit in servers { server.clusterFlags.append("--initial-cluster-state=existing") }
     }

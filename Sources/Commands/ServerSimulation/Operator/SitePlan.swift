@@ -31,6 +31,8 @@ import Automata
     /// Added to the latency between servers, if they are in different regions.
     private(set) var peerLatency: TimeSpan = .zero
 
+    var hasAuditFile: Bool { flags.contains("--audit-log=" + AuditChecker.fileName) }
+
     init(for procedures: [Procedure]) {
         size =
             World.settings.serverCount
@@ -55,6 +57,10 @@ import Automata
         if hasConsulACLs { flags += ["--consul-acl=allow", "--consul-acl-token=\(Self.consulToken)"] }
         if servedAPIs.contains(.etcd) { flags.append("--bcrypt-cost=4") }
         if servedAPIs.contains(.zookeeper) { flags.append("--zookeeper-4lw-whitelist=*") }
+        // The clients' sessions are then much shorter than two ticks.
+        if servedAPIs.contains(.zookeeper), World.oneIn(4) {
+            flags += ["--zookeeper-tick-time=20000", "--zookeeper-min-session-timeout=4000"]
+        }
         // The scripts test ACLs, which would keep an anonymous client from changing the members.
         if servedAPIs.contains(.zookeeper), procedures.contains(.replace), !procedures.contains(.requests) {
             flags += ["--zookeeper-reconfig", "--zookeeper-skip-acl"]
@@ -70,7 +76,7 @@ import Automata
         let options: [[String]] = [
             ["--auto-compaction-mode=periodic", "--auto-compaction-retention=10s"],
             [comparison], ["--scrub-interval=10s"], ["--history-retention=5m"],
-            ["--audit-log=\(World.random.element(["audit.log", "stdout"]))"],
+            ["--audit-log=\(World.random.element([AuditChecker.fileName, "stdout"]))"],
             ["--log-level=debug", "--log-format=json"],
             longTimeouts, ["--lease-reads-clock-drift=1000"],
         ]
