@@ -85,7 +85,7 @@ final class LMDBFile: DataFile {
         requestedEnd.store(usedBytes + bytes, ordering: .relaxed)
         // Whoever has it now asks for room himself.
         let isAsked = reserve.withLockIfAvailable { reserve in
-            reserve.keep(behind: usedBytes + bytes)
+            reserve.keep(behind: usedBytes, growingTo: usedBytes + bytes)
             lowMark.store(reserve.isLow, ordering: .relaxed)
             return true
         }
@@ -99,7 +99,7 @@ final class LMDBFile: DataFile {
             let result = try body(&reserve)
             let used = environment.usedBytes
             self.used.store(used, ordering: .relaxed)
-            reserve.keep(behind: max(used, requestedEnd.load(ordering: .relaxed)))
+            reserve.keep(behind: used, growingTo: requestedEnd.load(ordering: .relaxed))
             return result
         }
     }

@@ -15,17 +15,19 @@ struct SpaceReserve {
 
     init(descriptor: Int32) { self.descriptor = descriptor }
 
-    /// Called when the pages in use end at `used`.
-    mutating func keep(behind used: Int) {
-        let wanted = min(Self.largest, max(Self.smallest, used / 4))
-        guard !isUnsupported, end - used < wanted / 2 || isLow else { return }
+    /// Called when the pages in use end at `used`, and the writes in memory may extend them to `requested`. The space
+    /// between the two is reserved as well, because a flush fails at a gap.
+    mutating func keep(behind used: Int, growingTo requested: Int = 0) {
+        let needed: Int = max(used, requested)
+        let wanted = min(Self.largest, max(Self.smallest, needed / 4))
+        guard !isUnsupported, end - needed < wanted / 2 || isLow else { return }
         let start = max(end, used)
         // A layer may take less than was set aside for it.
-        guard start < used + wanted else {
+        guard start < needed + wanted else {
             isLow = false
             return
         }
-        while clmdb_set_room_aside(descriptor, off_t(start), off_t(used + wanted - start)) != 0 {
+        while clmdb_set_room_aside(descriptor, off_t(start), off_t(needed + wanted - start)) != 0 {
             switch errno {
             case EINTR: continue
             case EOPNOTSUPP, ENOSYS: isUnsupported = true
@@ -33,7 +35,7 @@ struct SpaceReserve {
             }
             return
         }
-        end = used + wanted
+        end = needed + wanted
         isLow = false
     }
 

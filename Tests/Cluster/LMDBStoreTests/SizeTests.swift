@@ -129,6 +129,20 @@ struct FullDiskTests {
         }
     }
 
+    @Test("a write that is larger than the reserve can be flushed although the disk fills up right after it")
+    func largeWrite() throws {
+        let disk = try #require(SmallDisk(bytes: 24 << 20))
+        let store = try LMDBStore.open(disk.directory.store)
+        try store.write { transaction in
+            for key: UInt8 in 0..<40 {
+                try transaction.put([UInt8](repeating: key, count: 100_000), for: [key], in: .index)
+            }
+        }
+        #expect(!store.isSpaceLow)
+        disk.fill()
+        try store.synchronize()
+    }
+
     @Test("a flush in progress does not hide that space is low")
     func lowDuringFlush() throws {
         let disk = try #require(SmallDisk(bytes: 16 << 20))
