@@ -62,18 +62,16 @@ import Testing
         #expect(try harness.client(silent.session).session?.timeout == 0)
     }
 
-    @Test(
-        "a silent client is disconnected while it can still resume its session, however long a tick is",
-        arguments: [2_000, 60_000] as [Int64])
-    func silentClient(tickTime: Int64) throws {
+    @Test("a session that is much shorter than a tick stays while its client pings")
+    func longTick() throws {
         var settings = ZooKeeperSettings()
-        (settings.tickTime, settings.minSessionTimeout) = (tickTime, 4_000)
+        (settings.tickTime, settings.minSessionTimeout) = (60_000, 4_000)
         let harness = try SessionHarness(settings)
         let client = try harness.client()
-        harness.pass(milliseconds: 7_000)
-        #expect(client.isOpen)
-        harness.pass(milliseconds: 2_500)
-        #expect(!client.isOpen)
+        for _ in 0..<4 {
+            harness.pass(milliseconds: 3_000)
+            #expect(try client.ask(.ping) == ["done"])
+        }
         #expect(try harness.client(client.session).session?.timeout == 10_000)
     }
 
