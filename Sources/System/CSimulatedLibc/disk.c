@@ -18,6 +18,8 @@ struct inode {
     struct inode *next;
     uint64_t number;
     off_t reserved;
+    /// The end of the last range that was left out when space behind it was preallocated.
+    off_t gap_end;
     struct dirty_block *dirty;
     // These two are valid while blocks are dirty. The descriptor is this library's own.
     off_t durable_size;
@@ -39,11 +41,18 @@ static off_t size_of(int descriptor) {
     return fstat(descriptor, &status) == 0 ? status.st_size : 0;
 }
 
-int reserve_space(struct inode *inode, int descriptor, off_t end) {
+static int reserve_space(struct inode *inode, int descriptor, off_t end) {
+    // The process relies on space that it does not have. Few runs would write far enough to meet the error.
+    if (machine.is_disk_full && inode->gap_end > size_of(descriptor)) unsupported("a gap in preallocated space on a full disk");
     if (end <= inode->reserved && !machine.is_thinly_provisioned) return 0;
     if (machine.is_disk_full && end > roundup(size_of(descriptor), BLOCK_BYTES)) return fail(ENOSPC);
     inode->reserved = MAX(inode->reserved, end);
     return 0;
+}
+
+int preallocate(struct inode *inode, int descriptor, off_t offset, off_t end) {
+    if (offset > MAX(inode->reserved, roundup(size_of(descriptor), BLOCK_BYTES))) inode->gap_end = offset;
+    return reserve_space(inode, descriptor, end);
 }
 
 bool is_unreadable(struct inode *inode, off_t offset, size_t count) {

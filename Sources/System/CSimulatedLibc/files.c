@@ -105,7 +105,7 @@ int fallocate(int descriptor, int mode, off_t offset, off_t count) {
     struct file *file = object_of(descriptor, &file_operations);
     if (!file) return fail(EBADF);
     if (mode != FALLOC_FL_KEEP_SIZE) unsupported("this mode of fallocate");
-    return machine.is_thinly_provisioned ? 0 : reserve_space(file->inode, descriptor, offset + count);
+    return machine.is_thinly_provisioned ? 0 : preallocate(file->inode, descriptor, offset, offset + count);
 }
 
 static int report_removal(const char *path, int result) {

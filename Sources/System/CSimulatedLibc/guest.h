@@ -117,7 +117,7 @@ void on_socket_message(const struct sim_message *message, const void *payload);
 struct inode;
 struct inode *inode_of(uint64_t number);
 int prepare_write(struct inode *inode, int descriptor, off_t offset, size_t count);
-int reserve_space(struct inode *inode, int descriptor, off_t end);
+int preallocate(struct inode *inode, int descriptor, off_t offset, off_t end);
 void make_durable(struct inode *inode, off_t offset, off_t end);
 bool is_unreadable(struct inode *inode, off_t offset, size_t count);
 void lose_power(void);
