@@ -119,6 +119,12 @@ def small_disk(tmp_path):
     subprocess.run(["umount", "-l", tmp_path], check=True)
 
 
+def fill(folder):
+    with contextlib.suppress(OSError), open(folder / "filler", "ab", buffering=0) as filler:
+        while filler.write(bytes(1 << 20)):
+            pass
+
+
 def test_a_preferred_leader_steps_aside_while_its_disk_is_full(small_disk):
     cluster = Cluster("synod", 3, flags=QUICK)
     full, second, third = cluster.members
@@ -126,9 +132,7 @@ def test_a_preferred_leader_steps_aside_while_its_disk_is_full(small_disk):
     with cluster:
         eventually(lambda: admin(second, "settings", "set", "leader-priorities", f"{full.name}=1"), "not set")
         eventually(lambda: cluster.leader() is full, "the preferred member does not lead")
-        with contextlib.suppress(OSError), open(small_disk / "filler", "wb", buffering=0) as filler:
-            while filler.write(bytes(1 << 20)):
-                pass
+        fill(small_disk)
         eventually(lambda: second.gateway.put("big", "x" * 300_000) and "stepping aside" in log(full), "it is not short")
         eventually(lambda: second.gateway.put("big", "x" * 300_000) and "neither votes" in log(full), "it is not full")
         put(second)
@@ -145,6 +149,31 @@ def test_a_preferred_leader_steps_aside_while_its_disk_is_full(small_disk):
         has_key(full)
         wait_for_voters(cluster.members)
         eventually(lambda: cluster.leader() is full, "the leadership does not return")
+
+
+def test_a_single_server_uses_its_spare_segment_and_then_reports_its_full_disk(small_disk):
+    with Cluster("synod", 1, flags=[f"--unsafe-wal-segment-bytes={8 << 20}"], directory=str(small_disk)) as cluster:
+        (member,) = cluster.members
+
+        def delete(times):
+            """These requests take space in the WAL alone."""
+            for _ in range(times):
+                member.gateway.delete("k" * 500_000, timeout=10)
+
+        delete(8)
+        eventually(lambda: list(small_disk.glob("*/log/spare-*.wal")), "there is no spare")
+        fill(small_disk)
+        delete(10)
+
+        with pytest.raises((GatewayError, OSError)):
+            for _ in range(100):
+                fill(small_disk)
+                delete(1)
+        eventually(lambda: member.gateway.get("/health")[0] == 503, "it claims to be healthy")
+        assert member.gateway.get("/health?exclude=NOSPACE&serializable=true")[0] == 200
+        assert admin(member, "status", code=None)["health"] != "healthy"
+        (small_disk / "filler").unlink()
+        eventually(lambda: member.gateway.delete("k"), "it does not recover")
 
 
 def test_a_member_without_its_files_does_not_vote():

@@ -248,6 +248,8 @@ public struct ServiceStatus: Sendable {
     public var membersWithoutVote: [UInt64] = []
     /// This member may have lost acknowledged writes, so an election can need more than a quorum that includes it.
     package var isRepairingWAL: Bool = false
+    /// This member cannot write at all, so `alarms` may lack the NOSPACE alarm that it has proposed.
+    package var isStalledByFullDisk: Bool = false
     public var storeBytes: Int = 0
     public var storeBytesInUse: Int = 0
     public var isLearner = false

@@ -464,6 +464,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             status.membersWithoutVote.append(status.memberID)
         }
         status.isRepairingWAL = instruments.logRepair.hasLostVotes.load(ordering: .relaxed)
+        status.isStalledByFullDisk = instruments.health.isStalledByFullDisk
         status.alarms = state.member.alarms
         (status.isReadOnly, status.sourceClusterID) = (state.member.isReadOnly, state.member.sourceClusterID)
         status.importedSpace = state.member.importedSpace

@@ -216,6 +216,15 @@ public final class WriteAheadLog: @unchecked Sendable {
         quartersBeforeSpare = 3
     }
 
+    /// Deletes the spares so that the current segment can take a record that does not fit: it can be cut only after that
+    /// record. Returns false if there are none.
+    package func deleteSpares() -> Bool {
+        guard supply.hasSpare else { return false }
+        supply.giveUp()
+        quartersBeforeSpare = 3
+        return true
+    }
+
     /// Removes the segments before this one; their files become spares or are deleted soon afterwards.
     public func remove(before number: UInt64) throws {
         let end = min(number, segment.number)

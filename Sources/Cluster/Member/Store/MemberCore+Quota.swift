@@ -34,6 +34,9 @@ extension MemberCore {
         return shortages
     }
 
+    /// Whether a full disk keeps this member from writing anything, even the NOSPACE alarm.
+    package var isStalledByFullDisk: Bool { room.isStoreFull || room.isLogFull }
+
     /// Whether a shortage justifies the alarm without a `QuotaCheck`. The only voter cannot be behind.
     var isShortageCertain: Bool {
         room.isDiskShort || room.isOverQuota && replica.configuration.voters == [me]

@@ -21,16 +21,19 @@ final class MemberHealth: Sendable {
     private static let lostVoteGrace: TimeSpan = .seconds(10)
 
     private let state = Mutex(State())
-    /// Every response of the etcd API reads this.
+    /// Every response of the etcd API reads these two.
     private let hasSteppedAside = Atomic(false)
+    private let hasStalled = Atomic(false)
 
     var isAside: Bool { hasSteppedAside.load(ordering: .relaxed) }
+    var isStalledByFullDisk: Bool { hasStalled.load(ordering: .relaxed) }
 
     func record(_ member: borrowing MemberCore, at now: Instant) {
         let (alarms, shortages): ([Alarm], [SpaceShortage]) = (member.glance.alarms, member.spaceShortages)
         let isCopy: Bool = member.voteMemory?.isUnconfirmedCopy == true
         let votes: Bool = member.replica.takesPart
         hasSteppedAside.store(member.participation != .full, ordering: .relaxed)
+        hasStalled.store(member.isStalledByFullDisk, ordering: .relaxed)
         let lacksVote: Bool = member.replica.hasLostItsVote
         state.withLock {
             if votes, $0.lacksVoteSince != nil { $0.hasRegainedVote = true }

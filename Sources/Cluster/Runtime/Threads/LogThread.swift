@@ -275,6 +275,7 @@ final class LogThread {
                 instruments.walBytes.add(bytes.count)
                 return noteRoom()
             } catch let error as WriteAheadLogError where error.code == .full {
+                if log.deleteSpares() { continue }
                 if try synchronize() { host.send(.durable(upTo: RecordNumber(written))) }
                 try waitForRoom(error)
             }

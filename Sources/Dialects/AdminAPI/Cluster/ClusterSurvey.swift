@@ -19,7 +19,9 @@ struct ClusterSurvey: Sendable {
 
         /// Whether it works for now, but a restart or one more fault may cost more than the failure tolerance says.
         var isAtRisk: Bool {
-            report?.findings.contains { ["reverse-connection", "wal-damage"].contains($0.check) } == true
+            report?.findings.contains {
+                ["reverse-connection", "wal-damage", "disk-full"].contains($0.check)
+            } == true
         }
 
         /// Nil if this member has not said.

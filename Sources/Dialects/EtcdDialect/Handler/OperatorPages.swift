@@ -78,6 +78,9 @@ enum OperatorPages {
         {
             return respondHealth("ALARM \(alarm.kind.name)", endpoint, connection)
         }
+        if status.isStalledByFullDisk, !excluded.contains("NOSPACE") {
+            return respondHealth("DISK FULL", endpoint, connection)
+        }
         if status.isReadOnly, !excluded.contains("MIGRATION") {
             return respondHealth("MIGRATION", endpoint, connection)
         }
