@@ -2,9 +2,12 @@
 
 import concurrent.futures
 import contextlib
+import ctypes
 import http.client
 import json
 import signal
+import socket
+import struct
 import time
 
 import pytest
@@ -217,6 +220,29 @@ def test_a_holder_whose_pings_do_not_arrive_gets_no_watch_event(cluster):
         holder.connection.receive(1)
     holder.connection.write(holder.connection.request("ping", ())[1])
     assert {holder.connection.receive().xid for _ in range(2)} == {EVENT_XID, PING_XID}
+
+
+@contextlib.contextmanager
+def losing_input(connection):
+    """A socket filter of one instruction, `ret #0`, drops every packet before TCP sees it."""
+    attach, detach = 26, 27
+    program = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
+    connection.socket.setsockopt(socket.SOL_SOCKET, attach, struct.pack("HP", 1, ctypes.addressof(program)))
+    yield
+    connection.socket.setsockopt(socket.SOL_SOCKET, detach, 0)
+
+
+def test_a_lost_watch_event_is_not_retransmitted_to_a_silent_holder(cluster):
+    leader, follower, _ = roles(cluster)
+    writer, holder = ZnodeLock(leader, "/changed", 40), ZnodeLock(follower, "/cut-off", 12)
+    assert holder.acquire() and holder.ask("addWatch", writer.path, 0)
+    with losing_input(holder.connection):
+        assert writer.acquire()
+        with pytest.raises(Silent):
+            holder.connection.receive(holder.seconds / 2)
+    # TCP's next attempt would come within this time, and make the client trust its session beyond the expiry.
+    with pytest.raises((Silent, Closed)):
+        holder.connection.receive(holder.seconds * 2 / 3)
 
 
 def test_an_election_costs_no_connection_and_no_query(cluster, pool):

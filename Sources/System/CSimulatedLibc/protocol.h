@@ -27,6 +27,7 @@ typedef enum sim_kind : uint32_t {
     SIM_CONNECTED,  // socket; a: its local address
     SIM_ACCEPTED,   // socket: the listener; a: the new socket; b: the peer's address
     SIM_FAILED,     // socket; a: the errno
+    SIM_RETRANSMITTING,  // socket; a: 1 while TCP waits for the acknowledgment of a retransmission
     // In both directions.
     SIM_DATA,       // socket; payload: the bytes
     SIM_END,        // socket: no more data follows
@@ -38,7 +39,7 @@ typedef enum sim_kind : uint32_t {
     SIM_PAIR,       // socket; a: the other socket of a socketpair
     SIM_TIMEOUT,    // socket; a: TCP_USER_TIMEOUT in milliseconds
     SIM_KEEPALIVE,  // socket; a: TCP_KEEPIDLE in seconds, if SO_KEEPALIVE is set already
-    SIM_CLOSE,      // socket; a: 1 if unread data makes it a reset
+    SIM_CLOSE,      // socket; a: 1 if unread data makes it a reset, 2 if SO_LINGER does
     SIM_PRINTED,    // payload: what was written to stdout or stderr
     SIM_REWRITTEN,  // the unreadable block has been overwritten
     SIM_REMOVED,    // payload: the former path of a file that was deleted or renamed

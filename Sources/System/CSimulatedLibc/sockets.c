@@ -18,7 +18,7 @@ struct socket {
     uint64_t id, local, remote;
     int family, type, error;
     enum state state;
-    bool has_input_ended, has_output_ended, keeps_alive;
+    bool has_input_ended, has_output_ended, keeps_alive, is_retransmitting, aborts;
     /// The received bytes. For a listener, the descriptors that wait to be accepted.
     struct bytes received;
     /// Bytes that were sent and that the peer has not read, and bytes that were read without telling the peer yet.
@@ -72,7 +72,7 @@ static void socket_close(struct object *object) {
     *link = self->next;
     for (size_t offset = 0; self->state == LISTENING && offset < self->received.count; offset += sizeof(int))
         close(*(int *)(self->received.start + offset));
-    emit(SIM_CLOSE, self->id, self->received.count > 0);
+    emit(SIM_CLOSE, self->id, self->aborts ? 2 : self->received.count > 0);
 }
 
 static const struct operations socket_operations = {socket_read, socket_write, socket_events, socket_close};
@@ -113,6 +113,7 @@ void on_socket_message(const struct sim_message *message, const void *payload) {
     struct socket *self = sockets;
     while (self && self->id != message->socket) self = self->next;
     if (!self) return;
+    if (message->kind == SIM_RETRANSMITTING) return (void)(self->is_retransmitting = message->a);
     self->object.changes++;
     switch (message->kind) {
     case SIM_CONNECTED: self->state = CONNECTED, self->local = message->a; break;
@@ -215,6 +216,10 @@ ssize_t recv(int descriptor, void *bytes, size_t count, int flags) {
 int setsockopt(int descriptor, int level, int name, const void *value, socklen_t size) {
     FIND_SOCKET(self, descriptor);
     if (level == IPPROTO_TCP && name == TCP_USER_TIMEOUT) emit(SIM_TIMEOUT, self->id, *(const int *)value);
+    if (level == SOL_SOCKET && name == SO_LINGER) {
+        const struct linger *linger = value;
+        self->aborts = linger->l_onoff && linger->l_linger == 0;
+    }
     if (level == SOL_SOCKET && name == SO_KEEPALIVE) self->keeps_alive = *(const int *)value != 0;
     if (level == IPPROTO_TCP && name == TCP_KEEPIDLE && self->keeps_alive) emit(SIM_KEEPALIVE, self->id, *(const int *)value);
     if (level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO)) {
@@ -227,6 +232,7 @@ int setsockopt(int descriptor, int level, int name, const void *value, socklen_t
 int getsockopt(int descriptor, int level, int name, void *value, socklen_t *size) {
     FIND_SOCKET(self, descriptor);
     memset(value, 0, *size);
+    if (level == IPPROTO_TCP && name == TCP_INFO) ((struct tcp_info *)value)->tcpi_retransmits = self->is_retransmitting;
     if (level != SOL_SOCKET) return 0;
     if (name == SO_ERROR) *(int *)value = take_error(self);
     if (name == SO_TYPE) *(int *)value = self->type;

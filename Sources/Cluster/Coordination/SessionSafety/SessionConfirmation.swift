@@ -61,8 +61,8 @@ package struct SessionConfirmation: Hashable, Sendable {
 
     /// Whether the session of a silent client could expire before the host asks again, after `interval`.
     ///
-    /// A message that a partition has delayed postpones the moment at which the client gives up, while its pings may still
-    /// wait for a retransmission. The end of the connection follows that message, and tells the client in time.
+    /// A message that the network has queued postpones the moment at which the client gives up. The end of the connection
+    /// usually follows that message in time. It does not follow a retransmission, which the host stops when `maySend` ends.
     package func mustDisconnectIfSilent(at now: Instant, interval: TimeSpan) -> Bool {
         guard renewing == nil, lastHeard + part(1, of: 2) <= now else { return false }
         return confirmed + part(3, of: 4) <= now && confirmed + timeout <= now + interval + margin

@@ -91,6 +91,7 @@ import Glibc
             case .failed(let errno): send(SIM_FAILED, socket: id, a: UInt64(errno))
             }
         }
+        socket.onRetransmitting = { [self] in send(SIM_RETRANSMITTING, socket: id, a: $0 ? 1 : 0) }
         sockets[id] = socket
         return socket
     }
@@ -143,7 +144,8 @@ import Glibc
         case SIM_TIMEOUT: if message.a > 0 { socket(id).timeout = .milliseconds(message.a) }
         case SIM_KEEPALIVE: socket(id).keepAlive(every: .seconds(message.a))
         case SIM_CLOSE:
-            sockets.removeValue(forKey: id)?.close(resets: message.a != 0)
+            let closed: Socket? = sockets.removeValue(forKey: id)
+            if message.a == 2 { closed?.abort() } else { closed?.close(resets: message.a != 0) }
             machine.listeners = machine.listeners.filter { $0.value.guest !== self || $0.value.socket != id }
         case SIM_REWRITTEN: machine.properties.unreadable_inode = 0
         case SIM_REMOVED: onRemoved(String(decoding: payload, as: UTF8.self))

@@ -2,6 +2,7 @@ import Automata
 import Glibc
 
 /// One end of a TCP connection. What it sends arrives in order, and is retransmitted with a backoff while the path is cut.
+/// After a retransmission, nothing more arrives until the peer can acknowledge it.
 @Simulated final class Socket {
     enum Segment {
         case connected(as: UInt64)
@@ -15,6 +16,7 @@ import Glibc
 
     let machine: Machine
     var onSegment: @Simulated (Segment) -> Void = { _ in }
+    var onRetransmitting: @Simulated (Bool) -> Void = { _ in }
     /// TCP_USER_TIMEOUT.
     var timeout: TimeSpan = .seconds(900)
     private(set) var isClosed: Bool = false
@@ -25,6 +27,10 @@ import Glibc
     private var hasInputEnded: Bool = false
     private var isReleased: Bool = false
     private var retransmits: Bool = true
+    private var awaitsAcknowledgment: Bool = false
+    private var isRetransmitting: Bool = false {
+        didSet { if isRetransmitting != oldValue, !isClosed { onRetransmitting(isRetransmitting) } }
+    }
     private var unsent: [(segment: Segment, departure: Instant, arrival: Instant)] = []
 
     init(on machine: Machine) { self.machine = machine }
@@ -58,6 +64,12 @@ import Glibc
         if machine.hasPower { send(resets ? .failed(errno: ECONNRESET) : .end) }
     }
 
+    /// Closes with SO_LINGER at zero. A peer that has missed data ignores the reset, which is not sent again.
+    func abort() {
+        guard isRetransmitting, !isClosed else { return close(resets: true) }
+        (isReleased, isClosed, unsent) = (true, true, [])
+    }
+
     func fail(_ errno: Int32) { receive(.failed(errno: errno)) }
 
     /// TCP keepalive: a peer that has forgotten the connection answers with a reset. Lost probes never time out here.
@@ -78,7 +90,12 @@ import Glibc
 
     private func transmit(backoff: TimeSpan) {
         guard let peer, let (segment, departure, arrival) = unsent.first else { return }
-        if machine.reaches(peer.machine) {
+        let canBeAcknowledged: Bool = peer.machine.reaches(machine)
+        if backoff > Self.firstBackoff { isRetransmitting = true }
+        if machine.reaches(peer.machine), canBeAcknowledged || !awaitsAcknowledgment {
+            awaitsAcknowledgment = isRetransmitting && !canBeAcknowledged
+            isRetransmitting = awaitsAcknowledgment
+            peer.onAcknowledged()
             unsent.removeFirst()
             scheduleNext()
             peer.lastDeparture = departure
@@ -91,6 +108,11 @@ import Glibc
             unsent = []
             fail(ETIMEDOUT)
         }
+    }
+
+    /// Every segment from the peer acknowledges what it has received.
+    private func onAcknowledged() {
+        if awaitsAcknowledgment { (awaitsAcknowledgment, isRetransmitting) = (false, false) }
     }
 
     private func receive(_ segment: Segment) {

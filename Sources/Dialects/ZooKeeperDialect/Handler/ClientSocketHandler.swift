@@ -222,6 +222,8 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
     private func close(_ context: ChannelHandlerContext) {
         let channel = context.channel
         guard channel.isActive else { return channel.close(promise: nil) }
+        // Output that arrives late would make the client trust its session for longer, and would hold up the FIN.
+        guard !channel.isRetransmitting else { return channel.reset() }
         let isWritten = context.writeAndFlush(wrapOutboundOut(ByteBuffer()))
         let timer = context.eventLoop.scheduleTask(in: Self.patience) { channel.close(promise: nil) }
         isWritten.whenComplete { _ in

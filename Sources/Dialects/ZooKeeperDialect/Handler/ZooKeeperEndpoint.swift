@@ -254,6 +254,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
         for connection in Array((isSilent ? connections : renewing).values) {
             connection.endIfUnconfirmed(silence: isSilent ? silence : .zero)
         }
+        for connection in connections.values { connection.endIfOutputIsLate() }
         flush()
     }
 

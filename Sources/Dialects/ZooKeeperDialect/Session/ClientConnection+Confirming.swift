@@ -1,5 +1,7 @@
 import Automata
 import Coordination
+import Endpoints
+import Listening
 
 // Applies `SessionConfirmation` and `QuorumContact`. ZooKeeper's clients learn that a lock is in doubt only by losing their
 // connection, and every message postpones that.
@@ -66,6 +68,17 @@ extension ClientConnection {
             }
         case .open, .connecting, .reporting, .ended: break
         }
+    }
+
+    /// What may not be sent any more must not be retransmitted either. Call it every `QuorumMonitor.tickInterval`.
+    func endIfOutputIsLate() {
+        let nextTick: Instant =
+            endpoint.now + TimeSpan(nanoseconds: UInt64(QuorumMonitor.tickInterval.nanoseconds))
+        guard isOpen, !isReadOnly, confirmation?.maySend(at: nextTick) == false,
+            socket?.channel?.isRetransmitting == true
+        else { return }
+        note(.lostConnection, "was disconnected: it has been silent, and packets to it are being lost")
+        end()
     }
 
     /// The client can resume its session until that expires.
