@@ -175,6 +175,12 @@ def test_a_single_server_uses_its_spare_segment_and_then_reports_its_full_disk(s
         (small_disk / "filler").unlink()
         eventually(lambda: member.gateway.delete("k"), "it does not recover")
 
+        fill(small_disk)
+        eventually(lambda: delete(1) or alarms(member), "no alarm is raised")
+        (small_disk / "filler").unlink()
+        admin(member, "alarm", "clear", "NOSPACE")
+        member.gateway.put("k", "v")
+
 
 def test_a_member_without_its_files_does_not_vote():
     with Cluster("synod", 3) as cluster:

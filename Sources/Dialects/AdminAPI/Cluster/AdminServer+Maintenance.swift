@@ -14,6 +14,7 @@ extension AdminServer {
         }
         // The alarm for a fork of the log is not in the store, and only a new cluster ends it.
         if name == "CORRUPT", alarms.isEmpty, isRefused { throw AdminFailure(ServiceError.corrupt) }
+        if name == "NOSPACE", !alarms.isEmpty { try await awaitDiskSpace() }
         for alarm in alarms { try await call(.command(LedgerCommand.setAlarm(alarm, raised: false).command)) }
         let members: [ClusterSurvey.Member] = name == "NOSPACE" ? await survey().members : []
         let full: [ClusterSurvey.Member] = members.filter {
@@ -21,6 +22,16 @@ extension AdminServer {
         }
         return ClearedAlarms(alarm: name, cleared: alarms.count, membersOverQuota: full.map(\.member.label))
             .json
+    }
+
+    /// A member notices freed space only when it writes, and about a second late. Until then it would raise the alarm again.
+    private func awaitDiskSpace() async throws {
+        let deadline: ContinuousClock.Instant = .now + .seconds(3)
+        while MemberReport(service, host.configuration).readings("disk_full").contains(where: { $0.value > 0 }
+        ), .now < deadline {
+            try await call(.command(ClusterSettings.emptyCommand.command))
+            try await Task.sleep(for: .milliseconds(100))
+        }
     }
 
     /// Discards etcd's revisions before the given one, and waits until this member has removed them.
