@@ -148,7 +148,9 @@ class Trial:
     def run(self):
         with Session(self.addresses[0]) as session:
             session.create(PARENT)
-            self.await_mirror()
+        # The mirror can take 10 s to start, and a `Session` sends no pings that would keep it alive that long.
+        self.await_mirror()
+        with Session(self.addresses[0]) as session:
             for register in REGISTERS:
                 session.create(register)
         watching = threading.Thread(target=lambda: asyncio.run(self.watch()), daemon=True)
