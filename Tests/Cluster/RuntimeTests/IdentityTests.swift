@@ -37,6 +37,30 @@ struct IdentityTests {
                 == true)
         let message = #expect(throws: ServerError.self) { try settle("b") }?.message ?? ""
         #expect(message.contains("belongs to member 7, ") && message.contains("belong to member 8."))
+        #expect(message.hasSuffix("or with --join if it has moved to this address"))
+    }
+
+    @Test("a member that joined without a name may take another's address, but not its name too")
+    func unnamedMoves() throws {
+        let first = FirstMembers(
+            isJoining: true,
+            members: [
+                .init(id: ProcessID(7), name: "", peerURLs: ["http://h1:1"]),
+                .init(id: ProcessID(8), name: "b", peerURLs: ["http://h2:2"]),
+            ])
+        func settle(_ name: String, _ members: [(String, String)]) throws -> Identity {
+            var options = options(name, members)
+            options.advertisePeerURLs = ["http://h2:2"]
+            return try Identity.settled(
+                options, owner: .init(clusterID: 1, memberID: 7, disk: 1), first: first
+            ) {
+                throw ServerError(.failed, "no place is needed")
+            }
+        }
+        #expect(try settle("a", three).memberID == ProcessID(7))
+        #expect(try settle("a", [("a", "http://h2:2"), ("b", "http://h1:1")]).memberID == ProcessID(7))
+        let message = #expect(throws: ServerError.self) { try settle("b", three) }?.message ?? ""
+        #expect(message.hasSuffix("belong to b. Start each member with its own data directory"))
     }
 
     @Test("all members derive the same ids, in whatever order the cluster is written down")

@@ -41,16 +41,15 @@ struct Identity: Hashable, Sendable {
         let confused = identity.members.first {
             $0.id != identity.memberID && $0.peerURLs.sorted() == advertised
         }
-        // A container may get a new name with its new address.
-        let mayHaveMoved: Bool =
-            own?.name == options.name || options.statesCurrentAddress && confused?.name != options.name
-        if let confused, !mayHaveMoved {
+        if let confused, !mayHaveMoved(own, to: confused, options) {
+            let alternative: String =
+                confused.name == options.name ? "" : ", or with --join if it has moved to this address"
             throw ServerError(
                 .foreignDirectory,
                 """
                 the data directory \(options.dataDirectory) belongs to \(name), but the advertised peer URLs \
                 \(advertised.joined(separator: ", ")) belong to \(Self.label(of: confused)). Start each member with its \
-                own data directory
+                own data directory\(alternative)
                 """)
         }
         if options.statesCurrentAddress, first != nil { return identity }
@@ -59,6 +58,16 @@ struct Identity: Hashable, Sendable {
             "\(options.dataDirectory) already belongs to \(hasName ? "\(name), " : "")\(owner): ignoring the different "
                 + "settings for the initial cluster, its token and its state")
         return identity
+    }
+
+    /// Whether the options may be those of `own` at the first address of `other`, rather than those of `other`.
+    private static func mayHaveMoved(_ own: Member?, to other: Member, _ options: ServerOptions) -> Bool {
+        if own?.name == options.name { return true }
+        if other.name == options.name { return false }
+        // A container may get a new name with its new address.
+        if options.statesCurrentAddress { return true }
+        // A member that was added at run time had no name yet, so only the other's name tells them apart.
+        return own?.name.isEmpty == true && !other.name.isEmpty
     }
 
     /// Of a directory that nobody starts a member with. An earlier release did not write down who the members were.
