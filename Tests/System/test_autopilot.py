@@ -141,6 +141,9 @@ def test_a_preferred_leader_steps_aside_while_its_disk_is_full(small_disk):
         # Now the cluster needs the member, so it must stop growing.
         third.kill()
         eventually(lambda: alarms(second), "no alarm is raised")
+        said = run("alarm", "clear", "NOSPACE", f"--data-dir={second.directory}").stdout
+        assert f"warning: {full.name} is still out of disk space" in said
+        eventually(lambda: alarms(second), "the alarm does not return")
         third.start()
         eventually(lambda: not alarms(second), "the alarm stays")
         put(second)

@@ -32,7 +32,10 @@ import Testing
         (AddedMember.self, #"{"id":"1f","peerURLs":["u"],"otherMembers":[{"name":"a","peerURLs":["v"]}]}"#),
         (ChangedMember.self, #"{"member":"a"}"#),
         (TransferredLeadership.self, #"{"previousLeader":"a","leader":"b"}"#),
-        (ClearedAlarms.self, #"{"alarm":"NOSPACE","cleared":1,"membersOverQuota":["a"]}"#),
+        (
+            ClearedAlarms.self,
+            #"{"alarm":"NOSPACE","cleared":1,"membersOverQuota":["a"],"membersWithFullDisk":["b"]}"#
+        ),
         (CompactedHistory.self, #"{"compactRevision":9223372036854775807}"#),
         (DefragmentedStore.self, #"{"storeBytesBefore":2,"storeBytes":1}"#),
         (ChangedLogLevel.self, #"{"level":"warn"}"#),

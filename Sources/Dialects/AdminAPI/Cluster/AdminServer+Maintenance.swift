@@ -20,8 +20,10 @@ extension AdminServer {
         let full: [ClusterSurvey.Member] = members.filter {
             $0.report?.storeBytesInUse ?? 0 >= $0.report?.quotaBytes ?? .max
         }
-        return ClearedAlarms(alarm: name, cleared: alarms.count, membersOverQuota: full.map(\.member.label))
-            .json
+        return ClearedAlarms(
+            alarm: name, cleared: alarms.count, membersOverQuota: full.map(\.member.label),
+            membersWithFullDisk: members.filter(\.isDiskFull).map(\.member.label)
+        ).json
     }
 
     /// A member notices freed space only when it writes, and about a second late. Until then it would raise the alarm again.

@@ -60,6 +60,8 @@ package struct ClearedAlarms: AdminMessage {
     package let alarm: String
     package let cleared: Int
     package let membersOverQuota: [String]
+    /// Nil from a member of release 0.4.
+    package let membersWithFullDisk: [String]?
 }
 
 /// The response to `compact`.
