@@ -61,7 +61,8 @@ extension UnaryCall {
                 try call.respond(response, revision: call.endpoint.status.revision)
                 return
             }
-            call.readLocally(
+            // The leader has answered, but this member may not have applied the latest writes yet.
+            call.readLinearizably(
                 .other { call, reader in
                     try call.endpoint.judge(call.credential, in: reader) {
                         try call.mayReadKeys(of: lease, $0, reader)
