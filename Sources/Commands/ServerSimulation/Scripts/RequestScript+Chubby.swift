@@ -1,12 +1,14 @@
 extension RequestScript {
     /// Between regions, the calls take longer than one lease of 12 s, so the script renews its session on the way.
     /// It caches nothing and acknowledges all notices, since an unacknowledged one prevents the renewal.
+    ///
+    /// A held KeepAlive grants the lease plus the hold plus the time of its first renewal, for which the limits allow 1 s.
     static let chubby = RequestScript(
         api: .chubby, isLocal: true,
         text: """
             200 CALL KeepAlive {"principal":"owner"} | save session session | save secret secret | save epoch epoch
-            200 CALL KeepAlive {CALLER,"holdMillis":500} | below leaseMillis 13000
-            200 CALL KeepAlive {CALLER,"holdMillis":60000} | below leaseMillis 22000
+            200 CALL KeepAlive {CALLER,"holdMillis":500} | lease 12000 | below leaseMillis 13500
+            200 CALL KeepAlive {CALLER,"holdMillis":60000} | lease 12000 | below leaseMillis 22000
             200 CALL Open {CALLER,"path":"/ls/local/s","creation":"ALWAYS","directory":true,"rights":{"read":true,"write":true},"events":{"children":true}} | save folder handle
             200 CALL Open {CALLER,"path":"/ls/local/s/a","creation":"IF_ABSENT","contents":"<one>","rights":{"read":true,"write":true,"change_acl":true},"events":{"contents":true}} | save file handle
             200 CALL Open {CALLER,"path":"/ls/local/s/worker","creation":"ALWAYS","ephemeral":true} | save worker handle

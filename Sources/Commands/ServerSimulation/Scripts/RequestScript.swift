@@ -8,6 +8,7 @@ import TextForms
 ///     has TEXT            the response contains the text
 ///     lacks TEXT          it does not
 ///     below FIELD LIMIT   that field of the response is a number below the limit
+///     lease MILLIS        `leaseMillis`, which counts from the request, ends at most this long after the response
 ///     abandon SECONDS     the client closes its connection after that time; the status is then 0
 ///     with HEADER         the request has this header
 ///     save NAME FIELD     `$NAME` stands for that field of the response from here on
@@ -40,15 +41,20 @@ struct RequestScript: Sendable {
             let words: [Substring] = clauses[0].split(separator: " ", maxSplits: 3) + [""]
             let abandonAfter: UInt64? = arguments(of: "abandon").first.flatMap { UInt64($0) }
             let http = HTTPClient(client, port: api.port, server: isLocal ? server : nil)
+            let sent: Instant = World.now
             let response: HTTPClient.Response =
                 (try? await http.send(
                     "\(words[1]) \(words[2])", String(words[3]), headers: arguments(of: "with"),
                     accepting: nil, timeout: .seconds(abandonAfter ?? 30)))
                 ?? HTTPClient.Response()
+            let waitedMillis: UInt64 = (World.now.nanoseconds - sent.nanoseconds) / 1_000_000
             if abandonAfter != nil { await client.wait(.seconds(1)) }
             let isRight: Bool =
                 response.status == Int(words[0]) && arguments(of: "has").allSatisfy(response.body.contains)
                 && !arguments(of: "lacks").contains(where: response.body.contains)
+                && arguments(of: "lease").allSatisfy {
+                    response.number("leaseMillis") <= waitedMillis + (UInt64($0) ?? 0)
+                }
                 && arguments(of: "below").allSatisfy { clause in
                     let pair: [Substring] = clause.split(separator: " ")
                     return (1..<(UInt64(pair[1]) ?? 1)).contains(response.number(String(pair[0])))
