@@ -25,6 +25,29 @@ import Testing
         #expect(transports.allSatisfy { $0.status == .ok && $0.messages.count == 1 })
     }
 
+    @Test("a lease's keys are read only once the member has caught up", arguments: [true, false])
+    func keysOfLease(withKeys: Bool) throws {
+        let harness = EndpointHarness()
+        let (call, transport) = harness.open(.leaseTimeToLive)
+        let request = EtcdLeaseTimeToLiveRequest.with { ($0.id, $0.keys) = (7, withKeys) }
+        try harness.send(request, to: try #require(call))
+        func answer(_ answer: ServiceAnswer) throws {
+            harness.deliver([
+                .answer(token: try #require(harness.port.submitted.last).token, .success(answer))
+            ])
+        }
+        try answer(.leaseTimeToLive(remaining: 5, granted: 10))
+        if withKeys {
+            #expect(transport.status == nil)
+            guard case .linearizableRead = harness.port.submitted.last?.request else {
+                Issue.record("no linearizable read was submitted")
+                return
+            }
+            try answer(.ready)
+        }
+        #expect(try transport.take(EtcdLeaseTimeToLiveResponse.self).map(\.ttl) == [5])
+    }
+
     @Test("a serializable read asks the service nothing")
     func serializableRead() throws {
         let harness = EndpointHarness()
