@@ -20,14 +20,16 @@ actor TestServer {
     private let loop = MultiThreadedEventLoopGroup.singleton.next()
     private var listeners: [GRPCServer] = []
     private var host: MasterHost?
+    /// Not 127.0.0.1, where a concurrent test could get one of the ports while they are closed.
+    private let ipAddress = "127." + (0..<3).map { _ in "\(Int.random(in: 1...250))" }.joined(separator: ".")
     private var ports = [0, 0]
     private var clock: Task<Void, any Error>?
     /// The SETTINGS_MAX_CONCURRENT_STREAMS of the etcd listener; nil to announce none.
     private let streamLimit: UInt32?
     let etcdConnections: ConnectionGate = ConnectionGate()
 
-    var etcdEndpoint: String { "127.0.0.1:\(ports[0])" }
-    var cellEndpoint: String { "127.0.0.1:\(ports[1])" }
+    var etcdEndpoint: String { "\(ipAddress):\(ports[0])" }
+    var cellEndpoint: String { "\(ipAddress):\(ports[1])" }
 
     private init(streamLimit: UInt32?) throws {
         self.streamLimit = streamLimit
@@ -44,7 +46,7 @@ actor TestServer {
 
     /// With a new master each time.
     func start() async throws {
-        let addresses = try ports.map { try SocketAddress(ipAddress: "127.0.0.1", port: $0) }
+        let addresses = try ports.map { try SocketAddress(ipAddress: ipAddress, port: $0) }
         let desk = CellDesk(on: loop, needsCertificates: false)
         var settings = MasterSettings(member: service.status.memberID, key: CellKey(1, 2))
         (settings.rules.name, settings.shortestLease) = ("east", .seconds(3))

@@ -10,8 +10,7 @@ import Testing
         _ name: String, seeds: [HostAddress] = [], hasState: Bool = true,
         stateTimeout: TimeSpan = .seconds(60)
     ) async throws -> GroupListener {
-        let address = HostAddress(
-            "127.\((0..<3).map { _ in "\(Int.random(in: 1...250))" }.joined(separator: "."))", 7000)
+        let address = unusedAddresses(1)[0]
         var settings = HostSettings(cluster: cluster, listening: address)
         settings.name = name
         var monitoring = MonitoredGroupMember.Monitoring()

@@ -27,12 +27,6 @@ import Testing
             try await Group.join(settings, seeds: seeds, monitoring: monitoring, hasState: hasState))
     }
 
-    /// At which nobody listens. Each has a host of its own, so that no other socket comes to have it.
-    private func places(_ count: Int) -> [HostAddress] {
-        let network = "127.\(Int.random(in: 1...250)).\(Int.random(in: 1...250))"
-        return (1...count).map { HostAddress("\(network).\($0)", 7000) }
-    }
-
     private func end(_ members: GroupListener...) async {
         for member in members { await member.group.close() }
     }
@@ -41,7 +35,7 @@ import Testing
         "two found a group while the first of the list is down, and where they name only each other",
         arguments: [true, false])
     func withoutTheFirst(shareList: Bool) async throws {
-        let places = places(3)
+        let places = unusedAddresses(3)
         async let one = join("bob", at: places[1], seeds: shareList ? places : [places[2]])
         async let other = join("carol", at: places[2], seeds: shareList ? places : [places[1]])
         let (bob, carol) = try await (one, other)
@@ -51,7 +45,7 @@ import Testing
 
     @Test("the older of two crashes and comes back: the other founds the group again, and sends what waited")
     func foundsAnew() async throws {
-        let places = places(2)
+        let places = unusedAddresses(2)
         let anna = try await join("anna", at: places[0], seeds: places)
         let bob = try await join("bob", at: places[1], seeds: places)
         #expect(try await bob.waits { $0.views.last?.members.count == 2 })
@@ -85,7 +79,7 @@ import Testing
         "of two groups the younger yields, unless it has precedence, and is told what it has lost",
         arguments: [0, 1] as [UInt64])
     func yields(precedence: UInt64) async throws {
-        let places = places(2)
+        let places = unusedAddresses(2)
         let older = try await join("anna", at: places[0], seeds: places)
         try await older.group.multicast(Payload("a"))
         let younger = try await join("bob", at: places[1]) { $0.precedence = precedence }
@@ -122,7 +116,7 @@ import Testing
     @Test("errors name the address, a name that does not resolve, and a name that a member has")
     func errors() async throws {
         let anna = try await join("anna")
-        let (address, places) = (try await anna.group.address, places(1))
+        let (address, places) = (try await anna.group.address, unusedAddresses(1))
         let bob = try await join("bob", seeds: [address])
         // By way of another member.
         await #expect(

@@ -208,12 +208,7 @@ import Testing
 
     @Test("who has founded a group while another was out of reach joins that")
     func twoGroups() async throws {
-        var places: [HostAddress] = []
-        for _ in 0..<2 {
-            let group = try await Group.join(settings(), seeds: [])
-            places.append(try await group.address)
-            await group.close()
-        }
+        let places = unusedAddresses(2)
         func join(at place: HostAddress, _ seeds: [HostAddress]) async throws -> GroupListener {
             let settings = HostSettings(cluster: "test", listening: place)
             return GroupListener(try await Group.join(settings, seeds: seeds, monitoring: monitoring))

@@ -1,8 +1,6 @@
 import Automata
 import Foundation
 import Multicast
-import NIOCore
-import NIOPosix
 import Paxos
 import Testing
 
@@ -117,19 +115,6 @@ private struct Tally: Participant {
 }
 
 @Suite("A participant on sockets", .serialized) struct ParticipantHostTests {
-    /// Which nobody has.
-    private func freeAddresses(_ count: Int) async throws -> [HostAddress] {
-        var listeners: [any Channel] = []
-        for _ in 0..<count {
-            listeners.append(
-                try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-                    .bind(host: "127.0.0.1", port: 0).get())
-        }
-        let addresses = listeners.map { HostAddress("127.0.0.1", $0.localAddress?.port ?? 0) }
-        for listener in listeners { try await listener.close() }
-        return addresses
-    }
-
     private func start(_ address: HostAddress, among all: [HostAddress]) async throws -> ParticipantHost<
         Teller
     > {
@@ -140,7 +125,7 @@ private struct Tally: Participant {
 
     @Test("processes find each other whoever starts first, and what one sends the others are given")
     func talk() async throws {
-        let all = try await freeAddresses(3)
+        let all = unusedAddresses(3)
         async let one = start(all[0], among: all)
         async let two = start(all[1], among: all)
         try await Task.sleep(for: .milliseconds(100))
@@ -161,7 +146,7 @@ private struct Tally: Participant {
 
     @Test("who waits for others that never come can be cancelled, and lets go of its address")
     func cancelled() async throws {
-        let all = try await freeAddresses(2)
+        let all = unusedAddresses(2)
         let waiting = Task { try await start(all[0], among: all) }
         try await Task.sleep(for: .milliseconds(300))
         waiting.cancel()
@@ -173,7 +158,7 @@ private struct Tally: Participant {
 
     @Test("who keeps something comes back as who it was, also while the others are away")
     func recovery() async throws {
-        let all = try await freeAddresses(2)
+        let all = unusedAddresses(2)
         let folder = FileManager.default.temporaryDirectory.appending(path: "tally-\(UUID())").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -220,7 +205,7 @@ private struct Tally: Participant {
 
     @Test("groups that overlap hear what they share in one order")
     func skeen() async throws {
-        let all = try await freeAddresses(3)
+        let all = unusedAddresses(3)
         func start(_ index: Int) async throws -> ParticipantHost<SkeenMulticast> {
             try await ParticipantHost.start(
                 HostSettings(cluster: "overlapping", listening: all[index]), among: all
@@ -267,7 +252,7 @@ private struct Tally: Participant {
 
     @Test("a decision outlives all who made it")
     func synod() async throws {
-        let all = try await freeAddresses(3)
+        let all = unusedAddresses(3)
         let folder = FileManager.default.temporaryDirectory.appending(path: "synod-\(UUID())").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
