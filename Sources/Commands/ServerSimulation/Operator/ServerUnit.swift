@@ -134,13 +134,18 @@ import Glibc
     }
 
     /// Repeats a command until it succeeds, or prints `done` because an earlier attempt had its effect.
+    ///
+    /// - Parameter cleanUp: Gets the output of each failed repetition, to undo what an earlier attempt has left behind.
     @discardableResult
-    func run(_ arguments: [String], orFind done: String? = nil) async -> String {
+    func run(
+        _ arguments: [String], orFind done: String? = nil, cleanUp: (String) async -> Void = { _ in }
+    ) async -> String {
         var last: String = ""
         for round: UInt64 in 0..<6 {
             let (succeeded, output) = await attempt(arguments)
             if succeeded || round > 0 && done.map(output.contains) == true { return output }
             last = output
+            if round > 0 { await cleanUp(output) }
             await World.wait(.seconds(1 << round))
         }
         World.fail("synod \(arguments.joined(separator: " ")) keeps failing on \(name):\n  \(last)")

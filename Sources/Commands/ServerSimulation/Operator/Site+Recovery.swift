@@ -83,7 +83,12 @@ extension Site {
         let sources: String = servers.map { "\($0.machine.host):\(ServerUnit.adminPort)" }.joined(
             separator: ",")
         await standby.run(
-            ["migrate", "start", "--from=synod", "--source=\(sources)"] + standby.identityFlags)
+            ["migrate", "start", "--from=synod", "--source=\(sources)"] + standby.identityFlags
+        ) { (output: String) in
+            // An attempt that timed out can have attached the standby.
+            guard output.contains("run synod migrate abort on the source") else { return }
+            await anyServer().run(["migrate", "abort", "--data-dir=data", "--yes"])
+        }
         standby.clusterFlags = [standby.soleMemberFlag]
         standby.start()
         await World.wait(World.span(milliseconds: 1000...4000))
