@@ -4,6 +4,7 @@
     command_line.py
 """
 
+import difflib
 import json
 import os
 import re
@@ -326,7 +327,9 @@ def log_lines():
             expect(re.fullmatch(r"\w+/[\w+]+\.swift:\d+", line["caller"]), str(line))
             expect(" again" not in line["msg"], str(line))
         for name in ("a.log", "b.log"):
-            expect(open(os.path.join(folder, name)).read() == errors, name)
+            with open(os.path.join(folder, name)) as file:
+                differences = "".join(difflib.unified_diff(errors.splitlines(True), file.readlines(), "stderr", name))
+            expect(not differences, differences)
         seen = {}
         for level in ("debug", "info", "warn", "error"):
             _, errors = serving([link, *flags, f"--log-level={level}", "--pre-vote=false"], {}, folder, ready(client))

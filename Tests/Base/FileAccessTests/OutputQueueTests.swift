@@ -1,3 +1,4 @@
+import Dispatch
 import Glibc
 import Synchronization
 import Testing
@@ -40,6 +41,28 @@ import Testing
             try directory.text("log") == (lines.prefix(fitting) + ["fatal\n"]).joined(separator: "\n")
         #expect(isInOrder)
         #expect(reports.withLock { $0 } == [7])
+    }
+
+    @Test("lines from concurrent threads have the same order in every output")
+    func sameOrder() throws {
+        let names = ["a", "b", "c"]
+        let queues: [OutputQueue] = try names.map { try .open(directory[$0], mode: 0o600) }
+        let (threads, linesPerThread) = (4, 5000)
+        let writers = DispatchGroup()
+        for thread in 0..<threads {
+            let lines = (0..<linesPerThread).map { line("\(thread) \($0)") }
+            writers.enter()
+            BackgroundThread.start {
+                for line in lines { OutputQueue.add(line, to: queues) }
+                writers.leave()
+            }
+        }
+        writers.wait()
+        for queue in queues { #expect(queue.flush(until: soon)) }
+        let logs = try names.map(directory.text)
+        let (lines, orders) = (logs[0].split(separator: "\n").count, Set(logs).count)
+        #expect(lines == threads * linesPerThread)
+        #expect(orders == 1)
     }
 
     @Test("a failed line counts as dropped, and a failed batch is returned to its sender")

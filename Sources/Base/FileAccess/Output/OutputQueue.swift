@@ -10,6 +10,8 @@ import Glibc
 package final class OutputQueue: @unchecked Sendable {
     package static let capacityBytes: Int = 1 << 20
     private static let waitPerSecond: Duration = .milliseconds(20)
+    /// Held while an entry is appended to its queues, and never during a wait for an output.
+    private static let ordering = ConditionLock()
 
     private struct Entry {
         let bytes: Int
@@ -47,15 +49,21 @@ package final class OutputQueue: @unchecked Sendable {
     /// All lines that were dropped since the start.
     package var droppedLines: Int { lock.withLock { dropped } }
 
+    /// Adds a line to several outputs. Lines from concurrent callers have the same order in all of them.
+    ///
     /// - Parameter isUrgent: the line may use as much again as `capacityBytes`, so that a flood cannot displace a
     ///   fatal error.
+    package static func add(_ line: [UInt8], to queues: [OutputQueue], isUrgent: Bool = false) {
+        add(Entry(bytes: line.count, text: { line }), to: queues, limit: capacityBytes * (isUrgent ? 2 : 1))
+    }
+
     package func add(_ line: [UInt8], isUrgent: Bool = false) {
-        add(Entry(bytes: line.count, text: { line }), limit: Self.capacityBytes * (isUrgent ? 2 : 1))
+        Self.add(line, to: [self], isUrgent: isUrgent)
     }
 
     /// Adds a line of about that size, which is made when all earlier entries have finished.
     package func add(bytes: Int, line: @escaping @Sendable () -> [UInt8]) {
-        add(Entry(bytes: bytes, text: line), limit: Self.capacityBytes)
+        Self.add(Entry(bytes: bytes, text: line), to: [self], limit: Self.capacityBytes)
     }
 
     /// Adds lines even if the queue is full. The caller must not add another batch before `completion` has run.
@@ -83,14 +91,20 @@ package final class OutputQueue: @unchecked Sendable {
         }
     }
 
-    private func add(_ entry: Entry, limit: Int) {
+    private static func add(_ entry: Entry, to queues: [OutputQueue], limit: Int) {
+        let accepting: [OutputQueue] = ordering.withLock { queues.filter { $0.offer(entry, limit: limit) } }
+        for queue: OutputQueue in accepting { queue.lock.withLock { queue.waitBriefly() } }
+    }
+
+    /// Returns false if the entry does not fit and is dropped.
+    private func offer(_ entry: Entry, limit: Int) -> Bool {
         lock.withLock {
             guard queuedBytes == 0 || queuedBytes + entry.bytes <= limit else {
                 dropped += 1
-                return
+                return false
             }
             append(entry)
-            waitBriefly()
+            return true
         }
     }
 

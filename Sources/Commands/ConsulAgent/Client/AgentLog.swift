@@ -50,9 +50,8 @@ struct AgentLog: Sendable {
     }
 
     private static func write(_ line: [UInt8], to file: OutputQueue?) {
-        OutputQueue.standardError.add(line)
-        guard let file, file !== OutputQueue.standardError else { return }
+        guard let file, file !== OutputQueue.standardError else { return OutputQueue.standardError.add(line) }
         file.reopen()
-        file.add(line)
+        OutputQueue.add(line, to: [.standardError, file])
     }
 }

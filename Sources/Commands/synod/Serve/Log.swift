@@ -38,6 +38,6 @@ struct Log: Sendable {
         for frontend in frontends { frontend.onLogged(record) }
         let line = Array((form.line(record, at: Self.now) + "\n").utf8)
         let isUrgent: Bool = record.level == .fatal || record.level == .error
-        for queue in queues { queue.add(line, isUrgent: isUrgent) }
+        OutputQueue.add(line, to: queues, isUrgent: isUrgent)
     }
 }
