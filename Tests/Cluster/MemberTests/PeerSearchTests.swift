@@ -74,6 +74,14 @@ import Testing
     }
 
     @Test(
+        "the recorded address is preferred, whichever answers first", arguments: [["x", "b"], ["b", "x"]])
+    func recordedAddressWins(answers: [String]) {
+        var search = started(at: "a")
+        for address in answers { _ = search.onAnswer(from: b, at: address) }
+        #expect(search.location(of: b) == "b")
+    }
+
+    @Test(
         "a process gives way only to the established one, and only until it has had a leader",
         arguments: [false, true])
     func duplicates(hadLeader: Bool) {

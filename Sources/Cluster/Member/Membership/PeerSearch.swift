@@ -56,6 +56,11 @@ package struct PeerSearch: Sendable {
         locations.first { $0.member == member }?.address
     }
 
+    /// Whether the member list has that address for the member.
+    package func isRecorded(_ address: String, for member: ProcessID) -> Bool {
+        members.contains { $0.id == member && $0.peerURLs.contains(address) }
+    }
+
     private var recorded: [String] { members.first { $0.id == own }?.peerURLs ?? [] }
 
     /// Takes the member list. The first one shows whether this member has moved.
@@ -121,9 +126,12 @@ package struct PeerSearch: Sendable {
         locations.removeAll { $0.address == address && $0.member != member }
         guard let member else { return false }
         guard member != own else { return mayBeDuplicate && recorded.contains(address) }
-        if connectivity.missing.contains(member), location(of: member) == nil {
-            locations.append((member, address))
+        guard connectivity.missing.contains(member) else { return false }
+        // If the member answers at its recorded address too, the process at the other address may be a copy.
+        if isRecorded(address, for: member) {
+            locations = locations.filter { $0.member != member || isRecorded($0.address, for: member) }
         }
+        if location(of: member) == nil { locations.append((member, address)) }
         return false
     }
 

@@ -135,10 +135,10 @@ final class PeerLocator: @unchecked Sendable {
         if mustStop { return stop(because: "it answers at \(address)", network) }
         network.refreshAddresses()
         guard let member else { return }
-        network.link(to: member)?.replaceReverseConnections(with: url)
-        if isNew,
-            !network.roster.members.contains(where: { $0.id == member && $0.peerURLs.contains(address) })
-        {
+        // Any other address may lead to a copy of the member, which must not displace the connected process.
+        if state.withLock({ $0.search.isRecorded(address, for: member) }) {
+            network.link(to: member)?.replaceReverseConnections(with: url)
+        } else if isNew {
             network.report(
                 .info, "found \(member: member, as: "remote-member-id") at \(address, as: "remote-addr")")
         }

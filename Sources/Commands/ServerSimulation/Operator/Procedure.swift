@@ -78,7 +78,7 @@ extension Site {
         case .forceNewCluster: await loseMajority()
         case .standby: await promoteStandby()
         case .recover: await recoverQuorum()
-        case .move: await changeAddresses()
+        case .move: if World.oneIn(3) { await startCopyAtFormerAddress() } else { await changeAddresses() }
         case .tls: await turnOnPeerTLS()
         case .deadVoter: await replaceUnattended()
         case .preferredLeader: await preferLeader()

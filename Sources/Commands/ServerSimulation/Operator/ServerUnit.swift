@@ -66,7 +66,7 @@ import Glibc
         started.onExit = { [self] exit in
             guest = nil
             guard isEnabled, exit != .killed else { return }
-            if let remedy, started.lastLines.contains(remedy.message) {
+            if let remedy, started.output.contains(remedy.message) {
                 remedy.apply()
             } else if exit != .restart, !mayExit {
                 World.fail("\(name) has exited with \(exit):\n  \(started.lastLines)")

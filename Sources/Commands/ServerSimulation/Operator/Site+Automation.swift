@@ -29,36 +29,6 @@ extension Site {
         }
     }
 
-    /// Some servers or all restart at other addresses, which may be each other's.
-    func changeAddresses() async {
-        let moving: [ServerUnit] = Array(
-            World.random.shuffled(servers).prefix(World.random.number(in: 1...servers.count)))
-        for server: ServerUnit in moving { await server.stop() }
-        let former: [UInt64] = World.random.shuffled(moving.map(\.machine.properties.ip))
-        for (server, address) in zip(moving, former) {
-            server.machine.properties.ip = World.random.coin() ? address : Machine.newAddress()
-        }
-        // Outdated flags do no harm while a server has kept its address.
-        if moving.count == servers.count || World.random.coin() { updateJoinLists() }
-        workload.restartLibraries()
-        for server: ServerUnit in moving {
-            server.start()
-            await World.wait(World.span(milliseconds: 0...1500))
-        }
-        await disturbSometimes()
-        await awaitHealth()
-        for server: ServerUnit in moving {
-            await World.expect("\(server.name) records its new address", within: .seconds(60)) {
-                await World.wait(.seconds(1))
-                return await server.admin("member", "list").split(separator: "\n").contains {
-                    $0.contains(server.name + " ") && $0.contains(server.peerURL)
-                }
-            }
-        }
-        // A server that later loses its data directory has only its flags, and does not start from outdated ones.
-        updateJoinLists()
-    }
-
     /// Two rolling restarts, and the cluster must be whole after each server's.
     func turnOnPeerTLS() async {
         guard servers[0].peerScheme == "http" else { return }
