@@ -17,6 +17,7 @@ import CSimulatedLibc
 
     private var repairs: [Int: @Simulated () -> Void] = [:]
     private var count: Int = 0
+    private var scheduledCount: Int = 0
 
     func inject(_ kind: Kind, at server: ServerUnit, in site: Site, for span: TimeSpan) {
         World.trace("fault: \(kind) at \(server.name) for \(span)")
@@ -36,8 +37,20 @@ import CSimulatedLibc
         World.schedule(at: World.now + span) { [count] in self.repairs.removeValue(forKey: count)?() }
     }
 
+    /// Runs `inject` in the background after a delay. `awaitEnd` waits for it, so no fault reaches the next procedure.
+    func schedule(
+        afterMilliseconds delay: ClosedRange<UInt64>, _ inject: @escaping @Simulated () async -> Void
+    ) {
+        scheduledCount += 1
+        Simulated.start { [self] in
+            await World.wait(World.span(milliseconds: delay))
+            scheduledCount -= 1
+            await inject()
+        }
+    }
+
     func awaitEnd() async {
-        while !repairs.isEmpty { await World.wait(.milliseconds(100)) }
+        while scheduledCount > 0 || !repairs.isEmpty { await World.wait(.milliseconds(100)) }
     }
 
     func endAll() {

@@ -26,12 +26,14 @@ extension Site {
         guard !hasPreferredLeader else { return }
         await World.wait(.seconds(3))
         let (observer, changes): (ServerUnit, String) = (anyServer(), "etcd_server_leader_changes_seen_total")
-        let before: Int? = await metric(changes, of: observer)
+        guard let before: Int = await metric(changes, of: observer) else {
+            World.fail("\(observer.name) does not report its metrics")
+        }
         for server: ServerUnit in servers {
             faults.inject(.freeze, at: server, in: self, for: World.span(milliseconds: 100...400))
             await World.wait(.seconds(1))
         }
-        guard let before, await metric(changes, of: observer) == before else {
+        guard await metric(changes, of: observer) == before else {
             World.fail("a pause of at most 400 ms has caused an election")
         }
     }

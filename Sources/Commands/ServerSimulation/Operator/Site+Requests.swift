@@ -28,10 +28,7 @@ extension Site {
     }
 
     private func disturbSoon() {
-        Simulated.start { [self] in
-            await World.wait(World.span(milliseconds: 0...200))
-            await disturb()
-        }
+        faults.schedule(afterMilliseconds: 0...200) { [self] in await disturb() }
     }
 
     private func chubbyMaster(for client: ClientProcess) async -> Machine {
