@@ -55,6 +55,29 @@ import Testing
         #expect(!world.hub.isHistoryDue)
     }
 
+    @Test(
+        "a recovery cancels the watchers that were registered before it, wherever it stands in its batch",
+        arguments: [false, true])
+    func watcherBeforeRecovery(followsChange: Bool) throws {
+        var world = try WatchWorld()
+        _ = try world.happens(put("a"))
+        // The second watcher resumes at a revision that has been lost.
+        #expect(world.ask(watch(1), watch(2, from: 50)) == [])
+        var (ledger, jump) = (world.ledger, RevisionJump(by: 1000))
+        jump.marksCompacted = true
+        let consequences = try world.store.write { transaction in
+            var turn = Turn(in: transaction)
+            if followsChange { _ = try ledger.apply(put("b").command, in: &turn) }
+            try ledger.jump(jump, in: &turn)
+            _ = try ledger.apply(put("c").command, in: &turn)
+            return turn.consequences
+        }
+        let applied = AppliedEvents(consequences, after: world.ledger.revision, through: ledger.revision)
+        world.ledger = ledger
+        #expect(world.tell(.applied(applied)) == [])
+        #expect(try world.catchUp() == [1, 2].map { "\($0): compacted \(ledger.compactRevision)" })
+    }
+
     @Test("history comes in slices, in which a revision is whole, and each serves everybody at its place")
     func slices() throws {
         var settings = WatchHub.Settings()

@@ -27,7 +27,7 @@ struct WatchWorld {
             }
         }
         self.ledger = ledger
-        return AppliedEvents(after: before, through: ledger.revision, events: consequences.changes)
+        return AppliedEvents(consequences, after: before, through: ledger.revision)
     }
 
     mutating func tell(_ input: WatchInput) -> [String] {

@@ -66,7 +66,10 @@ public struct Ledger: Sendable {
             }
             record.termBase = jump.counter(after: record.termBase)
         }
-        if jump.marksCompacted { try turn.compact(at: turn.revision) }
+        if jump.marksCompacted {
+            try turn.compact(at: turn.revision)
+            turn.consequences.hasDiscardedHistory = true
+        }
         try record.write(to: turn.transaction)
         (revision, state, termBase) = (turn.revision, turn.state, record.termBase)
     }

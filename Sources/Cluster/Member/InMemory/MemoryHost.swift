@@ -158,10 +158,7 @@ struct MemoryHost {
     private mutating func publish(_ batch: AppliedBatch) {
         let revision = member.applier.ledger.revision
         guard revision != batch.revisionBefore else { return }
-        tellHub(
-            .applied(
-                AppliedEvents(
-                    after: batch.revisionBefore, through: revision, events: batch.consequences.changes)))
+        tellHub(.applied(AppliedEvents(batch.consequences, after: batch.revisionBefore, through: revision)))
     }
 
     private mutating func tellHub(_ input: WatchInput) {

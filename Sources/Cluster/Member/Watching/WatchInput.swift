@@ -45,4 +45,16 @@ public struct AppliedEvents: Sendable {
         self.through = through
         self.events = events
     }
+
+    /// What watchers are told of a batch. If it leaves events out, they read those revisions from history.
+    ///
+    /// That is also how a watcher learns of a recovery that came after its registration. It finds the history compacted,
+    /// and does not continue after writes that were lost.
+    package init(_ consequences: Consequences, after: Int64, through: Int64) {
+        if consequences.omitsChanges || consequences.hasDiscardedHistory {
+            self.init(after: through, through: through, events: [])
+        } else {
+            self.init(after: after, through: through, events: consequences.changes)
+        }
+    }
 }

@@ -111,16 +111,11 @@ extension ReplicaThread {
         if batch.consequences.hasLoadedSnapshot { countTallies() }
         let revision = member.glance.revision
         guard revision != batch.revisionBefore else { return }
-        guard !batch.consequences.omitsChanges else {
+        if batch.consequences.omitsChanges {
             instruments.stagedCommands.add(1)
             countTallies()
-            // Watchers read the revisions up to `after` from history.
-            return feed.publish(AppliedEvents(after: revision, through: revision, events: []), bytes: 0)
         }
-        let bytes = feed.isWatched ? batch.consequences.changes.reduce(0) { $0 + $1.byteCount } : 0
-        feed.publish(
-            AppliedEvents(
-                after: batch.revisionBefore, through: revision, events: batch.consequences.changes),
-            bytes: bytes)
+        let applied = AppliedEvents(batch.consequences, after: batch.revisionBefore, through: revision)
+        feed.publish(applied, bytes: feed.isWatched ? applied.events.reduce(0) { $0 + $1.byteCount } : 0)
     }
 }

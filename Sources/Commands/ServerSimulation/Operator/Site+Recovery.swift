@@ -121,6 +121,7 @@ extension Site {
             _ = try? await session.call(.setData, JuteRecord(path: "/").text("").int(-1))
         }
         await restoreFiles(backups[backups.count - 1], ["--keep-revisions"])
+        for server: ServerUnit in servers { server.start() }
         session.acceptExpiry()
         await World.expect("a ZooKeeper client gets a session", within: .seconds(60)) {
             (try? await session.call(.exists, JuteRecord(path: "/").flag(false))) != nil
@@ -186,6 +187,11 @@ extension Site {
     private func restore(_ backup: Backup, _ flags: [String] = []) async {
         await restoreFiles(backup, flags)
         workload.start()
+        let first: ServerUnit = World.random.element(servers)
+        first.start()
+        // A server that finds no quorum opens its client ports after 5 s, before it has raised its revision.
+        if World.oneIn(3) { await World.wait(World.span(milliseconds: 6000...10000)) }
+        for server: ServerUnit in servers where server !== first { server.start() }
         await awaitHealth()
     }
 
@@ -197,6 +203,5 @@ extension Site {
             await server.run(["restore", backup.path, initialClusterFlag] + flags + server.identityFlags)
         }
         workload.rewind(between: backup.earliest, and: backup.latest)
-        for server: ServerUnit in servers { server.start() }
     }
 }

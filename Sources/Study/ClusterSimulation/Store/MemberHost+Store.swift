@@ -144,7 +144,6 @@ extension MemberHost {
             .report(.applied(first: first, entries, batch.results, isLookedAt ? digest : nil)))
         watchers!.publish(
             AppliedEvents(
-                after: batch.revisionBefore, through: member!.applier.ledger.revision,
-                events: batch.consequences.changes))
+                batch.consequences, after: batch.revisionBefore, through: member!.applier.ledger.revision))
     }
 }
