@@ -220,6 +220,42 @@ import TextForms
         #expect(try files.all.count == 1 + 3 + items.count % 64 && problems(of: files).isEmpty)
     }
 
+    @Test("a restart finds a gap that no backup has followed", arguments: [0, 5])
+    func openGap(secondsAfterBackup: Int) throws {
+        let (files, items, time) = (MemoryDestination(), try items(), Self.start + secondsAfterBackup)
+        _ = try MemoryStore().read { try series(files).add($0, at: Self.start) {} }
+        // By name, slot 10 comes before slot 4. A merged segment comes after the remains of its parts.
+        for slots in [1...3, 4...9, 10...10, 12...12] {
+            try series(files).add(segment(slots, of: items), at: time)
+        }
+        try series(files).add(segment(11...13, of: items), at: time + 1)
+        #expect(try !ArchiveWriter(series(files)).hasFoundOpenGap)
+
+        try series(files).add(segment(15...16, of: items), at: time + 2)
+        _ = try MemoryStore().read { try series(files).add($0, at: time + 2) {} }
+        #expect(try ArchiveWriter(series(files)).hasFoundOpenGap)
+        _ = try MemoryStore().read { try series(files).add($0, at: time + 3) {} }
+        let writer = try ArchiveWriter(series(files))
+        #expect(!writer.hasFoundOpenGap && writer.lastSlot == 16)
+    }
+
+    @Test("only a backup that begins after a gap closes it")
+    func closingGaps() throws {
+        let state = BackupState(intervalSeconds: 3600, archiveIntervalSeconds: 1)
+        let backup = try MemoryStore().read { try series(MemoryDestination()).add($0, at: Self.start) {} }
+        state.onArchiveSuccess(at: Self.start)
+        _ = state.closingGaps {
+            state.onArchiveGap()
+            return backup
+        }
+        state.onArchiveSuccess(at: Self.start + 1)
+        #expect(state.hasOpenGap && state.archiveFailure == nil)
+        state.onArchiveSuccess(at: Self.start + 31)
+        #expect(state.archiveFailure?.contains("gap") == true)
+        _ = state.closingGaps { backup }
+        #expect(!state.hasOpenGap && state.archiveFailure == nil)
+    }
+
     @Test("a restore does not list the segments before its backup")
     func listing() throws {
         let files = try archive()

@@ -11,11 +11,14 @@ package struct ArchiveWriter: Sendable {
     private let series: BackupSeries
     /// 0 if the destination has no recent segment of this member.
     package private(set) var lastSlot: UInt64
+    /// Whether an earlier process may have stopped between a gap and the backup that must follow it.
+    package let hasFoundOpenGap: Bool
     private var unmerged: (contents: ArchiveSegment, names: [String])?
     private var redundant: [String] = []
 
     package init(_ series: BackupSeries) throws {
-        (self.series, lastSlot) = (series, try series.lastSlotAtStartup())
+        self.series = series
+        (lastSlot, hasFoundOpenGap) = try series.archiveAtStartup()
     }
 
     /// If it throws, nothing has changed.

@@ -2,22 +2,32 @@ import TextForms
 
 // The archive segments of one member, which stand beside its backups.
 extension BackupSeries {
-    /// The last slot that this member has archived since its previous backup, or 0.
+    /// The last slot that this member has archived since its previous backup, or 0, and whether its latest backup may be
+    /// older than a gap.
     ///
     /// It also removes the drafts that a crash has left behind, so no segment may be on its way.
-    func lastSlotAtStartup() throws -> UInt64 {
+    func archiveAtStartup() throws -> (lastSlot: UInt64, hasOpenGap: Bool) {
         let own: String = StoredSegment.prefix + prefix
-        let since: Int = try backups().dropLast().last?.file.unixSeconds ?? 0
-        var slot: UInt64 = 0
+        let times: [Int] = try backups().map(\.file.unixSeconds)
+        let since: Int = times.dropLast().last ?? 0
+        var segments: [StoredSegment] = []
         try destination.scan(prefix: own, after: own + UTCTime(unixSeconds: since).compact) {
             (name: String) in
             if name.hasSuffix(".tmp") { try destination.remove(name) }
             guard let segment = StoredSegment(name: name) else { return true }
-            slot = max(slot, segment.slots.upperBound)
+            segments.append(segment)
             noteFile(at: segment.file.unixSeconds)
             return true
         }
-        return slot
+        var (lastSlot, hasOpenGap): (UInt64, Bool) = (0, false)
+        for segment in segments.sorted(by: { $0.slots.lowerBound < $1.slots.lowerBound }) {
+            // Names have whole seconds, so a backup of the same second may have come first.
+            if segment.slots.lowerBound > lastSlot + 1, segment.file.unixSeconds >= times.last ?? 0 {
+                hasOpenGap = true
+            }
+            lastSlot = max(lastSlot, segment.slots.upperBound)
+        }
+        return (lastSlot, hasOpenGap)
     }
 
     @discardableResult package func add(_ segment: ArchiveSegment, at unixSeconds: Int) throws

@@ -169,9 +169,33 @@ extension Site {
         await World.wait(World.span(milliseconds: 0...2000))
     }
 
+    /// The first failure can leave a gap in the archive, and the second can prevent the backup that follows a gap.
+    private func failPowerTwice() async {
+        await failPower()
+        await faults.awaitEnd()
+        await World.wait(World.span(milliseconds: 50...1000))
+        for server: ServerUnit in servers {
+            faults.inject(.powerFailure, at: server, in: self, for: .milliseconds(100))
+        }
+        await faults.awaitEnd()
+    }
+
+    /// A failed backup can keep a gap in the archive open until it is retried. The archive's metric must show that.
+    private func awaitRetriedBackups() async {
+        let archived: String = "synod_archive_last_success_timestamp_seconds"
+        for server: ServerUnit in servers where await metric("synod_backup_failures_total", of: server) != 0 {
+            let before: Int = await metric(archived, of: server) ?? 0
+            await World.expect("the archive of \(server.name) advances", within: .seconds(70)) { [self] in
+                await metric(archived, of: server) ?? 0 > before
+            }
+        }
+    }
+
     private func restoreArchive() async {
+        if plan.trimsWAL, World.oneIn(3) { await failPowerTwice() }
         let older: [String] = servers[0].machine.names(in: "../backups")
         await awaitHealth()
+        await awaitRetriedBackups()
         let earliest: [ListChecker.Knowledge] = workload.knowledge
         await World.wait(.seconds(4))
         await stopEverything()

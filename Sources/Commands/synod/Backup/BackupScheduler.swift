@@ -22,6 +22,8 @@ final class BackupScheduler: Sendable {
     private let isStopped: Atomic<Bool> = Atomic(false)
     /// The change archive has a gap, so the next backup must not wait for the interval.
     private let isBackupWanted: Atomic<Bool> = Atomic(false)
+    /// Applies while the archive has a gap, and doubles with each failure.
+    private let gapRetrySeconds: Mutex<Int> = Mutex(1)
     private let archiver: Mutex<ChangeArchiver?> = Mutex(nil)
     /// Nil if the member makes no trial restores.
     private let trials: BackupTrials?
@@ -42,6 +44,7 @@ final class BackupScheduler: Sendable {
         thread.start()
         if let queue {
             let started = ChangeArchiver(queue, of: series, schedule, state: state, log: log) { [self] in
+                state.onArchiveGap()
                 isBackupWanted.store(true, ordering: .relaxed)
             }
             archiver.withLock { $0 = started }
@@ -91,7 +94,7 @@ final class BackupScheduler: Sendable {
     /// Runs a step, and returns the seconds until the next backup.
     private func attempt(_ step: @escaping @Sendable () throws -> Int) async -> Int {
         do { return try await thread.runIfActive(step) } catch {
-            let retry: Int = min(schedule.intervalSeconds, Self.maxRetrySeconds)
+            let retry: Int = nextRetrySeconds()
             guard !isStopped.load(ordering: .relaxed) else { return retry }
             if error is StoreError { server.note(failedReading: error) }
             let reason: String = (error as? UsageError)?.message ?? "\(error)"
@@ -102,6 +105,13 @@ final class BackupScheduler: Sendable {
                     + "\(reason, as: "error"); trying again in \(retry) s")
             return retry
         }
+    }
+
+    /// Retries begin sooner after a gap in the archive, because no later change can be restored until one succeeds.
+    private func nextRetrySeconds() -> Int {
+        let longest: Int = min(schedule.intervalSeconds, Self.maxRetrySeconds)
+        guard state.hasOpenGap else { return longest }
+        return gapRetrySeconds.withLock { exchange(&$0, with: min(2 * $0, longest)) }
     }
 
     /// How often the destination is listed between backups.
@@ -155,13 +165,15 @@ final class BackupScheduler: Sendable {
             throw UsageError(
                 message: "the member cannot confirm with a quorum that its data is current (\(error))")
         }
-        let backup: StoredBackup
-        do {
+        let backup: StoredBackup = try state.closingGaps {
             let view: any OrderedView = try server.openView()
             defer { view.close() }
-            backup = try series.add(view, at: time(nil), checkCancellation: checkCancellation)
-            try trials?.onBackup(backup, of: view)
+            let added: StoredBackup = try series.add(
+                view, at: time(nil), checkCancellation: checkCancellation)
+            try trials?.onBackup(added, of: view)
+            return added
         }
+        gapRetrySeconds.withLock { $0 = 1 }
         state.onSuccess(at: backup.file.unixSeconds)
         log(
             .info,

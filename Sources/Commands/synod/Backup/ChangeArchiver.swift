@@ -90,8 +90,17 @@ final class ChangeArchiver: Sendable {
         }
     }
 
+    private func makeWriter() throws -> ArchiveWriter {
+        let writer = try ArchiveWriter(series)
+        if writer.hasFoundOpenGap {
+            log(.info, "the change archive may have a gap after the latest backup; taking a backup")
+            onGap()
+        }
+        return writer
+    }
+
     private func storeQueue() throws {
-        var writer: ArchiveWriter = try progress.withLock { $0.writer } ?? ArchiveWriter(series)
+        var writer: ArchiveWriter = try progress.withLock { $0.writer } ?? makeWriter()
         defer { progress.withLock { $0.writer = writer } }
         let now: Int = time(nil)
         for _ in 0..<queue.seal() {
