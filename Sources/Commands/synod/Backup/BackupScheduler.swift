@@ -8,7 +8,7 @@ import ScheduledBackups
 import Synchronization
 
 /// Takes a member's scheduled backups. The schedule continues from the newest backup at the destination, so restarts
-/// neither skip nor add one.
+/// neither skip nor add one, except after a gap in the change archive.
 final class BackupScheduler: Sendable {
     private static let maxRetrySeconds: Int = 60
 
