@@ -52,6 +52,13 @@ struct LineWriter: Sendable {
         }
     }
 
+    /// Makes the file and its name durable.
+    func synchronize() throws(FileFailure) {
+        try LocalFile.synchronize(descriptor, named: name)
+        // A process may write to a file in a directory that it cannot read.
+        if mode != nil { try? LocalFile.synchronizeDirectory(LocalFile.parent(of: name)) }
+    }
+
     /// The end of the whole lines that fit one atomic write, or of the first line if that is longer.
     private static func endOfWrite(in lines: ArraySlice<UInt8>) -> Int {
         guard lines.count > atomicBytes else { return lines.endIndex }

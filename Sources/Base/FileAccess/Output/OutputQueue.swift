@@ -16,6 +16,7 @@ package final class OutputQueue: @unchecked Sendable {
     private struct Entry {
         let bytes: Int
         let text: @Sendable () -> [UInt8]
+        var isDurable: Bool = false
         /// An entry with a completion does not count as dropped, because its sender repeats it.
         var completion: (@Sendable (FileFailure?) -> Void)?
     }
@@ -62,8 +63,10 @@ package final class OutputQueue: @unchecked Sendable {
     }
 
     /// Adds a line of about that size, which is made when all earlier entries have finished.
-    package func add(bytes: Int, line: @escaping @Sendable () -> [UInt8]) {
-        Self.add(Entry(bytes: bytes, text: line), to: [self], limit: Self.capacityBytes)
+    ///
+    /// - Parameter isDurable: the file is fsynced after the line.
+    package func add(bytes: Int, isDurable: Bool = false, line: @escaping @Sendable () -> [UInt8]) {
+        Self.add(Entry(bytes: bytes, text: line, isDurable: isDurable), to: [self], limit: Self.capacityBytes)
     }
 
     /// Adds lines even if the queue is full. The caller must not add another batch before `completion` has run.
@@ -146,7 +149,10 @@ package final class OutputQueue: @unchecked Sendable {
             }
             for entry: Entry in taken {
                 var failure: FileFailure?
-                do { try writer.write(entry.text()) } catch { failure = error }
+                do {
+                    try writer.write(entry.text())
+                    if entry.isDurable { try writer.synchronize() }
+                } catch { failure = error }
                 if let failure, !isFailing { Self.report("cannot write to \(name): \(failure.reason)") }
                 isFailing = failure != nil
                 finish(entry, failure)

@@ -24,6 +24,8 @@ package final class AuditFile: Sendable {
     private struct State {
         /// Nil until it is known where the changes start.
         var position: Position?
+        /// The revision in the `start` line with which this process has begun a new file.
+        var firstRevision: Int64?
         var isBatchQueued: Bool = false
         /// Why the last batch was not written.
         var failure: FileFailure?
@@ -38,8 +40,12 @@ package final class AuditFile: Sendable {
     private static let batchBytes: Int = 256 << 10
     /// How long `writeChanges` keeps a view, which holds on to old data of the store.
     private static let passTime: Duration = .seconds(1)
+    /// How long a start waits for the first line of a new file.
+    private static let firstLineTime: Duration = .seconds(5)
 
     private let output: OutputQueue
+    /// Other outputs cannot be read back.
+    private let isRegularFile: Bool
     private let state: Mutex<State>
 
     /// - Parameter path: a file, `stdout` or `stderr`.
@@ -47,7 +53,9 @@ package final class AuditFile: Sendable {
         do { output = try OutputQueue.open(path, mode: 0o600, removesPartialWrites: true) } catch {
             throw Failure(description: "cannot open the audit log \(path): \(error.reason)")
         }
-        let tail: [UInt8] = ["stdout", "stderr"].contains(path) ? [] : try Self.tail(of: path)
+        let regularTail: [UInt8]? = ["stdout", "stderr"].contains(path) ? nil : try Self.tail(of: path)
+        let tail: [UInt8] = regularTail ?? []
+        isRegularFile = regularTail != nil
         state = Mutex(State(position: Self.lastRevision(in: tail).map { Position(revision: $0) }))
         // A crash may have cut the last line short.
         if let last: UInt8 = tail.last, last != UInt8(ascii: "\n") { output.add([UInt8(ascii: "\n")]) }
@@ -59,7 +67,7 @@ package final class AuditFile: Sendable {
     /// Continues under the path, for tools that rotate logs by renaming them.
     package func reopen() {
         output.reopen()
-        append(type: "start", [:])
+        append(type: "start", [:], isDurable: isRegularFile)
     }
 
     /// - Parameter isDenial: false for administrative requests and logins.
@@ -77,16 +85,27 @@ package final class AuditFile: Sendable {
     }
 
     /// Makes the changes start no later than the view's revision, if the file tells none. The view may be behind.
+    /// A file gets that revision as a durable first line, from which the member continues after a crash.
     package func includeChanges(after view: any OrderedReader) throws {
+        guard state.withLock({ $0.position }) == nil else { return }
         let revision: Int64 = try LedgerReader(view).revision()
-        state.withLock { $0.position = $0.position ?? Position(revision: revision) }
+        state.withLock { $0.position = Position(revision: revision) }
+        guard isRegularFile else { return }
+        append(type: "start", [:], isDurable: true)
+        guard output.flush(until: .now + Self.firstLineTime), output.droppedLines == 0 else {
+            throw Failure(description: "the first line of \(output.name) is not written yet")
+        }
+        state.withLock { $0.firstRevision = revision }
     }
 
     /// Starts the changes at the view's revision, unless the file already tells an earlier one. The view must be current.
     package func begin(in view: any OrderedReader) throws {
         let current: Int64 = try LedgerReader(view).revision()
-        state.withLock { $0.position = Position(revision: min($0.position?.revision ?? current, current)) }
-        append(type: "start", [:])
+        let hasStartLine: Bool = state.withLock { (state: inout State) in
+            state.position = Position(revision: min(state.position?.revision ?? current, current))
+            return state.position?.revision == state.firstRevision
+        }
+        if !hasStartLine { append(type: "start", [:], isDurable: isRegularFile) }
     }
 
     /// Writes changes that the output does not have yet, for about `passTime` at most. Only one thread may call it.
@@ -157,10 +176,10 @@ package final class AuditFile: Sendable {
         return !isQueued
     }
 
-    private func append(type: String, _ details: AdminJSON) {
+    private func append(type: String, _ details: AdminJSON, isDurable: Bool = false) {
         let time: String = utcTime(ClientTraffic.unixMilliseconds)
         // The revision is read when the line is written, because a batch of changes may be queued before it.
-        output.add(bytes: details.encoded.utf8.count + 80) { [self] in
+        output.add(bytes: details.encoded.utf8.count + 80, isDurable: isDurable) { [self] in
             let head: AdminJSON = [
                 "type": type, "time": time,
                 "revision": state.withLock { $0.position }.map { Int($0.revision) },
@@ -169,10 +188,10 @@ package final class AuditFile: Sendable {
         }
     }
 
-    /// The end of a regular file. Other outputs cannot be read back.
-    private static func tail(of path: String) throws(Failure) -> [UInt8] {
+    /// The end of a regular file, or nil for anything else.
+    private static func tail(of path: String) throws(Failure) -> [UInt8]? {
         var status = stat()
-        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return [] }
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
         do throws(FileFailure) {
             return try LocalFile.read(path, offset: max(0, status.st_size - tailBytes))
         } catch {
