@@ -1,7 +1,10 @@
 """A Synod cluster that follows another one, with all four APIs."""
 
+import contextlib
 import json
 import signal
+import socket
+import threading
 
 import pytest
 from harness import migration
@@ -143,6 +146,39 @@ def test_an_aborted_standby_detaches_itself():
         assert "run the command on its standby" in migrate(primary.members[0], "cutover", "--yes", code=1)
         assert "aborted" in migrate(standby.members[0], "abort", "--yes")
         assert "no migration and no standby" in migrate(primary.members[0], "status")
+
+
+@contextlib.contextmanager
+def failing_member(member, responses):
+    """The address of a relay to the admin port. It goes away after the request whose response is one too many."""
+
+    def relay():
+        with listener:
+            for number in range(responses + 1):
+                with listener.accept()[0] as inward, socket.create_connection(("127.0.0.1", member.ports["admin"])) as outward:
+                    with inward.makefile("rb") as lines:
+                        outward.sendall(b"".join(iter(lines.readline, b"\r\n")) + b"\r\n")
+                    with outward.makefile("rb") as stream:
+                        response = stream.read()
+                    inward.sendall(response if number < responses else b"")
+
+    listener = socket.create_server(("127.0.0.1", 0))
+    listener.settimeout(PATIENCE)
+    thread = threading.Thread(target=relay, daemon=True)
+    address = f"127.0.0.1:{listener.getsockname()[1]}"
+    thread.start()
+    yield address
+    thread.join(PATIENCE)
+
+
+@pytest.mark.parametrize(("responses", "has_other_member", "stays"), [(1, True, True), (2, True, False), (2, False, True)])
+def test_a_failed_start_detaches_its_standby_or_says_that_it_could_not(tmp_path, responses, has_other_member, stays):
+    with Secured(Mix()) as primary, failing_member(primary.members[0], responses) as failing:
+        sources = [failing, addresses(primary)] if has_other_member else [failing]
+        failed = synod("migrate", "start", "--from=synod", f"--source={','.join(sources)}", f"--data-dir={tmp_path}/standby")
+        assert failed.returncode == 1
+        assert ("run synod migrate abort on the source" in failed.stderr) == stays
+        assert ("no migration and no standby" not in migrate(primary.members[0], "status")) == stays
 
 
 def test_a_primary_gives_up_the_backlog_before_it_refuses_writes():

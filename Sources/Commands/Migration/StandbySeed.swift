@@ -16,13 +16,12 @@ package enum StandbySeed {
         let login: [UInt8] = Array("\(source.user):\(try source.password())".utf8)
         let authorization: String? =
             source.user.isEmpty ? nil : "Basic " + String(decoding: Base64.encode(login), as: UTF8.self)
-        let (url, client): (ServerURL, AdminClient) = try source.firstAvailable { (url: ServerURL) in
+        let client: AdminClient = try source.firstAvailable { (url: ServerURL) in
             let client: AdminClient = try source.adminClient(url, authorization: authorization)
             _ = try client.send(.GET, "migration", patienceSeconds: 10)
-            return (url, client)
+            return client
         }
-        let attached: AdminResponse<AttachedStandby> = try client.request(
-            .POST, "standby/attach", ["limit-bytes": backlogBytes])
+        let attached: AdminResponse<AttachedStandby> = try attach(through: client, backlogBytes: backlogBytes)
         var record = MigrationRecord()
         (record.source, record.phase, record.isSeed) = (source, .following, true)
         // The secret replaces the administrator's password.
@@ -40,9 +39,33 @@ package enum StandbySeed {
                 return contents
             }
         } catch {
-            _ = try? source.adminClient(url, authorization: "Standby " + record.source.secret).send(
-                .POST, "standby/detach")
-            throw error
+            throw detach(secret: attached.secret, from: source) ? error : mayBeAttached(after: error)
         }
+    }
+
+    private static func attach(through client: AdminClient, backlogBytes: String?) throws
+        -> AdminResponse<AttachedStandby>
+    {
+        do { return try client.request(.POST, "standby/attach", ["limit-bytes": backlogBytes]) } catch {
+            // Anything but a refusal can have come after the commit, and the secret for a detach has not arrived.
+            let isRefusal: Bool = (error as? AdminFailure).map { $0.status < 500 } ?? false
+            throw isRefusal ? error : mayBeAttached(after: error)
+        }
+    }
+
+    /// Tries every member, because the one that served the backup may be what has failed.
+    private static func detach(secret: String, from source: MigrationSource) -> Bool {
+        let response: AdminJSON? = try? source.firstAvailable { (url: ServerURL) in
+            try source.adminClient(url, authorization: "Standby " + secret).send(
+                .POST, "standby/detach", patienceSeconds: 10)
+        }
+        return response != nil
+    }
+
+    private static func mayBeAttached(after error: any Error) -> UsageError {
+        UsageError(
+            message: MigrationFailure(error).description
+                + "\nThe source may still keep changes for this standby. "
+                + "Unless it has another one, run synod migrate abort on the source before you try again.")
     }
 }
