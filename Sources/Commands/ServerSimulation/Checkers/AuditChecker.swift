@@ -18,6 +18,9 @@ import FileAccess
             while (try? await keys.write(Self.key, "", ifVersion: 0)) == nil {
                 await client.wait(.milliseconds(5))
             }
+            if World.oneIn(3) {
+                server.interrupt(losingPower: site.plan.toleratesTornWrites && World.random.coin())
+            }
             isWritten = true
         }
     }
@@ -25,12 +28,13 @@ import FileAccess
     func finish() async {
         await World.expect("\(server.name) accepts a first write", within: .seconds(30)) { isWritten }
         client.crash()
-        // A server that has crashed before the first line of its log has no place from which to continue.
-        guard server.starts == 1 else { return }
+        await server.awaitReadyMessage()
         await World.expect("the audit log of \(server.name) has the first write", within: .seconds(10)) {
             let bytes: [UInt8] = (try? LocalFile.read(server.machine.path(Self.fileName))) ?? []
             let log = String(decoding: bytes, as: UTF8.self)
+            // Zeros are sectors that a power failure has lost, because changes are not fsynced.
             return log.contains(Self.key + "\"") || log.contains("\"type\":\"gap\"")
+                || bytes.first != 0 && bytes.contains(0)
         }
     }
 }

@@ -13,7 +13,8 @@ import Glibc
             World.random.element(settings.procedures)
         }
         let site = Site(SitePlan(for: procedures))
-        let drawn: [String] = procedures.map(\.rawValue) + site.plan.clientAPIs.map(\.rawValue)
+        var drawn: [String] = procedures.map(\.rawValue) + site.plan.clientAPIs.map(\.rawValue)
+        if site.plan.hasAuditFile { drawn.append(SweepSettings.auditFile) }
         guard settings.required.allSatisfy(drawn.contains) else { exit(skippedCode) }
         await site.bootstrap()
         for procedure: Procedure in procedures {

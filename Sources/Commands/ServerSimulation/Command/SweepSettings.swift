@@ -8,6 +8,9 @@ struct SweepSettings: Sendable {
         (try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe"))
         ?? CommandLine.arguments[0]
 
+    /// For `--only-seeds-with`: the servers write their audit logs to files.
+    static let auditFile: String = "audit-file"
+
     var server: String = LocalFile.parent(of: program) + "/synod"
     let library: String = LocalFile.parent(of: program) + "/libsimulated.so"
     var firstSeed: UInt64 = 1
@@ -77,7 +80,7 @@ struct SweepSettings: Sendable {
             },
             .value(
                 "--only-seeds-with", requirements,
-                "Skip the seeds that do not draw all of these procedures and APIs. The others run unchanged."
+                "Skip the seeds that do not draw all of these: procedures, APIs or \(auditFile). The others run unchanged."
             ) {
                 $0.required += $1
             },
@@ -140,10 +143,12 @@ struct SweepSettings: Sendable {
     }
 
     private static var requirements: OptionValue<[String]> {
-        OptionValue("NAMES", is: "names of procedures and APIs") { text in
+        OptionValue("NAMES", is: "names of procedures and APIs, or \(auditFile)") { text in
             let words: [String] = text.split(separator: ",", omittingEmptySubsequences: false).map(
                 String.init)
-            return words.allSatisfy { Procedure(rawValue: $0) != nil || API(rawValue: $0) != nil }
+            return words.allSatisfy {
+                Procedure(rawValue: $0) != nil || API(rawValue: $0) != nil || $0 == auditFile
+            }
                 ? words : nil
         }
     }

@@ -90,12 +90,17 @@ import Glibc
         started.onDiskBusy = { [self] in
             stepsLeft -= 1
             guard stepsLeft == 0 else { return }
-            let losesPower: Bool = plan.toleratesTornWrites && World.random.coin()
-            World.trace("fault: \(losesPower ? "powerFailure" : "crash") during the start of \(name)")
-            if losesPower { machine.losePower() } else { started.kill() }
-            machine.hasPower = true
-            resume()
+            interrupt(losingPower: plan.toleratesTornWrites && World.random.coin())
         }
+    }
+
+    /// Ends a process that is starting, and starts the next one at once.
+    func interrupt(losingPower: Bool) {
+        guard let guest else { return }
+        World.trace("fault: \(losingPower ? "powerFailure" : "crash") during the start of \(name)")
+        if losingPower { machine.losePower() } else { guest.kill() }
+        machine.hasPower = true
+        resume()
     }
 
     /// Returns at the moment at which a supervisor would consider the start complete.
@@ -135,7 +140,7 @@ import Glibc
 
     /// Repeats a command until it succeeds, or prints `done` because an earlier attempt had its effect.
     ///
-    /// - Parameter cleanUp: Gets the output of each failed repetition, to undo what an earlier attempt has left behind.
+    /// - Parameter cleanUp: Gets the output of each failed attempt, to undo what it or an earlier one has left behind.
     @discardableResult
     func run(
         _ arguments: [String], orFind done: String? = nil, cleanUp: (String) async -> Void = { _ in }
@@ -145,7 +150,7 @@ import Glibc
             let (succeeded, output) = await attempt(arguments)
             if succeeded || round > 0 && done.map(output.contains) == true { return output }
             last = output
-            if round > 0 { await cleanUp(output) }
+            await cleanUp(output)
             await World.wait(.seconds(1 << round))
         }
         World.fail("synod \(arguments.joined(separator: " ")) keeps failing on \(name):\n  \(last)")

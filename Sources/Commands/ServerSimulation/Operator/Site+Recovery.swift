@@ -79,16 +79,7 @@ extension Site {
     func promoteStandby() async {
         let standby: ServerUnit = newServer()
         let earliest: [ListChecker.Knowledge] = workload.knowledge
-        await awaitHealth()
-        let sources: String = servers.map { "\($0.machine.host):\(ServerUnit.adminPort)" }.joined(
-            separator: ",")
-        await standby.run(
-            ["migrate", "start", "--from=synod", "--source=\(sources)"] + standby.identityFlags
-        ) { (output: String) in
-            // An attempt that timed out can have attached the standby.
-            guard output.contains("run synod migrate abort on the source") else { return }
-            await anyServer().run(["migrate", "abort", "--data-dir=data", "--yes"])
-        }
+        await create(standby)
         standby.clusterFlags = [standby.soleMemberFlag]
         standby.start()
         await World.wait(World.span(milliseconds: 1000...4000))
@@ -107,6 +98,31 @@ extension Site {
             await stopEverything()
         }
         await rebuild(from: [standby])
+    }
+
+    /// A fault can interrupt the command. It must then detach the standby, or say that it could not.
+    private func create(_ standby: ServerUnit) async {
+        await awaitHealth()
+        let sources: String = servers.map { "\($0.machine.host):\(ServerUnit.adminPort)" }.joined(
+            separator: ",")
+        if World.random.coin() {
+            faults.schedule(afterMilliseconds: 0...World.random.element([20, 200])) { [self] in
+                await disturb(times: 2, [.crash, .freeze, .partition, .connectionReset])
+            }
+        }
+        var isWarned: Bool = false
+        await standby.run(
+            ["migrate", "start", "--from=synod", "--source=\(sources)"] + standby.identityFlags
+        ) { (output: String) in
+            isWarned = isWarned || output.contains("may still keep changes for this standby")
+            guard output.contains("already has a standby") else { return }
+            guard isWarned else {
+                World.fail("a failed migrate start has silently left its standby attached")
+            }
+            await anyServer().run(
+                ["migrate", "abort", "--data-dir=data", "--yes"], orFind: "no migration has been started")
+        }
+        await awaitHealth()
     }
 
     /// A backup is restored with its own revisions, as is the default for ZooKeeper's users. A client that has seen later

@@ -62,7 +62,10 @@ import Automata
         }
         if isDisturbed { await disturb(times: 2) }
         await awaitHealth()
-        await audit?.finish()
+        if let audit {
+            await audit.finish()
+            await awaitHealth()
+        }
         guard plan.bootstrap == .initialCluster, plan.size > 1, World.random.coin() else { return }
         for server: ServerUnit in servers { server.clusterFlags.append("--initial-cluster-state=existing") }
     }
