@@ -66,6 +66,7 @@ package enum StandbySeed {
         UsageError(
             message: MigrationFailure(error).description
                 + "\nThe source may still keep changes for this standby. "
-                + "Unless it has another one, run synod migrate abort on the source before you try again.")
+                + "If synod migrate status shows it there once all members respond, run synod migrate abort on the source."
+        )
     }
 }
