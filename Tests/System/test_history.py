@@ -193,6 +193,55 @@ def test_principals_and_denied_requests_reach_the_history_and_the_audit_log_with
         assert keys == ["second", "third"]
 
 
+def audited_keys(*paths):
+    lines = [line for path in paths if path.exists() for line in path.read_text().splitlines() if line.endswith("}")]
+    return [each["key"] for each in map(json.loads, lines) if each["type"] == "change" and each["api"] == "etcd"]
+
+
+@pytest.mark.parametrize("torn_bytes", [0, 30])
+def test_the_audit_log_continues_in_the_middle_of_a_revision_after_each_crash(tmp_path, torn_bytes):
+    path = tmp_path / "audit.jsonl"
+    keys = [f"k{number:03}" for number in range(100)]
+    with Secured(Mix(), flags=[f"--audit-log={path}"]) as server:
+        member = server.members[0]
+        member.gateway.call("/v3/kv/txn", {"success": [{"request_put": {"key": encode(key)}} for key in keys]})
+        until(10, lambda: audited_keys(path) == keys, "the changes are not logged")
+        # The last round loses nothing, and must then repeat nothing.
+        for lost in 99, 50, 1, 0:
+            member.kill()
+            text = path.read_text()
+            if lost:
+                path.write_text(text[: text.rindex("\n", 0, text.rindex(f'"{keys[-lost]}"')) + 1 + torn_bytes])
+            member.start()
+            server.wait_ready()
+            until(10, lambda: keys[-1] in audited_keys(path), "the revision is not completed")
+        member.gateway.put("last", "")
+        until(10, lambda: "last" in audited_keys(path), "the change is not logged")
+        assert audited_keys(path) == [*keys, "last"]
+
+
+def test_a_new_audit_file_continues_where_the_previous_one_has_ended(tmp_path):
+    path, rotated = tmp_path / "audit.jsonl", tmp_path / "rotated"
+    with Secured(Mix(), flags=[f"--audit-log={path}"]) as server:
+        member = server.members[0]
+        member.gateway.put("logged", "")
+        until(10, lambda: audited_keys(path), "the change is not logged")
+        assert member.stop() == 0
+        path.rename(rotated)
+        # This change is in the store and in no file, as after a crash.
+        flags, server.flags = server.flags, []
+        member.start()
+        server.wait_ready()
+        member.gateway.put("missed", "")
+        assert member.stop() == 0
+        server.flags = flags
+        member.start()
+        server.wait_ready()
+        member.gateway.put("last", "")
+        until(10, lambda: "last" in audited_keys(path), "the change is not logged")
+        assert audited_keys(rotated, path) == ["logged", "missed", "last"]
+
+
 def test_an_undo_says_what_the_history_no_longer_has():
     with Secured(Mix(), flags=["--history-max-bytes=20000"]) as server:
         member = server.members[0]

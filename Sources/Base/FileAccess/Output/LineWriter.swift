@@ -33,6 +33,8 @@ struct LineWriter: Sendable {
     mutating func reopen() throws(FileFailure) {
         guard let mode else { return }
         let reopened: Int32 = try Self.open(name, mode: mode)
+        // The lines of the new file must not survive a power failure that those before them do not.
+        try? LocalFile.synchronize(descriptor, named: name)
         close(exchange(&descriptor, with: reopened))
     }
 

@@ -16,7 +16,9 @@ final class AuditFileWriter: Sendable {
     private let server: Mutex<Server?> = Mutex(nil)
     private let nextWarning: Mutex<ContinuousClock.Instant> = Mutex(.now)
 
-    init(path: String, log: Reporter) throws { (file, self.log) = (try AuditFile(path: path), log) }
+    init(path: String, dataDirectory: String, log: Reporter) throws {
+        (file, self.log) = (try AuditFile(path: path, dataDirectory: dataDirectory), log)
+    }
 
     var usesStandardOutput: Bool { file.usesStandardOutput }
 
@@ -25,7 +27,10 @@ final class AuditFileWriter: Sendable {
     func reopen() { file.reopen() }
 
     /// Call it before any listener opens, because clients can write before the member is ready.
-    func prepare(_ starting: Server) { attempt { try starting.read(file.includeChanges) } }
+    func prepare(_ starting: Server) {
+        attempt { try starting.read(file.includeChanges) }
+        savePosition()
+    }
 
     /// Follows the change history of a member that is ready.
     func start(_ running: Server) {
@@ -53,18 +58,21 @@ final class AuditFileWriter: Sendable {
             defer { view.close() }
             try file.writeChanges(from: view)
         }
+        savePosition()
         return true
     }
 
+    private func savePosition() { attempt("cannot save its position") { try file.savePosition() } }
+
     /// Logs one failure a minute.
-    private func attempt(_ body: () throws -> Void) {
+    private func attempt(_ problem: String = "is falling behind", _ body: () throws -> Void) {
         do { try body() } catch {
             let isDue: Bool = nextWarning.withLock { (next: inout ContinuousClock.Instant) in
                 guard next <= .now else { return false }
                 next = .now + .seconds(60)
                 return true
             }
-            if isDue { log(.warning, "the audit log is falling behind: \(error, as: "error")") }
+            if isDue { log(.warning, "the audit log \(problem): \(error, as: "error")") }
         }
     }
 }

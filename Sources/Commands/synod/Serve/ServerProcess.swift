@@ -29,7 +29,9 @@ struct ServerProcess: Sendable {
         let reloads: [@Sendable () -> Void] = settings.frontends.compactMap(\.reloadConfiguration)
         let auditFile: AuditFileWriter?
         do {
-            auditFile = try settings.history.auditLogPath.map { try AuditFileWriter(path: $0, log: log) }
+            auditFile = try settings.history.auditLogPath.map {
+                try AuditFileWriter(path: $0, dataDirectory: settings.server.dataDirectory, log: log)
+            }
         } catch {
             log(.fatal, "\(error)")
             return 1

@@ -6,7 +6,8 @@ import Synchronization
 
 /// The output of `--audit-log`: one JSON object per line, for each change, administrative request and denied request.
 ///
-/// Every line has the revision up to which changes have been written, so a restart continues after a file's last line.
+/// Every line tells how far the changes have been written, so a restart continues after a file's last line. Without such
+/// a line it continues at the position in the data directory.
 /// No method waits long for the output. While it is blocked, requests are dropped once its queue is full, and changes
 /// stay in the member's history until it takes lines again.
 package final class AuditFile: Sendable {
@@ -14,18 +15,12 @@ package final class AuditFile: Sendable {
         package let description: String
     }
 
-    /// How far the changes have been written.
-    private struct Position {
-        var revision: Int64
-        /// The entries of the next revision that are written too. One revision can have millions.
-        var furtherEntries: Int = 0
-    }
-
     private struct State {
         /// Nil until it is known where the changes start.
-        var position: Position?
-        /// The revision in the `start` line with which this process has begun a new file.
-        var firstRevision: Int64?
+        var position: AuditPosition?
+        /// The position in the `start` line with which this process has begun a new file.
+        var firstPosition: AuditPosition?
+        var savedPosition: AuditPosition?
         var isBatchQueued: Bool = false
         /// Why the last batch was not written.
         var failure: FileFailure?
@@ -46,17 +41,22 @@ package final class AuditFile: Sendable {
     private let output: OutputQueue
     /// Other outputs cannot be read back.
     private let isRegularFile: Bool
+    private let positionFile: AuditPositionFile
     private let state: Mutex<State>
 
     /// - Parameter path: a file, `stdout` or `stderr`.
-    package init(path: String) throws(Failure) {
+    package init(path: String, dataDirectory: String) throws(Failure) {
+        positionFile = AuditPositionFile(dataDirectory: dataDirectory)
         do { output = try OutputQueue.open(path, mode: 0o600, removesPartialWrites: true) } catch {
             throw Failure(description: "cannot open the audit log \(path): \(error.reason)")
         }
         let regularTail: [UInt8]? = ["stdout", "stderr"].contains(path) ? nil : try Self.tail(of: path)
         let tail: [UInt8] = regularTail ?? []
         isRegularFile = regularTail != nil
-        state = Mutex(State(position: Self.lastRevision(in: tail).map { Position(revision: $0) }))
+        let positions: [AuditPosition] = tail.split(separator: UInt8(ascii: "\n")).compactMap {
+            AuditPosition(line: Array($0))
+        }
+        state = Mutex(State(position: positions.last))
         // A crash may have cut the last line short.
         if let last: UInt8 = tail.last, last != UInt8(ascii: "\n") { output.add([UInt8(ascii: "\n")]) }
         output.whenResumed { [weak self] (lines: Int) in self?.append(type: "dropped", ["lines": lines]) }
@@ -84,28 +84,39 @@ package final class AuditFile: Sendable {
             ])
     }
 
-    /// Makes the changes start no later than the view's revision, if the file tells none. The view may be behind.
-    /// A file gets that revision as a durable first line, from which the member continues after a crash.
+    /// If the output tells no position, takes the saved one, or else the view's revision. The view may be behind.
+    /// A file gets that position as a durable first line, from which the member continues after a crash.
     package func includeChanges(after view: any OrderedReader) throws {
         guard state.withLock({ $0.position }) == nil else { return }
-        let revision: Int64 = try LedgerReader(view).revision()
-        state.withLock { $0.position = Position(revision: revision) }
+        let first: AuditPosition =
+            try positionFile.load() ?? AuditPosition(revision: LedgerReader(view).revision())
+        state.withLock { $0.position = first }
         guard isRegularFile else { return }
         append(type: "start", [:], isDurable: true)
         guard output.flush(until: .now + Self.firstLineTime), output.droppedLines == 0 else {
             throw Failure(description: "the first line of \(output.name) is not written yet")
         }
-        state.withLock { $0.firstRevision = revision }
+        state.withLock { $0.firstPosition = first }
     }
 
     /// Starts the changes at the view's revision, unless the file already tells an earlier one. The view must be current.
     package func begin(in view: any OrderedReader) throws {
         let current: Int64 = try LedgerReader(view).revision()
         let hasStartLine: Bool = state.withLock { (state: inout State) in
-            state.position = Position(revision: min(state.position?.revision ?? current, current))
-            return state.position?.revision == state.firstRevision
+            if state.position?.revision ?? current >= current {
+                state.position = AuditPosition(revision: current)
+            }
+            return state.position == state.firstPosition
         }
         if !hasStartLine { append(type: "start", [:], isDurable: isRegularFile) }
+    }
+
+    /// Copies the position to the data directory, if it has moved. Only one thread may call it.
+    package func savePosition() throws(FileFailure) {
+        let unsaved: AuditPosition? = state.withLock { $0.position == $0.savedPosition ? nil : $0.position }
+        guard let unsaved else { return }
+        try positionFile.save(unsaved)
+        state.withLock { $0.savedPosition = unsaved }
     }
 
     /// Writes changes that the output does not have yet, for about `passTime` at most. Only one thread may call it.
@@ -116,12 +127,24 @@ package final class AuditFile: Sendable {
             throw Failure(description: "\(output.name) is blocked")
         }
         let current: Int64 = try LedgerReader(view).revision()
-        guard let start: Position = state.withLock({ $0.position }), start.revision < current else { return }
+        guard let start: AuditPosition = state.withLock({ $0.position }), start.revision < current else {
+            return
+        }
         let cell: [UInt8] = try DataAPI.chubby.root(in: view).dropLast()
         var lines: String = ""
-        var visited = Position(revision: start.revision)
+        var visited = AuditPosition(revision: start.revision)
+        // A change becomes a line only when it is known whether its revision has another one.
+        var pending: RecordedChange?
+        func addPending(partial: Int? = nil) {
+            guard let change: RecordedChange = pending.take() else { return }
+            let (head, rest): (AdminJSON, AdminJSON) = (
+                ["type": "change"], [AuditPosition.partialField: partial]
+            )
+            lines += AdminJSON.object(head.fields + change.fields + rest.fields).encoded + "\n"
+        }
         do {
             try JournalReader(view).visit(after: start.revision) { (gap: ClosedRange<Int64>) in
+                addPending()
                 let line: AdminJSON = [
                     "type": "gap", "time": utcTime(ClientTraffic.unixMilliseconds),
                     "revision": Int(gap.upperBound),
@@ -129,27 +152,29 @@ package final class AuditFile: Sendable {
                 ]
                 lines += line.encoded + "\n"
             } _: { (entry: JournalEntry) in
-                if entry.revision - 1 > visited.revision { visited = Position(revision: entry.revision - 1) }
+                if entry.revision - 1 > visited.revision {
+                    visited = AuditPosition(revision: entry.revision - 1)
+                }
                 defer { visited.furtherEntries += 1 }
                 if visited.revision == start.revision, visited.furtherEntries < start.furtherEntries {
                     return
                 }
-                if lines.utf8.count >= Self.batchBytes {
-                    try writeBatch(exchange(&lines, with: ""), through: visited, until: deadline)
-                }
                 guard let change = RecordedChange(entry, cell: cell, maxNameBytes: Self.maxKeyBytes) else {
                     return
                 }
-                lines +=
-                    AdminJSON.object([AdminJSON.Field(name: "type", value: .text("change"))] + change.fields)
-                    .encoded + "\n"
+                addPending(partial: pending?.revision == change.revision ? visited.furtherEntries : nil)
+                if lines.utf8.count >= Self.batchBytes {
+                    try writeBatch(exchange(&lines, with: ""), through: visited, until: deadline)
+                }
+                pending = change
             }
-            try writeBatch(lines, through: Position(revision: current), until: deadline)
+            addPending()
+            try writeBatch(lines, through: AuditPosition(revision: current), until: deadline)
         } catch is OutOfTime {}
     }
 
     private func writeBatch(
-        _ lines: String, through position: Position, until deadline: ContinuousClock.Instant
+        _ lines: String, through position: AuditPosition, until deadline: ContinuousClock.Instant
     )
         throws
     {
@@ -180,9 +205,12 @@ package final class AuditFile: Sendable {
         let time: String = utcTime(ClientTraffic.unixMilliseconds)
         // The revision is read when the line is written, because a batch of changes may be queued before it.
         output.add(bytes: details.encoded.utf8.count + 80, isDurable: isDurable) { [self] in
+            let position: AuditPosition? = state.withLock { $0.position }
             let head: AdminJSON = [
-                "type": type, "time": time,
-                "revision": state.withLock { $0.position }.map { Int($0.revision) },
+                "type": type, "time": time, "revision": position.map { Int($0.revision) },
+                AuditPosition.partialField: position.flatMap {
+                    $0.furtherEntries > 0 ? $0.furtherEntries : nil
+                },
             ]
             return Array((AdminJSON.object(head.fields + details.fields).encoded + "\n").utf8)
         }
@@ -197,12 +225,5 @@ package final class AuditFile: Sendable {
         } catch {
             throw Failure(description: "cannot read the audit log \(path): \(error.reason)")
         }
-    }
-
-    private static func lastRevision(in tail: [UInt8]) -> Int64? {
-        tail.split(separator: UInt8(ascii: "\n")).reversed().lazy
-            .compactMap { AdminJSON(decoding: Array($0))?["revision"].integer }.first { $0 > 0 }.map {
-                Int64($0)
-            }
     }
 }

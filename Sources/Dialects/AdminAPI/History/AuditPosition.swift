@@ -1,0 +1,57 @@
+import FileAccess
+import Glibc
+
+/// How far an audit log has the changes.
+struct AuditPosition: Equatable, Sendable {
+    /// The field of a line after which a revision is incomplete. Its value is `furtherEntries`.
+    static let partialField: String = "partial"
+
+    var revision: Int64
+    /// The entries of the next revision that are written too. One revision can have millions.
+    var furtherEntries: Int = 0
+}
+
+extension AuditPosition {
+    /// The position after a line of the log, or nil if the line is torn or tells none.
+    init?(line: [UInt8]) {
+        guard let json = AdminJSON(decoding: line), let revision: Int = json["revision"].integer, revision > 0
+        else { return nil }
+        let entries: Int = max(0, json[Self.partialField].integer ?? 0)
+        // A change has its own revision, and any other line the last complete one.
+        let isIncomplete: Bool = entries > 0 && json["type"].text == "change"
+        self.init(revision: Int64(isIncomplete ? revision - 1 : revision), furtherEntries: entries)
+    }
+}
+
+/// A copy of the position in the data directory, for an output that has been rotated or cannot be read back.
+///
+/// It is saved after the lines that it counts, so a crash can leave it behind the log and thereby repeat changes.
+struct AuditPositionFile: Sendable {
+    /// Every record has this size, so that it can overwrite the previous one within a sector.
+    private static let recordBytes: Int = 64
+
+    private let path: String
+
+    init(dataDirectory: String) { path = dataDirectory + "/audit-position" }
+
+    /// Nil if there is no readable record.
+    func load() -> AuditPosition? {
+        (try? LocalFile.read(path, maxBytes: Self.recordBytes)).flatMap(AuditPosition.init(line:))
+    }
+
+    /// Only the first record is fsynced, because the WAL shares the disk.
+    func save(_ position: AuditPosition) throws(FileFailure) {
+        let json: AdminJSON = [
+            "revision": Int(position.revision), AuditPosition.partialField: position.furtherEntries,
+        ]
+        let text: [UInt8] = Array(json.encoded.utf8)
+        let record: [UInt8] =
+            text + repeatElement(UInt8(ascii: " "), count: max(0, Self.recordBytes - text.count))
+        let descriptor: Int32 = open(path, O_WRONLY | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            return try LocalFile.replace(path, with: record, mode: 0o600, temporarySuffix: ".tmp")
+        }
+        defer { close(descriptor) }
+        try LocalFile.write(record, to: descriptor, named: path)
+    }
+}
