@@ -242,6 +242,25 @@ def test_a_new_audit_file_continues_where_the_previous_one_has_ended(tmp_path):
         assert audited_keys(rotated, path) == ["logged", "missed", "last"]
 
 
+def test_an_audit_file_that_is_ahead_of_a_new_data_directory_gets_its_changes(tmp_path):
+    path = tmp_path / "audit.jsonl"
+    path.write_text('{"type":"start","revision":3}\n')
+    with Secured(Mix(), flags=[f"--audit-log={path}"]) as server:
+        member = server.members[0]
+        for key in "abc":
+            member.gateway.put(key, "")
+        until(10, lambda: audited_keys(path) == list("abc"), "the changes are not logged")
+        assert json.loads(path.read_text().splitlines()[1])["revision"] == 1
+
+        assert member.stop() == 0
+        position = Path(member.directory) / "audit-position"
+        position.write_text("junk" * 100)
+        member.start()
+        server.wait_ready()
+        assert "its position is lost" in Path(member.log).read_text()
+        assert json.loads(position.read_text())["revision"] >= 4
+
+
 def test_an_undo_says_what_the_history_no_longer_has():
     with Secured(Mix(), flags=["--history-max-bytes=20000"]) as server:
         member = server.members[0]

@@ -137,11 +137,13 @@ extension Site {
             _ = try? await session.call(.setData, JuteRecord(path: "/").text("").int(-1))
         }
         await restoreFiles(backups[backups.count - 1], ["--keep-revisions"])
+        let audit: AuditChecker? = AuditChecker(of: anyServer(), in: self)
         for server: ServerUnit in servers { server.start() }
         session.acceptExpiry()
         await World.expect("a ZooKeeper client gets a session", within: .seconds(60)) {
             (try? await session.call(.exists, JuteRecord(path: "/").flag(false))) != nil
         }
+        await audit?.finish()
         workload.forgetRevisions()
         workload.start()
     }

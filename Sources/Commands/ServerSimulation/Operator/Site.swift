@@ -49,7 +49,7 @@ import Automata
         servers = (0..<plan.size).map { _ in newServer() }
         let isDisturbed: Bool = World.oneIn(4)
         workload.start()
-        let audit: AuditChecker? = plan.hasAuditFile ? AuditChecker(of: anyServer(), in: self) : nil
+        let audit: AuditChecker? = AuditChecker(of: anyServer(), in: self)
         for server: ServerUnit in World.random.shuffled(servers) {
             server.clusterFlags =
                 switch plan.bootstrap {

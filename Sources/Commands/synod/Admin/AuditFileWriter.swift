@@ -28,6 +28,7 @@ final class AuditFileWriter: Sendable {
 
     /// Call it before any listener opens, because clients can write before the member is ready.
     func prepare(_ starting: Server) {
+        attempt("may miss or repeat changes, because its position is lost") { try file.loadPosition() }
         attempt { try starting.read(file.includeChanges) }
         savePosition()
     }

@@ -18,9 +18,10 @@ package final class AuditFile: Sendable {
     private struct State {
         /// Nil until it is known where the changes start.
         var position: AuditPosition?
-        /// The position in the `start` line with which this process has begun a new file.
+        /// The position in the `start` line that was written before the listeners opened.
         var firstPosition: AuditPosition?
         var savedPosition: AuditPosition?
+        var storedAtStart: AuditPosition?
         var isBatchQueued: Bool = false
         /// Why the last batch was not written.
         var failure: FileFailure?
@@ -84,14 +85,23 @@ package final class AuditFile: Sendable {
             ])
     }
 
-    /// If the output tells no position, takes the saved one, or else the view's revision. The view may be behind.
-    /// A file gets that position as a durable first line, from which the member continues after a crash.
+    /// Reads the position in the data directory. Call it before `includeChanges`.
+    package func loadPosition() throws {
+        let saved: AuditPosition? = try positionFile.load()
+        state.withLock { $0.savedPosition = saved }
+    }
+
+    /// Decides where the changes start, before any client can write. The view may be behind.
+    /// A file that does not end at that position gets it as a durable line, from which the member continues after a crash.
     package func includeChanges(after view: any OrderedReader) throws {
-        guard state.withLock({ $0.position }) == nil else { return }
-        let first: AuditPosition =
-            try positionFile.load() ?? AuditPosition(revision: LedgerReader(view).revision())
-        state.withLock { $0.position = first }
-        guard isRegularFile else { return }
+        let stored = AuditPosition(revision: try LedgerReader(view).revision())
+        let (logged, saved): (AuditPosition?, AuditPosition?) = state.withLock {
+            ($0.position, $0.savedPosition)
+        }
+        // A directory without a position is new or restored, so its next revisions may not be those that the file has.
+        let first: AuditPosition = saved.map { logged ?? $0 } ?? min(logged ?? stored, stored)
+        state.withLock { ($0.position, $0.storedAtStart) = (first, stored) }
+        guard isRegularFile, first != logged else { return }
         append(type: "start", [:], isDurable: true)
         guard output.flush(until: .now + Self.firstLineTime), output.droppedLines == 0 else {
             throw Failure(description: "the first line of \(output.name) is not written yet")
@@ -99,12 +109,13 @@ package final class AuditFile: Sendable {
         state.withLock { $0.firstPosition = first }
     }
 
-    /// Starts the changes at the view's revision, unless the file already tells an earlier one. The view must be current.
+    /// Writes the `start` line, unless `includeChanges` has. The view must be current.
     package func begin(in view: any OrderedReader) throws {
-        let current: Int64 = try LedgerReader(view).revision()
+        let current = AuditPosition(revision: try LedgerReader(view).revision())
         let hasStartLine: Bool = state.withLock { (state: inout State) in
-            if state.position?.revision ?? current >= current {
-                state.position = AuditPosition(revision: current)
+            // The store has gone back, as with an old copy of the directory, and clients may have written since.
+            if state.position.map({ $0 > current }) ?? true {
+                state.position = state.storedAtStart ?? current
             }
             return state.position == state.firstPosition
         }
@@ -135,12 +146,12 @@ package final class AuditFile: Sendable {
         var visited = AuditPosition(revision: start.revision)
         // A change becomes a line only when it is known whether its revision has another one.
         var pending: RecordedChange?
-        func addPending(partial: Int? = nil) {
+        func addPending(partial entries: Int = 0) {
             guard let change: RecordedChange = pending.take() else { return }
-            let (head, rest): (AdminJSON, AdminJSON) = (
-                ["type": "change"], [AuditPosition.partialField: partial]
-            )
-            lines += AdminJSON.object(head.fields + change.fields + rest.fields).encoded + "\n"
+            let type = AdminJSON.Field(name: "type", value: .text("change"))
+            lines +=
+                AdminJSON.object([type] + change.fields + AuditPosition.fields(partial: entries)).encoded
+                + "\n"
         }
         do {
             try JournalReader(view).visit(after: start.revision) { (gap: ClosedRange<Int64>) in
@@ -162,7 +173,7 @@ package final class AuditFile: Sendable {
                 guard let change = RecordedChange(entry, cell: cell, maxNameBytes: Self.maxKeyBytes) else {
                     return
                 }
-                addPending(partial: pending?.revision == change.revision ? visited.furtherEntries : nil)
+                addPending(partial: pending?.revision == change.revision ? visited.furtherEntries : 0)
                 if lines.utf8.count >= Self.batchBytes {
                     try writeBatch(exchange(&lines, with: ""), through: visited, until: deadline)
                 }
@@ -208,11 +219,9 @@ package final class AuditFile: Sendable {
             let position: AuditPosition? = state.withLock { $0.position }
             let head: AdminJSON = [
                 "type": type, "time": time, "revision": position.map { Int($0.revision) },
-                AuditPosition.partialField: position.flatMap {
-                    $0.furtherEntries > 0 ? $0.furtherEntries : nil
-                },
             ]
-            return Array((AdminJSON.object(head.fields + details.fields).encoded + "\n").utf8)
+            let partial: [AdminJSON.Field] = AuditPosition.fields(partial: position?.furtherEntries ?? 0)
+            return Array((AdminJSON.object(head.fields + partial + details.fields).encoded + "\n").utf8)
         }
     }
 

@@ -2,16 +2,25 @@ import FileAccess
 import Glibc
 
 /// How far an audit log has the changes.
-struct AuditPosition: Equatable, Sendable {
+struct AuditPosition: Comparable, Sendable {
     /// The field of a line after which a revision is incomplete. Its value is `furtherEntries`.
     static let partialField: String = "partial"
 
     var revision: Int64
     /// The entries of the next revision that are written too. One revision can have millions.
     var furtherEntries: Int = 0
+
+    static func < (left: AuditPosition, right: AuditPosition) -> Bool {
+        (left.revision, left.furtherEntries) < (right.revision, right.furtherEntries)
+    }
 }
 
 extension AuditPosition {
+    /// What a line needs to tell that so many entries of an unfinished revision are written.
+    static func fields(partial entries: Int) -> [AdminJSON.Field] {
+        entries > 0 ? [AdminJSON.Field(name: partialField, value: entries.json)] : []
+    }
+
     /// The position after a line of the log, or nil if the line is torn or tells none.
     init?(line: [UInt8]) {
         guard let json = AdminJSON(decoding: line), let revision: Int = json["revision"].integer, revision > 0
@@ -34,9 +43,13 @@ struct AuditPositionFile: Sendable {
 
     init(dataDirectory: String) { path = dataDirectory + "/audit-position" }
 
-    /// Nil if there is no readable record.
-    func load() -> AuditPosition? {
-        (try? LocalFile.read(path, maxBytes: Self.recordBytes)).flatMap(AuditPosition.init(line:))
+    /// Nil if there is no such file.
+    func load() throws -> AuditPosition? {
+        guard access(path, F_OK) == 0 else { return nil }
+        guard let position = AuditPosition(line: try LocalFile.read(path, maxBytes: Self.recordBytes)) else {
+            throw AuditFile.Failure(description: "\(path) is damaged")
+        }
+        return position
     }
 
     /// Only the first record is fsynced, because the WAL shares the disk.
@@ -53,5 +66,7 @@ struct AuditPositionFile: Sendable {
         }
         defer { close(descriptor) }
         try LocalFile.write(record, to: descriptor, named: path)
+        // Only a damaged file is longer.
+        if lseek(descriptor, 0, SEEK_END) > Self.recordBytes { _ = ftruncate(descriptor, Self.recordBytes) }
     }
 }
