@@ -14,6 +14,7 @@ struct RequestFailure: Error {
     /// The machines that it is configured to use.
     private(set) var servers: @Simulated () -> [Machine]
     private(set) var isAlive: Bool = true
+    private(set) var usesClientAgent: Bool = false
     /// The server of its latest request.
     var latestServer: Machine?
     /// The server at which it has a request that waits for a lock.
@@ -47,7 +48,7 @@ struct RequestFailure: Error {
             RunDirectory.server, "agent", "--join=\(hosts)", "--node=\(name)",
             "--listen=\(machine.host):\(API.consul.port)",
         ])
-        servers = { [machine] in [machine] }
+        (servers, usesClientAgent) = ({ [machine] in [machine] }, true)
     }
 
     /// Runs `body` again and again, with a pause after each failure.

@@ -110,6 +110,12 @@ extension Site {
 
     func cutClientsOff() async {
         await workload.awaitLongHolds()
+        // Such a holder keeps its connection, so only its agent can tell it.
+        if let holder: ClientProcess = workload.holders.first(where: \.usesClientAgent) {
+            faults.cutOff(holder.machine, from: servers, for: longOutage)
+            await awaitHealth()
+            await workload.awaitLongHolds()
+        }
         // A renewal must count although its server fails right after the response.
         if !World.oneIn(3), let holder: ClientProcess = await workload.awaitRenewal(),
             let server: ServerUnit = servers.first(where: { $0.machine === holder.latestServer })
