@@ -81,7 +81,7 @@ import Glibc
         World.trace("fault: crash of \(server.name) during the rotation of its audit log")
         server.kill()
         let isLogged: Bool = String(decoding: log, as: UTF8.self).contains(prefix + "rotated\"")
-        rename(path, path + ".1")
+        server.machine.move(Self.fileName, to: Self.fileName + ".1")
         server.start()
         await expectInLog("the write before its rotation", isLogged ? [] : [prefix + "rotated\""])
     }
