@@ -7,6 +7,14 @@ private func at(_ milliseconds: UInt64) -> Instant { .zero + .milliseconds(milli
 @Suite("Contact with a quorum") struct QuorumContactTests {
     private let fresh = QuorumContact(electionTimeout: .seconds(1))
 
+    @Test("a member that lists only itself needs no probes once it leads", arguments: [0, 7] as [UInt64])
+    func onlyMember(leader: UInt64) {
+        var status = ServiceStatus()
+        (status.memberID, status.leaderID) = (7, leader)
+        status.members = [ServiceMember(id: 7, name: "first", peerURLs: [], clientURLs: [], isLearner: false)]
+        #expect(status.isOnlyMember == (leader == 7))
+    }
+
     @Test("an idle or paused process has not lost contact, and probes only when a client needs it")
     func idle() {
         var contact: QuorumContact = fresh

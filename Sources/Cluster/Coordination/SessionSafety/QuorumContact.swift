@@ -55,6 +55,7 @@ package struct QuorumContact: Hashable, Sendable {
 }
 
 extension ServiceStatus {
-    /// No other member could expire a session behind this one's back.
-    package var isOnlyMember: Bool { members.count == 1 && members[0].id == memberID }
+    /// No other member could expire a session behind this one's back. A member that does not lead cannot know that,
+    /// because the entries that it has not applied may add others.
+    package var isOnlyMember: Bool { members.count == 1 && members[0].id == memberID && leaderID == memberID }
 }
