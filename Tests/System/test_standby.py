@@ -4,10 +4,11 @@ import contextlib
 import json
 import signal
 import socket
+import subprocess
 import threading
 
 import pytest
-from harness import migration
+from harness import migration, places
 from harness.admin import admin, findings, refusal
 from harness.four_apis import APIS, Writers, client
 from harness.gateway import GatewayError
@@ -149,18 +150,18 @@ def test_an_aborted_standby_detaches_itself():
 
 
 @contextlib.contextmanager
-def failing_member(member, responses):
-    """The address of a relay to the admin port. It goes away after the request whose response is one too many."""
+def relay_to(member, requests, alter):
+    """The address of a relay to the admin port for so many requests. It sends `alter(number, response)` for each response."""
 
     def relay():
         with listener:
-            for number in range(responses + 1):
+            for number in range(requests):
                 with listener.accept()[0] as inward, socket.create_connection(("127.0.0.1", member.ports["admin"])) as outward:
                     with inward.makefile("rb") as lines:
                         outward.sendall(b"".join(iter(lines.readline, b"\r\n")) + b"\r\n")
                     with outward.makefile("rb") as stream:
                         response = stream.read()
-                    inward.sendall(response if number < responses else b"")
+                    inward.sendall(alter(number, response))
 
     listener = socket.create_server(("127.0.0.1", 0))
     listener.settimeout(PATIENCE)
@@ -171,6 +172,11 @@ def failing_member(member, responses):
     thread.join(PATIENCE)
 
 
+def failing_member(member, responses):
+    """A relay that goes away after the request whose response is one too many."""
+    return relay_to(member, responses + 1, lambda number, response: response if number < responses else b"")
+
+
 @pytest.mark.parametrize(("responses", "has_other_member", "stays"), [(1, True, True), (2, True, False), (2, False, True)])
 def test_a_failed_start_detaches_its_standby_or_says_that_it_could_not(tmp_path, responses, has_other_member, stays):
     with Secured(Mix()) as primary, failing_member(primary.members[0], responses) as failing:
@@ -179,6 +185,31 @@ def test_a_failed_start_detaches_its_standby_or_says_that_it_could_not(tmp_path,
         assert failed.returncode == 1
         assert ("run synod migrate abort on the source" in failed.stderr) == stays
         assert ("no migration and no standby" not in migrate(primary.members[0], "status")) == stays
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_an_interrupted_start_detaches_its_standby_and_leaves_no_directory(tmp_path, number):
+    is_downloading, is_interrupted = threading.Event(), threading.Event()
+
+    def delay_backup(request, response):
+        if request == 2:
+            is_downloading.set()
+            is_interrupted.wait(PATIENCE)
+        return response
+
+    with Secured(Mix()) as primary, relay_to(primary.members[0], 3, delay_backup) as relay:
+        words = ["migrate", "start", "--from=synod", f"--source={relay},{addresses(primary)}", f"--data-dir={tmp_path}/standby"]
+        # A test run in the background of a shell ignores SIGINT, and the command would inherit that.
+        with subprocess.Popen(["env", "--default-signal", places.synod(), *words], stderr=subprocess.PIPE, text=True) as start:
+            assert is_downloading.wait(PATIENCE)
+            start.send_signal(number)
+            notice = start.stderr.readline()
+            is_interrupted.set()
+            assert "Stopping" in notice
+            assert "no standby was created" in start.stderr.read()
+        assert start.returncode == 1
+        assert "no migration and no standby" in migrate(primary.members[0], "status")
+        assert not (tmp_path / "standby").exists()
 
 
 def test_a_primary_gives_up_the_backlog_before_it_refuses_writes():

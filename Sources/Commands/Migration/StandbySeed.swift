@@ -21,6 +21,7 @@ package enum StandbySeed {
             _ = try client.send(.GET, "migration", patienceSeconds: 10)
             return client
         }
+        StandbyInterruption.install()
         let attached: AdminResponse<AttachedStandby> = try attach(through: client, backlogBytes: backlogBytes)
         var record = MigrationRecord()
         (record.source, record.phase, record.isSeed) = (source, .following, true)
@@ -28,9 +29,13 @@ package enum StandbySeed {
         (record.source.user, record.source.passwordFile, record.source.secret) = ("", "", attached.secret)
         record.sourceClusterID = UInt64(attached.clusterID, radix: 16) ?? 0
         do {
-            return try Restoration.restore(options) {
-                try client.stream(.GET, "backup", patienceSeconds: 60, into: $0)
+            return try Restoration.restore(options) { (receive: @escaping ([UInt8]) throws -> Void) in
+                try client.stream(.GET, "backup", patienceSeconds: 60) { (bytes: [UInt8]) in
+                    try StandbyInterruption.throwIfReceived()
+                    try receive(bytes)
+                }
             } then: { (store: any OrderedStore, contents: Restoration.Contents) in
+                try StandbyInterruption.throwIfReceived()
                 guard let slot: StandbySlot = try store.read({ try StandbySlot.read(from: $0) }),
                     slot.secret == record.source.secret
                 else { throw UsageError(message: "the standby was detached while its backup was taken") }
