@@ -14,7 +14,8 @@ final class AuditFileWriter: Sendable {
     private let log: Reporter
     /// Nil before the start and after the stop. The lock is held while changes are written.
     private let server: Mutex<Server?> = Mutex(nil)
-    private let nextWarning: Mutex<ContinuousClock.Instant> = Mutex(.now)
+    /// When each problem may be logged again.
+    private let nextWarnings: Mutex<[String: ContinuousClock.Instant]> = Mutex([:])
 
     init(path: String, dataDirectory: String, log: Reporter) throws {
         (file, self.log) = (try AuditFile(path: path, dataDirectory: dataDirectory), log)
@@ -65,12 +66,12 @@ final class AuditFileWriter: Sendable {
 
     private func savePosition() { attempt("cannot save its position") { try file.savePosition() } }
 
-    /// Logs one failure a minute.
+    /// Logs each problem at most once a minute.
     private func attempt(_ problem: String = "is falling behind", _ body: () throws -> Void) {
         do { try body() } catch {
-            let isDue: Bool = nextWarning.withLock { (next: inout ContinuousClock.Instant) in
-                guard next <= .now else { return false }
-                next = .now + .seconds(60)
+            let isDue: Bool = nextWarnings.withLock { (next: inout [String: ContinuousClock.Instant]) in
+                if let time: ContinuousClock.Instant = next[problem], time > .now { return false }
+                next[problem] = .now + .seconds(60)
                 return true
             }
             if isDue { log(.warning, "the audit log \(problem): \(error, as: "error")") }
