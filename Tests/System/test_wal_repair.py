@@ -1,10 +1,11 @@
 """Members with a damaged WAL repair it from their peers, and a single server says what is damaged."""
 
+import shutil
 from pathlib import Path
 
 import pytest
 from harness.gateway import decode, successor
-from harness.servers import Cluster, until
+from harness.servers import Cluster, Member, until
 
 PREFIX = "key/"
 VALUES = [f"acknowledged-value-{number}" for number in range(6)]
@@ -83,6 +84,30 @@ def test_a_single_server_names_the_damage_and_changes_nothing():
         assert "the WAL is damaged in" in server.log_tail(1)
         assert "docs/operations/disaster.md" in server.log_tail(1)
         assert {path: path.read_bytes() for path in segments} == segments
+
+
+def test_a_first_server_does_not_wait_forever_if_the_damage_comes_before_the_joins():
+    with Cluster("synod") as cluster:
+        (first,) = cluster.members
+        put_values(first)
+        for index in 1, 2:
+            cluster.members.append(Member(cluster, index))
+            cluster.members[-1].told = [f"--join=127.0.0.1:{first.peer_port}"]
+            cluster.members[-1].start()
+        until(30, lambda: "\nsynod_healthy_voters 3\n" in first.gateway.get("/metrics")[1], "the others do not join")
+        first.kill()
+        flip(first, VALUES[2])
+        Path(first.log).unlink()
+        first.start()
+        # If the store was flushed after the first join, it lists a peer, and the member repairs its WAL as usual.
+        until(30, lambda: not first.running or "ready to serve" in server_log(first), "the member neither exits nor recovers")
+        if not first.running:
+            assert "its readable data lists no other voter" in first.log_tail(1)
+            shutil.rmtree(first.directory)
+            first.told = [f"--join=127.0.0.1:{cluster.members[1].peer_port}"]
+            first.start()
+        cluster.wait_ready()
+        assert values(first) == VALUES
 
 
 def test_a_single_server_warns_when_it_discards_its_last_write():

@@ -212,4 +212,41 @@ extension Entry {
                 == .refuse("its readable data lists no other voter"))
         #expect(try verdict(voters: 1, records: 1, wasFsynced: false) == .discardLastWrite)
     }
+
+    /// The WAL has a change of the voters in slot 1 or 3, and the record between the first two entries is unreadable.
+    @Test(
+        "a member does not start if it would be the only voter up to a lost entry",
+        arguments: [
+            (stored: 1, next: 3, changeIn: 3, losesEntry: true, starts: false),
+            (stored: 3, next: 1, changeIn: 1, losesEntry: true, starts: false),
+            (stored: 1, next: 3, changeIn: 1, losesEntry: true, starts: true),
+            (stored: 3, next: 1, changeIn: 3, losesEntry: true, starts: true),
+            (stored: 1, next: 3, changeIn: 3, losesEntry: false, starts: true),
+        ] as [(UInt64, UInt64, UInt64, Bool, Bool)])
+    func soleVoterBeforeGap(stored: UInt64, next: UInt64, changeIn: UInt64, losesEntry: Bool, starts: Bool)
+        throws
+    {
+        let own = ProcessID(1)
+        let ballot = Ballot(round: 1, process: own)
+        func voters(_ count: UInt64) -> Configuration {
+            Configuration(voters: (1...count).map { ProcessID($0) })
+        }
+        var repair = LogRepair(storedUpTo: .zero, voters(stored))
+        func accept(_ slot: UInt64) throws {
+            let change = Entry.configuration(ProposalID(process: own, number: 1), voters(next))
+            let entries = [slot == changeIn ? change : .noop]
+            try repair.absorb(
+                .accepted(
+                    .init(ballot: ballot, first: Slot(slot), entries: entries, chosenUpTo: Slot(slot - 1))))
+        }
+        try accept(1)
+        try repair.absorb(.chosen(upTo: Slot(1)))
+        repair.noteGap(records: 1, bytes: 80, wasFsynced: true)
+        if !losesEntry { try accept(2) }
+        try accept(3)
+        var forced = repair
+        let refusal = LogRepair.Verdict.refuse("its readable data lists no other voter")
+        #expect((repair.finish(process: own, incarnationFloor: 0) != refusal) == starts)
+        #expect(forced.finish(process: own, incarnationFloor: 0, acceptsLoss: true) != refusal)
+    }
 }

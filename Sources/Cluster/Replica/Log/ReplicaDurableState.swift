@@ -94,6 +94,16 @@ public struct ReplicaDurableState: Hashable, Sendable {
         return false
     }
 
+    /// The configuration that the process reaches without help, by applying the entries that it knows to be chosen.
+    var chosenConfiguration: Configuration {
+        guard chosenUpTo > storedUpTo else { return configuration }
+        var latest: Configuration = configuration
+        for case .configuration(_, let next) in acceptor.accepted.entries(
+            from: storedUpTo.next, through: chosenUpTo, bytesLimit: .max)
+        { latest = next }
+        return latest
+    }
+
     /// Makes the replica report that any of its latest acceptances may be missing, until it has caught up.
     package mutating func doubtLastWrites() {
         lostVotes = LostVotes(includesLastWrite: true).merged(with: lostVotes)

@@ -27,6 +27,7 @@ package struct LogRepair: Sendable {
     private static let promiseFrameBytes: Int = 56
     /// Applied entries only help lagging peers, so no more than this is copied. It also limits each copied record.
     private static let copiedBytes: Int = 1 << 20
+    private static let noOtherVoter: Verdict = .refuse("its readable data lists no other voter")
 
     private var state: ReplicaDurableState
     private var lost = LostVotes()
@@ -131,13 +132,19 @@ package struct LogRepair: Sendable {
         -> Verdict
     {
         guard acceptsLoss || state.hasVoters(besides: process) else {
-            return hasLostFsyncedData ? .refuse("its readable data lists no other voter") : .discardLastWrite
+            return hasLostFsyncedData ? Self.noOtherVoter : .discardLastWrite
         }
         guard !isPromiseUnknown else { return .refuse("its latest promise may be among the lost records") }
         closeGap(upTo: LostVotes.unbounded)
         let log: AcceptedLog = keptLog
         let chosen: Slot = max(state.chosenUpTo, log.floor)
         let all: LostVotes = lost.merged(with: state.lostVotes)
+        // The member applies nothing after a lost entry. A sole voter would ask nobody for it, and would refuse the peers
+        // that later entries add.
+        if !acceptsLoss, state.chosenConfiguration.voters == [process], !all.isCovered(by: log, after: chosen)
+        {
+            return Self.noOtherVoter
+        }
         let marker: ReplicaRecord = .marker(
             promised: state.acceptor.promised, last: log.last,
             role: all.isObsolete(chosenUpTo: chosen) ? nil : .pending(all))

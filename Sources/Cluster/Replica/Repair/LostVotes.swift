@@ -37,6 +37,13 @@ package struct LostVotes: Hashable, Sendable {
     func isCovered(by collection: PromiseCollection) -> Bool {
         collection.hasReports(through: upTo, atLeast: ballot)
     }
+
+    /// The same for a phase 1 in which only this log is reported, and every slot up to `chosen` is known to be chosen.
+    func isCovered(by log: AcceptedLog, after chosen: Slot) -> Bool {
+        guard upTo > chosen else { return true }
+        return upTo <= log.last
+            && (chosen.next.rawValue...upTo.rawValue).allSatisfy { log.ballot(at: Slot($0)) >= ballot }
+    }
 }
 
 extension [UInt8] {

@@ -80,13 +80,8 @@ extension Site {
     }
 
     func makeBlockUnreadable() async {
-        let server: ServerUnit = anyServer()
-        // Just after a cluster of one has grown, the block may hold its first server's only record of the other voters.
-        func startEmpty() {
-            updateJoinLists()
-            server.machine.remove("data")
-        }
-        if server.mayBootstrapAlone { server.remedy = ("its readable data lists no other voter", startEmpty) }
+        let server: ServerUnit = anyServerFavoringFounder()
+        startEmptyIfPeersAreForgotten(server)
         defer { server.remedy = nil }
         await restart(server, amidOutages: true) {
             let path: String = server.machine.path(lastSegment(of: server))
@@ -102,18 +97,25 @@ extension Site {
     }
 
     func flipBit() async {
-        let server: ServerUnit = anyServer()
+        let server: ServerUnit = anyServerFavoringFounder()
+        startEmptyIfPeersAreForgotten(server)
+        defer { server.remedy = nil }
+        // Soon after a cluster has grown, only the WAL of its first server lists the others. Its records follow a header block.
+        let hitsFirstRecords: Bool = server.mayBootstrapAlone && World.random.coin()
+        if hitsFirstRecords { server.kill() }
         await restart(server, amidOutages: true) {
             let store: String = server.machine.names(in: "data").first { $0.hasPrefix("store-") } ?? ""
             let path: String = server.machine.path(
-                World.random.coin() ? lastSegment(of: server) : "data/\(store)/data.mdb")
+                hitsFirstRecords || World.random.coin() ? lastSegment(of: server) : "data/\(store)/data.mdb")
             var (bytes, used) = Self.contents(path)
-            guard used > 0 else { return }
-            let offset: Int = World.random.index(used)
+            guard used > 0, !hitsFirstRecords || bytes.count >= 5120 else { return }
+            let offset: Int =
+                hitsFirstRecords ? 4096 + World.random.index(1024) : World.random.index(used)
             World.trace("a bit flips at byte \(offset) of \(path)")
             bytes[offset] ^= 1 << World.random.index(8)
             do { try LocalFile.write(bytes, to: path, mode: 0o600) } catch { World.fail("\(error)") }
         }
+        if server.remedy != nil { await awaitHealth() }
     }
 
     func expectWALsToRotate() async {
@@ -147,6 +149,16 @@ extension Site {
         faults.endAll()
         maybeLoseAnother(for: World.span(milliseconds: 4000...10_000))
         server.start()
+    }
+
+    /// Just after a cluster of one has grown, damage can hide the other voters from its first server, which then exits.
+    private func startEmptyIfPeersAreForgotten(_ server: ServerUnit) {
+        guard server.mayBootstrapAlone else { return }
+        func startEmpty() {
+            updateJoinLists()
+            server.machine.remove("data")
+        }
+        server.remedy = ("its readable data lists no other voter", startEmpty)
     }
 
     /// The flags and old files of the server from which the cluster grew can make it pass for the only voter.

@@ -37,8 +37,8 @@ import Automata
         size =
             World.settings.serverCount
             ?? (procedures.allSatisfy(\.suitsOneServer) && World.oneIn(2) ? 1 : World.oneIn(10) ? 5 : 3)
-        let grows: Bool =
-            procedures.contains(.secondCluster) || procedures.contains(.rollback) && World.random.coin()
+        let mayHideVoters: Bool = !Set(procedures).isDisjoint(with: [.rollback, .readError, .bitFlip])
+        let grows: Bool = procedures.contains(.secondCluster) || mayHideVoters && World.random.coin()
         bootstrap = grows ? .growth : World.random.element(Bootstrap.allCases)
         let trimsOften: Bool =
             procedures.contains(.catchUp) || World.oneIn(3) != procedures.contains(.powerFailure)
