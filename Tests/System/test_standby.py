@@ -187,8 +187,8 @@ def test_a_failed_start_detaches_its_standby_or_says_that_it_could_not(tmp_path,
         assert ("no migration and no standby" not in migrate(primary.members[0], "status")) == stays
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_an_interrupted_start_detaches_its_standby_and_leaves_no_directory(tmp_path, number):
+@pytest.mark.parametrize("signals", [[signal.SIGINT], [signal.SIGTERM], [signal.SIGHUP] * 2], ids=["INT", "TERM", "HUP"])
+def test_an_interrupted_start_detaches_its_standby_and_leaves_no_directory(tmp_path, signals):
     is_downloading, is_interrupted = threading.Event(), threading.Event()
 
     def delay_backup(request, response):
@@ -202,10 +202,12 @@ def test_an_interrupted_start_detaches_its_standby_and_leaves_no_directory(tmp_p
         # A test run in the background of a shell ignores SIGINT, and the command would inherit that.
         with subprocess.Popen(["env", "--default-signal", places.synod(), *words], stderr=subprocess.PIPE, text=True) as start:
             assert is_downloading.wait(PATIENCE)
-            start.send_signal(number)
-            notice = start.stderr.readline()
+            notices = []
+            for number in signals:
+                start.send_signal(number)
+                notices.append(start.stderr.readline())
             is_interrupted.set()
-            assert "Stopping" in notice
+            assert all("Stopping" in notice for notice in notices)
             assert "no standby was created" in start.stderr.read()
         assert start.returncode == 1
         assert "no migration and no standby" in migrate(primary.members[0], "status")

@@ -6,16 +6,17 @@ import Synchronization
 enum StandbyInterruption {
     private static let isReceived = Atomic<Bool>(false)
 
-    /// The same signal ends the process when it comes again. Signals that are ignored, as under `nohup`, stay ignored.
+    /// A repeated SIGINT or SIGTERM ends the process. Signals that are ignored, as under `nohup`, stay ignored.
     static func install() {
         var action = sigaction()
-        action.sa_flags = SA_RESTART | Int32(bitPattern: SA_RESETHAND)
         action.__sigaction_handler.sa_handler = { (_: Int32) in
             StandbyInterruption.isReceived.store(true, ordering: .relaxed)
             let notice: StaticString = "Stopping. If you interrupt again, the standby can stay attached.\n"
             _ = write(STDERR_FILENO, notice.utf8Start, notice.utf8CodeUnitCount)
         }
         for number: Int32 in [SIGINT, SIGTERM, SIGHUP] where signal(number, SIG_IGN) == nil {
+            // A terminal that closes sends SIGHUP several times.
+            action.sa_flags = SA_RESTART | (number == SIGHUP ? 0 : Int32(bitPattern: SA_RESETHAND))
             sigaction(number, &action, nil)
         }
     }
