@@ -47,4 +47,19 @@ import Testing
         point.end()
         #expect(point.retainedBacklogBytes == 20)
     }
+
+    @Test("a new configuration is flushed at once, even by a large store and during another flush")
+    func configuration() {
+        let store = StoreReading(bytesInUse: 8 << 30, bytesWrittenSincePoint: 0, isSpaceLow: false)
+        var point = DurablePoint(now: .zero)
+        point.begin(at: .zero)
+        point.note(entries: 1)
+        point.noteConfiguration()
+        point.end()
+        #expect(point.isDue(at: .zero + .seconds(1), entryLimit: 1_000, store))
+        point.begin(at: .zero + .seconds(1))
+        point.end()
+        point.note(entries: 1)
+        #expect(!point.isDue(at: .zero + .seconds(2), entryLimit: 1_000, store))
+    }
 }

@@ -16,6 +16,7 @@ public struct DurablePoint: Sendable {
     public static let shortestInterval = TimeSpan.milliseconds(100)
 
     private var entries = 0
+    private var hasNewConfiguration: Bool = false
     private var last: Instant
     private(set) var isUnderWay = false
     /// There was no room for it, and it is tried again then.
@@ -30,6 +31,9 @@ public struct DurablePoint: Sendable {
 
     public mutating func note(entries: Int) { self.entries += entries }
 
+    /// A member whose WAL is damaged finds its peers in the store, so a configuration does not wait for the interval.
+    mutating func noteConfiguration() { hasNewConfiguration = true }
+
     mutating func note(backlogBytes bytes: Int) {
         backlogBytes = bytes
         peakBacklogBytesSinceBegin = max(peakBacklogBytesSinceBegin, bytes)
@@ -43,7 +47,9 @@ public struct DurablePoint: Sendable {
             || store.bytesWrittenSincePoint >= DurablePoint.bytesLimit(storeBytes: store.bytesInUse)
         guard !isUnderWay, entries > 0 || isLarge else { return false }
         let stretch = DurablePoint.stretch(storeBytes: store.bytesInUse)
-        if isLarge || entries / stretch >= entryLimit { return last + DurablePoint.shortestInterval < now }
+        if isLarge || hasNewConfiguration || entries / stretch >= entryLimit {
+            return last + DurablePoint.shortestInterval < now
+        }
         return last + DurablePoint.interval * UInt64(stretch) < now
     }
 
@@ -51,6 +57,7 @@ public struct DurablePoint: Sendable {
         isUnderWay = true
         retry = nil
         entries = 0
+        hasNewConfiguration = false
         peakBacklogBytesSinceBegin = backlogBytes
         last = now
     }

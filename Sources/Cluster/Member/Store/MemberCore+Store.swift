@@ -34,6 +34,7 @@ extension MemberCore {
         followComparisons(in: batch, &outputs)
         endIfDivergent(&outputs)
         durablePoint.note(entries: batch.entries)
+        if !batch.changes.isEmpty { durablePoint.noteConfiguration() }
         if batch.hasChangedMembers { outputs.append(.membersChanged) }
         step(.applied(upTo: applier.applied), &outputs)
         answerReady(&outputs)
