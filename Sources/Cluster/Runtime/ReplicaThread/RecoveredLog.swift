@@ -102,7 +102,8 @@ struct RecoveredLog {
                 """
                 the WAL is damaged \(places). The member cannot repair it because \(reason). If it is the only \
                 voter, restore a backup: see docs/operations/disaster.md. Otherwise move its data directory and \
-                WAL aside and start it empty: see "A lost disk" in docs/operations/README.md
+                WAL aside and start it empty, with --join if its flags would bootstrap a cluster: \
+                see "A lost disk" in docs/operations/README.md
                 """)
         case .replace(let records):
             for gap: LogGap in gaps.prefix(16) where !acceptsLoss { announce(gap, report) }
