@@ -86,28 +86,53 @@ def test_a_single_server_names_the_damage_and_changes_nothing():
         assert {path: path.read_bytes() for path in segments} == segments
 
 
-def test_a_first_server_does_not_wait_forever_if_the_damage_comes_before_the_joins():
+def grow_with_damage_before_the_joins(cluster, tmp_path):
+    """Lets two servers join the first, and leaves that one as if it had crashed before its store had the joins."""
+    (first,) = cluster.members
+    assert first.stop() == 0
+    (store,) = Path(first.directory).glob("store-*")
+    shutil.copytree(store, tmp_path / "store")
+    first.start()
+    cluster.wait_ready()
+    put_values(first)
+    for index in 1, 2:
+        cluster.members.append(Member(cluster, index))
+        cluster.members[-1].told = [f"--join=127.0.0.1:{first.peer_port}"]
+        cluster.members[-1].start()
+    until(30, lambda: "\nsynod_healthy_voters 3\n" in first.gateway.get("/metrics")[1], "the others do not join")
+    cluster.wait_ready()
+    first.kill()
+    shutil.rmtree(store)
+    shutil.copytree(tmp_path / "store", store)
+    flip(first, VALUES[2])
+    return first
+
+
+def test_a_first_server_exits_if_the_damage_hides_its_peers_and_rejoins_empty(tmp_path):
     with Cluster("synod") as cluster:
-        (first,) = cluster.members
-        put_values(first)
-        for index in 1, 2:
-            cluster.members.append(Member(cluster, index))
-            cluster.members[-1].told = [f"--join=127.0.0.1:{first.peer_port}"]
-            cluster.members[-1].start()
-        until(30, lambda: "\nsynod_healthy_voters 3\n" in first.gateway.get("/metrics")[1], "the others do not join")
-        first.kill()
-        flip(first, VALUES[2])
-        Path(first.log).unlink()
+        first = grow_with_damage_before_the_joins(cluster, tmp_path)
         first.start()
-        # If the store was flushed after the first join, it lists a peer, and the member repairs its WAL as usual.
-        until(30, lambda: not first.running or "ready to serve" in server_log(first), "the member neither exits nor recovers")
-        if not first.running:
-            assert "its readable data lists no other voter" in first.log_tail(1)
-            shutil.rmtree(first.directory)
-            first.told = [f"--join=127.0.0.1:{cluster.members[1].peer_port}"]
-            first.start()
+        assert first.process.wait(30) == 1
+        assert "its readable data lists no other voter" in first.log_tail(1)
+        shutil.rmtree(first.directory)
+        first.told = [f"--join=127.0.0.1:{cluster.members[1].peer_port}"]
+        first.start()
         cluster.wait_ready()
         assert values(first) == VALUES
+
+
+def test_a_forced_new_cluster_does_not_repeat_the_joins_after_the_damage(tmp_path):
+    with Cluster("synod") as cluster:
+        first = grow_with_damage_before_the_joins(cluster, tmp_path)
+        for member in cluster.members[1:]:
+            member.kill()
+        for flags in ["--force-new-cluster"], []:
+            first.flags = flags
+            first.start()
+            cluster.wait_ready(timeout=30, members=[first])
+            first.gateway.put("other", "value", timeout=10)
+            assert values(first) == VALUES[:2] + VALUES[3:]
+            first.kill()
 
 
 def test_a_single_server_warns_when_it_discards_its_last_write():

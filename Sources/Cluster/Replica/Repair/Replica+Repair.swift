@@ -18,6 +18,11 @@ extension Replica {
     /// The record that ends a pending repair without the lost votes, for a member that becomes a cluster of its own.
     package var recordAbandoningRepair: ReplicaRecord? { isRepairingLog ? repairMarker(.finished) : nil }
 
+    /// Like `acceptedEntries(after:)`, but continues past the lost entries, for which it has no-ops.
+    package func readableEntries(after slot: Slot) -> [Entry] {
+        acceptor.accepted.entries(from: slot.next, through: acceptor.accepted.last, bytesLimit: .max)
+    }
+
     func repairMarker(_ role: RepairRole) -> ReplicaRecord {
         .marker(promised: acceptor.promised, last: acceptor.accepted.last, role: role)
     }

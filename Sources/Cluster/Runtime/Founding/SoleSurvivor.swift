@@ -49,7 +49,10 @@ enum SoleSurvivor {
         }
         let store = try recovery.store.store
         let me = recovery.member.replica.settings.process
-        let added = try applyAccepted(by: recovery.member, to: store)
+        // An entry that stayed in the WAL would be committed by the new cluster, and could bring former members back.
+        let remaining: [Entry] = recovery.member.replica.readableEntries(
+            after: recovery.member.applier.applied)
+        try apply(remaining, by: recovery.member, to: store)
         try store.synchronize()
 
         let formation = Formation(
@@ -90,7 +93,7 @@ enum SoleSurvivor {
         report(
             .warning,
             """
-            forced a new cluster with this member as its only member, after applying \(added, as: "entries") \
+            forced a new cluster with this member as its only member, after applying \(remaining.count, as: "entries") \
             remaining WAL entries, which may include uncommitted ones. Remove --force-new-cluster before the \
             next start, if you have set it
             """
@@ -119,10 +122,14 @@ enum SoleSurvivor {
     static func applyAccepted(by member: MemberCore, to store: any ServerStore, limit: Int = .max) throws
         -> Int
     {
+        let entries = Array(member.replica.acceptedEntries(after: member.applier.applied).prefix(limit))
+        try apply(entries, by: member, to: store)
+        return entries.count
+    }
+
+    private static func apply(_ entries: [Entry], by member: MemberCore, to store: any ServerStore) throws {
         var applier = member.applier
-        let entries = Array(member.replica.acceptedEntries(after: applier.applied).prefix(limit))
         applier.enqueue(first: applier.applied.next, entries)
         while applier.hasWork { applier.adopt(try store.write { try applier.batch(in: $0) }) }
-        return entries.count
     }
 }
