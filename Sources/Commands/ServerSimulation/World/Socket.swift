@@ -2,7 +2,8 @@ import Automata
 import Glibc
 
 /// One end of a TCP connection. What it sends arrives in order, and is retransmitted with a backoff while the path is cut.
-/// After a retransmission, nothing more arrives until the peer can acknowledge it.
+/// As on Linux, the first repetition is a tail loss probe, which TCP_INFO does not report. After the retransmissions that
+/// follow it, nothing more arrives until the peer can acknowledge them.
 @Simulated final class Socket {
     enum Segment {
         case connected(as: UInt64)
@@ -85,13 +86,13 @@ import Glibc
 
     private func scheduleNext() {
         guard let arrival: Instant = unsent.first?.arrival else { return }
-        World.schedule(at: arrival) { self.transmit(backoff: Self.firstBackoff) }
+        World.schedule(at: arrival) { self.transmit(losses: 0) }
     }
 
-    private func transmit(backoff: TimeSpan) {
+    private func transmit(losses: UInt64) {
         guard let peer, let (segment, departure, arrival) = unsent.first else { return }
         let canBeAcknowledged: Bool = peer.machine.reaches(machine)
-        if backoff > Self.firstBackoff { isRetransmitting = true }
+        if losses > 1 { isRetransmitting = true }
         if machine.reaches(peer.machine), canBeAcknowledged || !awaitsAcknowledgment {
             awaitsAcknowledgment = isRetransmitting && !canBeAcknowledged
             isRetransmitting = awaitsAcknowledgment
@@ -101,8 +102,9 @@ import Glibc
             peer.lastDeparture = departure
             peer.receive(segment)
         } else if retransmits, World.now < arrival + timeout {
+            let backoff: TimeSpan = Self.firstBackoff * (1 << (max(losses, 1) - 1))
             World.schedule(at: min(World.now + backoff, arrival + timeout)) {
-                self.transmit(backoff: backoff * 2)
+                self.transmit(losses: losses + 1)
             }
         } else {
             unsent = []
