@@ -135,7 +135,7 @@ extension ReplicaThread {
     private func sayWhoIsMissing(_ reached: [ProcessID], _ voters: [ProcessID]) {
         let awaited = reached.count > voters.count / 2 ? "a leader" : "a quorum"
         let names = { (members: [ProcessID]) in
-            members.map(self.report.names.name).sorted().joined(separator: ", ")
+            members.isEmpty ? "none" : members.map(self.report.names.name).sorted().joined(separator: ", ")
         }
         let advice: LogLine =
             reached.count > voters.count / 2
