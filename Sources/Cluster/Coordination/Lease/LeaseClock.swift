@@ -38,7 +38,7 @@ public struct LeaseClock: Sendable {
     public mutating func grant(_ lease: LeaseID, for span: TimeSpan, now: Instant) {
         remove(lease)
         leases[lease] = Lease(span: span)
-        if isLeading { setDeadline(of: lease, to: now + span) }
+        if isLeading { setDeadline(of: lease, to: now + lease.lifetime(for: span)) }
     }
 
     /// A command has changed what leases there are.
@@ -59,7 +59,7 @@ public struct LeaseClock: Sendable {
     @discardableResult
     public mutating func renew(_ lease: LeaseID, now: Instant) -> TimeSpan? {
         guard isLeading, let known = leases[lease], known.proposeAgain == nil else { return nil }
-        setDeadline(of: lease, to: now + known.span)
+        setDeadline(of: lease, to: now + lease.lifetime(for: known.span))
         return known.span
     }
 
@@ -110,7 +110,7 @@ public struct LeaseClock: Sendable {
             else {
                 return
             }
-            extended.append((id, max(deadline, min(deadline + lost, now + lease.span))))
+            extended.append((id, max(deadline, min(deadline + lost, now + id.lifetime(for: lease.span)))))
         }
         for (id, deadline) in extended { setDeadline(of: id, to: deadline) }
     }
@@ -124,7 +124,9 @@ public struct LeaseClock: Sendable {
         isLeading = true
         var all: [(LeaseID, TimeSpan)] = []
         leases.visit { all.append(($0, $1.span)) }
-        for (lease, span) in all { setDeadline(of: lease, to: now + electionTimeout + span) }
+        for (lease, span) in all {
+            setDeadline(of: lease, to: now + electionTimeout + lease.lifetime(for: span))
+        }
     }
 
     public mutating func demote() {
