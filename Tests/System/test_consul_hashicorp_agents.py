@@ -63,6 +63,9 @@ def test_answers_are_those_through_hashicorps_servers(site, tmp_path):
         # Their leader creates the anonymous token late, and an agent caches that it did not exist.
         until(90, lambda: "not found" not in agents[0].api.ask("GET", "agent/self?token=anonymous")[1],
               "HashiCorp's servers have no anonymous token")
+        # A node can lack its metadata even after its agent has logged a sync. The next full sync, within two minutes, adds it.
+        until(180, lambda: all(node["Meta"] and node["TaggedAddresses"] for node in agents[0].api.get("catalog/nodes")),
+              "HashiCorp's catalog lacks the metadata of a node")
         with ThreadPoolExecutor() as pool:
             expected, found = pool.map(consul_transcripts.record, (agents[0], site.agents[0]), (SECTIONS, SECTIONS))
     assert site.agents[0].api.get("status/leader") in site.agents[0].api.get("status/peers")
