@@ -155,7 +155,7 @@ extension Site {
         await workload.awaitLongHolds()
         guard let client: ClientProcess = World.random.shuffled(workload.holders).first else { return }
         // TCP's backoff delays a message to about a third of one of the session timeouts in use, or a little more.
-        // A partition that ends just before then also delays an event that the server has only just sent.
+        // A shorter partition can end before the server notices that its last event was lost.
         let partition: TimeSpan =
             World.random.coin()
             ? .seconds(World.random.element([1, 2, 4])) : World.span(milliseconds: 300...1500)
