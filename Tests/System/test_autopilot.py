@@ -39,6 +39,12 @@ def alarms(member):
     return admin(member, "status", code=None)["alarms"]
 
 
+def assert_no_quorum(*members):
+    for member in members:
+        with pytest.raises((GatewayError, OSError)):
+            member.gateway.put("key", "split", timeout=5)
+
+
 def test_replaced_voters_are_removed_and_form_no_second_quorum():
     with Unstarted("synod", 3, flags=QUICK) as cluster:
         original = first, second, third = list(cluster.members)
@@ -57,19 +63,24 @@ def test_replaced_voters_are_removed_and_form_no_second_quorum():
             eventually(lambda: names(third) == [member.name for member in live], "the dead voter stays")
             wait_for_voters(live)
 
-        # The two are a majority of the first configuration, and nobody can tell them of their removal.
-        for member in live:
+        # The two are a majority of the first configuration. Without the second's data, nobody knows of their removal.
+        for member in cluster.members:
             member.kill()
+        data = Path(second.directory).rename(f"{second.directory}-kept")
         for member in first, second:
-            member.kill()
             member.start()
         eventually(lambda: first.gateway.range("key", serializable=True), "the member does not start")
-        with pytest.raises((GatewayError, OSError)):
-            first.gateway.put("key", "split", timeout=5)
+        assert_no_quorum(first)
+
+        # The second has voted for the removal of the first. If it froze after its store flush, it now makes the first exit.
+        wipe(second)
+        data.rename(second.directory)
+        second.start()
+        eventually(lambda: second.gateway.range("key", serializable=True), "the member does not start")
+        assert_no_quorum(first, second)
+
         wipe(second)
         second.start()
-        with pytest.raises((GatewayError, OSError)):
-            first.gateway.put("key", "split", timeout=5)
         for member in live:
             member.start()
         wait_for_log(first, "permanently removed")
