@@ -206,7 +206,9 @@ import Automata
             }
         case .zookeeper:
             add("the ZooKeeper lock", limit: 17) { client, lock in
-                client.loop { [keeper = ZooKeeperWireClient(client)] in try await keeper.contend(for: lock) }
+                // Most servers raise this timeout to their default minimum.
+                let keeper = ZooKeeperWireClient(client, timeoutMilliseconds: World.oneIn(4) ? 2000 : nil)
+                client.loop { try await keeper.contend(for: lock) }
             }
         case .consul:
             add("the renewed Consul lock", limit: 25) { client, lock in

@@ -9,7 +9,9 @@ import Automata
     private let session: ZooKeeperSession
     private var syncedSession: UInt64?
 
-    init(_ client: ClientProcess) { (self.client, session) = (client, ZooKeeperSession(client)) }
+    init(_ client: ClientProcess, timeoutMilliseconds: UInt64? = nil) {
+        (self.client, session) = (client, ZooKeeperSession(client, timeoutMilliseconds: timeoutMilliseconds))
+    }
 
     func read(_ key: String) async throws -> Versioned {
         if World.oneIn(20) { session.disconnect() }

@@ -161,6 +161,13 @@ extension Site {
             ? .seconds(World.random.element([1, 2, 4])) : World.span(milliseconds: 300...1500)
         faults.cutOff(client.machine, from: servers, for: partition, isOneWay: false)
         faults.cutOff(client.machine, from: servers, for: longOutage, isOneWay: true)
+        guard World.oneIn(3),
+            let server: ServerUnit = servers.first(where: { $0.machine === client.latestServer })
+        else { return }
+        // The kernel keeps retransmitting for a server that has closed the connection and exited.
+        await World.wait(World.span(milliseconds: 0...1000))
+        await server.terminate()
+        server.start()
     }
 
     /// The servers are as far apart as continents. Round trips stay well below the election timeout, so all must serve.

@@ -59,7 +59,7 @@ import Automata
         if servedAPIs.contains(.zookeeper) { flags.append("--zookeeper-4lw-whitelist=*") }
         // The clients' sessions are then much shorter than two ticks.
         if servedAPIs.contains(.zookeeper), World.oneIn(4) {
-            flags += ["--zookeeper-tick-time=20000", "--zookeeper-min-session-timeout=4000"]
+            flags += ["--zookeeper-tick-time=20000", "--zookeeper-min-session-timeout=2000"]
         }
         // The scripts test ACLs, which would keep an anonymous client from changing the members.
         if servedAPIs.contains(.zookeeper), procedures.contains(.replace), !procedures.contains(.requests) {

@@ -92,6 +92,8 @@ import Glibc
     private func transmit(losses: UInt64) {
         guard let peer, let (segment, departure, arrival) = unsent.first else { return }
         let canBeAcknowledged: Bool = peer.machine.reaches(machine)
+        // Linux applies the timeout only after the probe and one retransmission.
+        let deadline: Instant = arrival + max(timeout, Self.firstBackoff * 2)
         if losses > 1 { isRetransmitting = true }
         if machine.reaches(peer.machine), canBeAcknowledged || !awaitsAcknowledgment {
             awaitsAcknowledgment = isRetransmitting && !canBeAcknowledged
@@ -101,11 +103,9 @@ import Glibc
             scheduleNext()
             peer.lastDeparture = departure
             peer.receive(segment)
-        } else if retransmits, World.now < arrival + timeout {
+        } else if retransmits, World.now < deadline {
             let backoff: TimeSpan = Self.firstBackoff * (1 << (max(losses, 1) - 1))
-            World.schedule(at: min(World.now + backoff, arrival + timeout)) {
-                self.transmit(losses: losses + 1)
-            }
+            World.schedule(at: min(World.now + backoff, deadline)) { self.transmit(losses: losses + 1) }
         } else {
             unsent = []
             fail(ETIMEDOUT)
