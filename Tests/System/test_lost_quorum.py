@@ -12,12 +12,13 @@ import time
 
 import pytest
 from consul_agent import Agent
+from harness import zookeeper
 from harness.consul import Agents
 from harness.gateway import encode
 from harness.limited import metric
 from harness.peer_filter import PeerFilter
 from harness.servers import free_port, until
-from harness.session import ANYONE, Closed, Connection, Silent
+from harness.session import ANYONE, Closed, Connection, Session, Silent
 from test_joining import make_leave
 
 EPHEMERAL = 1
@@ -243,6 +244,21 @@ def test_a_lost_watch_event_is_not_retransmitted_to_a_silent_holder(cluster):
     # TCP's next attempt would come within this time, and make the client trust its session beyond the expiry.
     with pytest.raises((Silent, Closed)):
         holder.connection.receive(holder.seconds * 2 / 3)
+
+
+def test_a_lost_watch_event_is_not_retransmitted_after_the_member_has_stopped():
+    with zookeeper.start("synod-cfg") as cluster:
+        [member] = cluster.members
+        writer, holder = Session(member.address), Session(member.address)
+        holder.ask("addWatch", "/changed", 0)
+        with losing_input(holder.connection):
+            writer.create("/changed")
+            assert member.stop() == 0
+            with pytest.raises(Silent):
+                holder.connection.receive(3)
+        # TCP's next attempt would come within this time.
+        with pytest.raises((Silent, Closed)):
+            holder.connection.receive(5)
 
 
 def test_an_election_costs_no_connection_and_no_query(cluster, pool):

@@ -55,8 +55,8 @@ public protocol Space: Sendable {
     static func isAuthenticationEnabled(in reader: any OrderedReader) throws -> Bool
     /// Throws if its rows in a restored store hold a number that its commands could not use.
     static func checkRestored(_ numbers: RestoredNumbers) throws
-    /// How long the leader keeps a lease beyond the `span` that it was granted for: not at all unless it says otherwise.
-    static func gracePeriod(after span: TimeSpan) -> TimeSpan
+    /// How long the leader keeps a lease beyond the time that it was granted for: not at all unless it says otherwise.
+    static var gracePeriod: TimeSpan { get }
 
     init(from reader: any OrderedReader) throws
 
@@ -106,7 +106,7 @@ extension Space {
     public static func countsAsUsage(rowKey: UnsafeRawBufferPointer) -> Bool { true }
     public static func isAuthenticationEnabled(in reader: any OrderedReader) throws -> Bool { false }
     public static func checkRestored(_ numbers: RestoredNumbers) throws {}
-    public static func gracePeriod(after span: TimeSpan) -> TimeSpan { .zero }
+    public static var gracePeriod: TimeSpan { .zero }
 
     public static var operations: [String] { [] }
     public static var tallies: [Tally] { [] }

@@ -43,10 +43,8 @@ public struct TreeSpace: Space {
     // MARK: sessions
 
     /// A client counts its timeout from the arrival of the last message. TCP can deliver a lost message about 400 ms late
-    /// before the member can see the loss and reset the connection.
-    public static func gracePeriod(after span: TimeSpan) -> TimeSpan {
-        min(.milliseconds(500), TimeSpan(nanoseconds: span.nanoseconds / 8))
-    }
+    /// before the member can see the loss and reset the connection, however short the timeout is.
+    public static var gracePeriod: TimeSpan { .milliseconds(500) }
 
     private mutating func onOpen(
         _ milliseconds: Int64, _ password: [UInt8], in turn: inout Turn

@@ -224,6 +224,8 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         guard channel.isActive else { return channel.close(promise: nil) }
         // Output that arrives late would make the client trust its session for longer, and would hold up the FIN.
         guard !channel.isRetransmitting else { return channel.reset() }
+        // TCP may not have noticed a loss yet, and nothing here will look at the connection again.
+        if connection.reliesOnSession { channel.resetOnRetransmission() }
         let isWritten = context.writeAndFlush(wrapOutboundOut(ByteBuffer()))
         let timer = context.eventLoop.scheduleTask(in: Self.patience) { channel.close(promise: nil) }
         isWritten.whenComplete { _ in

@@ -14,6 +14,7 @@ extension ClientConnection {
             // The ledger's refusals carry a revision that counts all APIs. Watch events may never reach it.
             if case .refused(.ledger, _, _) = outcome { revision = min(revision, appliedTreeRevision() ?? 0) }
             if !pendingACLChanges.isEmpty { auditACLChange(number, reply) }
+            if question.isLast { hasClosedSession = true }
             requests.answer(number, reply, revision: revision, endsConnection: question.isLast)
         default: return end()
         }

@@ -14,6 +14,9 @@ extension ClientConnection {
     /// Whether `output` may leave. Otherwise it waits for a renewal, and is discarded if the connection ends first.
     var maySend: Bool { sessionTimeout == 0 || confirmation?.maySend(at: endpoint.now) ?? true }
 
+    /// Whether the client takes each message that arrives as proof that its session is alive.
+    var reliesOnSession: Bool { sessionTimeout != 0 && !hasClosedSession }
+
     func renewSessionIfDue() {
         if confirmation?.beginRenewalIfDue(at: endpoint.now) == true { renewSession() }
     }

@@ -59,6 +59,8 @@ final class ClientConnection: ServiceCaller, TurnReader {
     var wasHeard = true
     /// Nil before the session is requested, and in read-only mode.
     var confirmation: SessionConfirmation?
+    /// Whether the client itself has closed the session, and so relies on it no longer.
+    var hasClosedSession: Bool = false
     /// Whether a response in `output` waits for a renewal.
     var isResponseHeld: Bool = false
     var changes = ChangeOrder()

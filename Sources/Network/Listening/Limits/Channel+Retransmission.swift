@@ -13,6 +13,13 @@ extension Channel {
         return isRetransmitting
     }
 
+    /// Makes the kernel end the connection once it is retransmitting, even after the socket has been closed. It also ends it if
+    /// the peer's receive window stays closed for as long.
+    package func resetOnRetransmission() {
+        // Linux checks this limit of 1 ms only after a retransmission timeout.
+        try? syncOptions?.setOption(.tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: 1)
+    }
+
     /// Closes the connection, and makes the kernel discard what the peer has not acknowledged.
     package func reset() {
         _ = (self as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0))

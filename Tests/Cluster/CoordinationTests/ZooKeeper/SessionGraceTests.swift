@@ -16,7 +16,7 @@ import Testing
 
     @Test(
         "a client gives up before the expiry even if its last message is retransmitted",
-        arguments: [3_000, 4_000, 6_000, 40_000] as [UInt64])
+        arguments: [120, 400, 1_000, 2_000, 4_000, 40_000] as [UInt64])
     func retransmission(timeout: UInt64) throws {
         let confirmation = SessionConfirmation(timeout: .milliseconds(timeout), requested: .zero)
         let lastSent = try #require(
@@ -26,11 +26,9 @@ import Testing
         #expect(at(lastSent + retransmission + timeout * 2 / 3 + report) < expiry)
     }
 
-    @Test(
-        "it is an eighth of the timeout, and at most 500 ms",
-        arguments: [(400, 450), (4_000, 4_500), (40_000, 40_500)] as [(UInt64, UInt64)])
-    func length(timeout: UInt64, expiry: UInt64) {
-        #expect(leader(granting: session, for: timeout).nextDeadline == at(expiry))
+    @Test("it is 500 ms for any timeout", arguments: [400, 4_000, 40_000] as [UInt64])
+    func length(timeout: UInt64) {
+        #expect(leader(granting: session, for: timeout).nextDeadline == at(timeout + 500))
     }
 
     @Test("it follows a renewal, an extension and an election")
