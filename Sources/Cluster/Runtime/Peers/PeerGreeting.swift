@@ -238,7 +238,7 @@ struct PeerGreetingAnswer: Hashable, Sendable {
             member \(hex(greeting.formation))): they hold different data and must not be joined
             """
         case .notFormed:
-            "the peer has not finished bootstrapping"
+            "the peer has not finished bootstrapping or starting"
         case .sameProcess: "the address leads to this process"
         case .duplicateSender: "the peer is connected to another process with this member's ID"
         case .otherDatacenter: "the peer has a different Consul datacenter; set the same one on all servers"

@@ -309,7 +309,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             \(hex(greeting.formation)), this member \(hex(answer.formation))): they hold different data and \
             must not be joined
             """
-        case .notFormed: "this member has not finished bootstrapping"
+        case .notFormed: "this member has not finished bootstrapping or starting"
         }
     }
 

@@ -163,6 +163,7 @@ final class PeerNetwork: @unchecked Sendable {
     /// What a greeting is answered.
     func judge(_ greeting: PeerGreeting) -> PeerGreetingAnswer {
         let formed = formation.known
+        let known: [ProcessID] = members.withLock { $0.known }
         var answer = PeerGreetingAnswer(verdict: .welcome, clusterID: clusterID, member: own)
         answer.formation = formed?.nonce ?? 0
         if greeting.version != PeerGreeting.baseVersion {
@@ -176,8 +177,9 @@ final class PeerNetwork: @unchecked Sendable {
         } else if !Formation.admits(peerOf: greeting.formation, to: formed) {
             answer.verdict = formed == nil ? .notFormed : .otherFormation
             if formed != nil { separatePeer.withLock { $0 = (greeting.sender, MonotonicClock.now()) } }
-        } else if !members.withLock({ $0.known.contains(greeting.sender) }) {
-            answer.verdict = .strangeSender
+        } else if !known.contains(greeting.sender) {
+            // The listener opens just before the replica thread reports the first member list.
+            answer.verdict = known.isEmpty ? .notFormed : .strangeSender
         }
         if answer.verdict == .welcome, greeting.latest >= 3 { answer.commands = commands }
         if answer.verdict == .welcome, greeting.latest >= 5 { answer.disk = formation.disk }
