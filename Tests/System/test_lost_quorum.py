@@ -261,6 +261,21 @@ def test_a_lost_watch_event_is_not_retransmitted_after_the_member_has_stopped():
             holder.connection.receive(5)
 
 
+def test_a_stopping_member_sends_its_responses_to_a_slow_reader():
+    with zookeeper.start("synod-cfg") as cluster:
+        [member] = cluster.members
+        reader = Session(member.address)
+        reader.create("/large", bytes(900_000))
+        connection = reader.connection
+        connection.write(connection.request("getData", ("/large", False))[1])
+        assert connection.socket.recv(1, socket.MSG_PEEK)
+        member.signal(signal.SIGTERM)
+        # The receive window stays closed for longer than TCP waits between two probes.
+        time.sleep(1.5)
+        assert len(connection.receive().body) > 900_000
+        assert member.process.wait(60) == 0
+
+
 def test_an_election_costs_no_connection_and_no_query(cluster, pool):
     leader, follower, _ = roles(cluster)
     _, query = hold_consul_lock(cluster.of(follower), "election")

@@ -56,13 +56,14 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         context.fireChannelInactive()
     }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.channel.close(promise: nil) }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         switch event {
         case is ClientListener.Draining:
             connection.drain()
             endpoint.flush()
+        case is ConnectionMeter.LimitExceeded: prepareToClose(context.channel)
         case ClientListener.Encryption.begun: connection.encryption = .begun
         case ClientListener.Encryption.done(let certificate): connection.onEncrypted(certificate)
         default: break
@@ -224,13 +225,20 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         guard channel.isActive else { return channel.close(promise: nil) }
         // Output that arrives late would make the client trust its session for longer, and would hold up the FIN.
         guard !channel.isRetransmitting else { return channel.reset() }
-        // TCP may not have noticed a loss yet, and nothing here will look at the connection again.
-        if connection.reliesOnSession { channel.resetOnRetransmission() }
+        if connection.reliesOnSession { channel.resetOnceRetransmitting() }
         let isWritten = context.writeAndFlush(wrapOutboundOut(ByteBuffer()))
         let timer = context.eventLoop.scheduleTask(in: Self.patience) { channel.close(promise: nil) }
-        isWritten.whenComplete { _ in
-            timer.cancel()
-            channel.close(promise: nil)
-        }
+        channel.closeFuture.whenComplete { _ in timer.cancel() }
+        isWritten.whenComplete { _ in channel.closeOnceSent() }
+    }
+
+    func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+        prepareToClose(context.channel)
+        context.close(mode: mode, promise: promise)
+    }
+
+    /// TCP may not have noticed a loss yet, and the kernel would keep retransmitting after the close.
+    private func prepareToClose(_ channel: any Channel) {
+        if connection.reliesOnSession { channel.limitRetransmissions() }
     }
 }

@@ -13,9 +13,36 @@ extension Channel {
         return isRetransmitting
     }
 
-    /// Makes the kernel end the connection once it is retransmitting, even after the socket has been closed. It also ends it if
-    /// the peer's receive window stays closed for as long.
-    package func resetOnRetransmission() {
+    /// Whether the kernel holds output that it has not sent yet, usually because the peer reads slowly.
+    private var hasUnsentOutput: Bool {
+        // This is `tcpi_notsent_bytes`, which glibc's `tcp_info` lacks.
+        let index: Int = 36
+        var hasUnsentOutput: Bool = false
+        (self as? any SocketOptionProvider)?.unsafeGetSocketOption(
+            level: .tcp, name: .init(rawValue: TCP_INFO)
+        )
+        .assumeIsolated().whenSuccess { (fields: SIMD64<UInt32>) in hasUnsentOutput = fields[index] > 0 }
+        return hasUnsentOutput
+    }
+
+    private static var pollInterval: TimeAmount { .milliseconds(50) }
+
+    /// Closes the connection when the kernel has sent all its output.
+    package func closeOnceSent() {
+        guard isActive, hasUnsentOutput else { return close(promise: nil) }
+        eventLoop.scheduleTask(in: Self.pollInterval) { self.closeOnceSent() }
+    }
+
+    /// Resets the connection if TCP begins to retransmit before it is closed.
+    package func resetOnceRetransmitting() {
+        guard isActive else { return }
+        guard !isRetransmitting else { return reset() }
+        eventLoop.scheduleTask(in: Self.pollInterval) { self.resetOnceRetransmitting() }
+    }
+
+    /// Makes the kernel give the connection up after one retransmission, even if the socket is closed by then. It does the same
+    /// if the peer's receive window stays closed, so a slow reader loses the output that has not been sent.
+    package func limitRetransmissions() {
         // Linux checks this limit of 1 ms only after a retransmission timeout.
         try? syncOptions?.setOption(.tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: 1)
     }
