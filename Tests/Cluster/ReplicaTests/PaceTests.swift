@@ -77,6 +77,25 @@ import Testing
         #expect(heartbeatsUntilResend(pace) == 8)
     }
 
+    @Test("the time before a peer's first response does not delay the resending of its entries")
+    func lateStart() {
+        var cluster = Cluster.started(3)
+        let present = [ProcessID(1), ProcessID(2)]
+        cluster.separate([1, 2], [3])
+        cluster.elect(1, among: present)
+        cluster.propose("a", 1, at: 1)
+        cluster.run(.seconds(2), among: present)
+        cluster.cut = []
+        cluster.fire(.heartbeat, at: ProcessID(1))
+        cluster.deliverAll(1, 3)
+        cluster.deliverAll(3, 1)
+        // Entries have a connection of their own, which may open later than that of the heartbeats.
+        let lost = cluster.take(1, 3) { $0.isBulk }
+        #expect(!lost.isEmpty && cluster.replica(3).chosenUpTo < cluster.replica(1).chosenUpTo)
+        cluster.run(.milliseconds(300), among: cluster.everybody)
+        #expect(cluster.replica(3).chosenUpTo == cluster.replica(1).chosenUpTo)
+    }
+
     @Test("on a fast link as much may be under way as the settings allow")
     func fastLink() {
         let result = carry(entry: 100_000, bytesPerPulse: 100_000_000, pulses: 20)

@@ -61,6 +61,10 @@ struct Pace: Hashable, Sendable {
     mutating func noteProgress() {
         // It was sent to again, and which copy is answered nobody knows: what was waited in the end is kept.
         if stalled >= patience { patience = min(stalled + 1, Pace.longestPatience) }
+        resetBackoff()
+    }
+
+    mutating func resetBackoff() {
         stalled = 0
         resendAt = patience
     }

@@ -70,6 +70,8 @@ extension Replica {
     ) {
         guard leadership?.ballot == answer.ballot, let index = leadership!.peer(process) else { return }
         let isFirst = leadership!.peers[index].accepted == nil
+        // The time before a process was reachable says nothing about its link, and it may be promoted at once.
+        if isFirst { leadership!.peers[index].pace.resetBackoff() }
         var answer: ReplicaMessage.HeartbeatAnswer = answer
         answer.standing = verified(answer.standing, from: process)
         note(answer.standing, knowing: answer.chosenUpTo, at: index)
