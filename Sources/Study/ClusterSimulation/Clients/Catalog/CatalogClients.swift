@@ -195,7 +195,10 @@ struct CatalogClients {
             guard let lock = clients[place].lock else { return [] }
             return [request(.key(.put(lock.key, value: [], flags: 0, .released(by: id)), fence: nil))]
         case ..<720 where plan.deletesTreesInBulk:
-            return [request(.key(.deleteTree(random.coin() ? Self.prefix : key), fence: nil))]
+            // Only a key that was never locked is deleted without a tombstone of its own.
+            let unlocked = KeyOperation.put(key + Array("/plain".utf8), value: [], flags: 0, .none)
+            let deletion = KeyOperation.deleteTree(random.coin() ? Self.prefix : key)
+            return [unlocked, deletion].map { request(.key($0, fence: nil)) }
         case ..<730: return [request(.key(.delete(key, index: nil), fence: nil))]
         case ..<750: return [request(.endSession(id))]
         case ..<850:
