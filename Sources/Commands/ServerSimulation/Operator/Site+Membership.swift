@@ -22,11 +22,14 @@ extension Site {
     }
 
     /// etcd's way: a command adds the member, which then starts with the whole list.
-    private func addServerByCommand() async {
+    private func addServerByCommand(onCutOff: (ServerUnit) -> Void = { _ in }) async {
         await awaitHealth()
         // A member that is cut off still gives the new server its outdated list.
         let absent: ServerUnit? = servers.count >= 3 && World.random.coin() ? anyServer() : nil
-        if let absent { faults.inject(.partition, at: absent, in: self, for: .seconds(600)) }
+        if let absent {
+            faults.inject(.partition, at: absent, in: self, for: .seconds(600))
+            onCutOff(absent)
+        }
         let server: ServerUnit = newServer()
         await anyServer(except: absent).admin("member", "add", server.name, server.peerURL, orFind: "already")
         servers.append(server)
@@ -40,11 +43,23 @@ extension Site {
         faults.endAll()
     }
 
+    /// The leader takes an extra voter for the successor of one that has been silent for `--dead-member-timeout`.
+    private func rejoinIfRemoved(_ absent: ServerUnit) {
+        let earliest: Instant = World.now + .seconds(15)
+        func startEmpty() {
+            guard World.now >= earliest else { World.fail("\(absent.name) was removed after a short outage") }
+            World.trace("\(absent.name) was removed, and starts empty")
+            absent.machine.remove("data")
+        }
+        absent.remedy = ("the member has been permanently removed", startEmpty)
+    }
+
     /// A server joins, and then any one leaves.
     func joinAndLeave() async {
-        if World.random.coin() { addServer() } else { await addServerByCommand() }
+        if World.random.coin() { addServer() } else { await addServerByCommand(onCutOff: rejoinIfRemoved) }
         await disturbSometimes()
         await awaitHealth()
+        for server: ServerUnit in servers { server.remedy = nil }
         let leaving: ServerUnit = anyServer()
         leaving.isEnabled = false
         await leaving.run(["leave", "--data-dir=data"])
