@@ -92,6 +92,23 @@ def test_clients_notice_servers_that_form_separate_clusters(simulate):
     assert re.search("was confirmed|has forked|two holders|has the token|was refused|has ended .* early", output), output
 
 
+# With these, about one seed in twenty cuts a voter off for long enough that the leader removes it.
+JOINS_WITH_REMOVAL = [
+    "--procedures=join", "--servers=3", "--length=1", "--server-flag=--cluster-size=3",
+    "--server-flag=--member-stabilization-time=1s"]
+
+
+def test_a_voter_that_is_removed_during_a_join_joins_again(simulate):
+    traces = (simulate(*JOINS_WITH_REMOVAL, f"--seed={seed}", "--trace") for seed in range(1800001, 1800301))
+    assert any("was removed, and starts empty" in trace for trace in traces)
+
+
+def test_a_voter_that_is_removed_too_early_fails_the_run(simulate):
+    sweep = ["--seed=1800001", "--seeds=300", "--max-failures=1"]
+    output = simulate(*JOINS_WITH_REMOVAL, *sweep, "--server-flag=--dead-member-timeout=12s", code=1)
+    assert "was removed after a short outage" in output
+
+
 def test_a_server_never_runs_without_the_simulated_libc(simulate, program, tmp_path):
     folder = tmp_path / "a b's"
     folder.mkdir()

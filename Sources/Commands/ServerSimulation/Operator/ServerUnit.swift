@@ -22,6 +22,8 @@ import Glibc
     private(set) var starts: Int = 0
     /// Whether its latest process had the flags of a cluster of one.
     private(set) var mayBootstrapAlone: Bool = false
+    /// The times at which it has proposed, as the leader, to remove a dead voter.
+    private(set) var deadVoterRemovals: [Instant] = []
     private var hasReportedReady: Bool = false
     private let readiness = Condition()
     private let plan: SitePlan
@@ -59,6 +61,7 @@ import Glibc
             if !plan.damagesDisks, line.contains("the store is damaged") || line.contains("stores differ") {
                 World.fail("\(name) has damaged its own store:\n  \(line)")
             }
+            if line.contains("removing the dead voter") { deadVoterRemovals.append(World.now) }
             guard !hasReportedReady, line.contains("ready to serve client requests") else { return }
             hasReportedReady = true
             readiness.signal()

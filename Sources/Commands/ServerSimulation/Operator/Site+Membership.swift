@@ -43,11 +43,14 @@ extension Site {
         faults.endAll()
     }
 
-    /// The leader takes an extra voter for the successor of one that has been silent for `--dead-member-timeout`.
+    /// While the cluster has an extra voter, the leader may remove one that is cut off. That one must then join again.
     private func rejoinIfRemoved(_ absent: ServerUnit) {
-        let earliest: Instant = World.now + .seconds(15)
+        // The default --dead-member-timeout is 15 s, and counts from the last response before the partition.
+        let tooEarly: Range<Instant> = World.now..<World.now + .seconds(14)
         func startEmpty() {
-            guard World.now >= earliest else { World.fail("\(absent.name) was removed after a short outage") }
+            if servers.flatMap(\.deadVoterRemovals).contains(where: tooEarly.contains) {
+                World.fail("\(absent.name) was removed after a short outage")
+            }
             World.trace("\(absent.name) was removed, and starts empty")
             absent.machine.remove("data")
         }
