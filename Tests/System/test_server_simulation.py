@@ -104,7 +104,7 @@ def test_a_voter_that_is_removed_during_a_join_joins_again(simulate):
 
 
 def test_a_voter_that_is_removed_too_early_fails_the_run(simulate):
-    sweep = ["--seed=1800001", "--seeds=300", "--max-failures=1"]
+    sweep = ["--seed=1800012", "--seeds=300", "--max-failures=1"]
     output = simulate(*JOINS_WITH_REMOVAL, *sweep, "--server-flag=--dead-member-timeout=12s", code=1)
     assert "was removed after a short outage" in output
 
