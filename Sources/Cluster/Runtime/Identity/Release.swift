@@ -1,7 +1,7 @@
 /// The number of a release. Each release has another one, by which operators and members tell them apart.
 public struct Release: Hashable, Sendable, Comparable, CustomStringConvertible {
     /// That of this program; the first heading of CHANGELOG.md has it as well.
-    public static let current = Release(0, 5, 0)
+    public static let current = Release(0, 6, 0)
 
     let major: UInt16
     let minor: UInt16
