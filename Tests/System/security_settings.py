@@ -192,7 +192,7 @@ HTTP_CONFIG = {"allow_write_http_from": ["127.0.0.8/30"], "block_endpoints": ["/
 
 
 def server_http_config(folder: str) -> None:
-    with agent(folder, server=True, http_config=HTTP_CONFIG, service={"name": "web"}) as (_, ports):
+    with agent(folder, server=True, bootstrap_expect=1, http_config=HTTP_CONFIG, service={"name": "web"}) as (_, ports):
         until(30, lambda: "web" in request(ports["http"], "GET", "/v1/catalog/services")[1],
               "the server cannot register its own service")
         expect_http_config(ports["http"])
@@ -200,7 +200,7 @@ def server_http_config(folder: str) -> None:
 
 def addresses_and_client(folder: str) -> None:
     path = os.path.join(folder, "http.sock")
-    with agent(folder, server=True, client_addr="127.0.0.3", addresses={"http": f"unix://{path} 127.0.0.2"},
+    with agent(folder, server=True, bootstrap_expect=1, client_addr="127.0.0.3", addresses={"http": f"unix://{path} 127.0.0.2"},
                limits={"kv_max_value_size": 1 << 20}) as (_, ports):
         server = ("127.0.0.2", ports["http"])
         until(30, lambda: request(path, "PUT", "/v1/kv/large", "x" * 900_000)[0] == 200, "no large value over the Unix socket")
@@ -234,7 +234,7 @@ def bytes_sent_to_agent_certificate(authority: Authority, listener: socket.socke
 
 
 def client_over_tls(folder: str, authority: Authority) -> None:
-    with agent(folder, server=True, ports={"http": -1, "https": free_port()}, tls_min_version="tls13",
+    with agent(folder, server=True, bootstrap_expect=1, ports={"http": -1, "https": free_port()}, tls_min_version="tls13",
                **tls_settings(authority, "server")) as (_, ports):
         with agent(folder, retry_join=[f"https://127.0.0.1:{ports['https']}"], **tls_settings(authority, "client")) as (client, _):
             client.wait("registered this machine as node")

@@ -198,15 +198,16 @@ def test_one_server_with_bootstrap_and_others_with_bootstrap_expect_form_a_clust
         servers[0].log.wait("the server is running")
 
 
-def test_a_former_server_of_consul_waits_to_be_joined_and_one_with_data_keeps_its_cluster(tmp_path):
+@pytest.mark.parametrize("lists_itself", [False, True])
+def test_a_server_without_bootstrap_settings_waits_to_be_joined_and_one_with_data_keeps_its_cluster(tmp_path, lists_itself):
     with Site(tmp_path) as site:
-        first, second = site.server("first"), site.server("second")
-        (second.folder / "data/raft").mkdir(parents=True)
-        second.start()
+        first = site.server("first", bootstrap_expect=1)
+        second = site.server("second", retry_join=[site.address(1)] if lists_itself else []).start()
         first.start().ready().api.put("kv/kept", "1")
         first.stop()
-        first.configure(bootstrap=False).start().ready()
-        second.log.wait("waiting for consul join, because .*raft is from a server of Consul")
+        del first.settings["bootstrap_expect"]
+        first.configure(retry_join=[]).start().ready()
+        second.log.wait("waiting for consul join, because bootstrap_expect is not set")
         second.log.wait("no running cluster has answered")
         assert consul(second, "join", first.address).returncode == 0
         until(60, lambda: first.voters() == ["first", "second"], "the server has not joined")
@@ -215,9 +216,7 @@ def test_a_former_server_of_consul_waits_to_be_joined_and_one_with_data_keeps_it
 
 def test_a_server_of_another_datacenter_is_refused(tmp_path):
     with Site(tmp_path) as site:
-        server = site.server().start()
-        server.log.wait("neither bootstrap_expect nor retry_join is set")
-        server.ready()
+        server = site.server().start().ready()
         stranger = site.server("stranger", datacenter="staging", retry_join=[server.address]).start().log
         until(30, lambda: any("or Consul datacenter" in line for line in stranger.lines), "the server is not refused")
         assert stranger.process.wait(30) == 1

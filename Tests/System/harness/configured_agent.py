@@ -26,6 +26,9 @@ class Agent:
         self.write("agent", self.settings)
 
     def write(self, name: str, content: Any) -> None:
+        """A server for which a test gives no way to get a cluster bootstraps one of its own."""
+        if name == "agent" and content.get("server") and not {"bootstrap", "bootstrap_expect", "retry_join"} & set(content):
+            content = {**content, "bootstrap_expect": 1}
         (self.folder / "conf" / f"{name}.json").write_text(content if isinstance(content, str) else json.dumps(content))
 
     def remove(self, name: str) -> None:

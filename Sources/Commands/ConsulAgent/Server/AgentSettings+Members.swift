@@ -10,37 +10,12 @@ extension AgentSettings {
     private static let joinRemedy: String =
         "set advertise_addr or bind_addr, or list all servers on every server with the same spelling"
 
-    /// Whether nothing says how this server gets its cluster.
-    private var lacksClusterSettings: Bool {
-        configuration.joinEntries.isEmpty && !configuration.isTrue("dev", "bootstrap")
-            && configuration.text("bootstrap_expect") ?? "0" == "0"
-    }
-
-    /// What shows that a server without cluster settings is meant to have peers, or nil. Such a server waits to be joined,
-    /// as in Consul. Any other bootstraps alone, because command lines of earlier releases rely on that.
-    private var reasonToWait: String? {
-        guard lacksClusterSettings else { return nil }
-        if configuration.text("bootstrap") == "false" { return "bootstrap is false" }
-        if configuration.text("bootstrap_expect") == "0" { return "bootstrap_expect is 0" }
-        if configuration.text("autopilot.min_quorum").flatMap({ Int($0) }) ?? 0 > 1 {
-            return "autopilot.min_quorum is above 1"
-        }
-        guard let directory: String = configuration.nonEmptyText("data_dir"),
-            access(directory + "/raft", F_OK) == 0
-        else { return nil }
-        return "\(directory)/raft is from a server of Consul, which may have had peers"
-    }
-
-    /// Tells a new server without cluster settings whether it bootstraps.
+    /// Tells a new server that only `consul join` or a bootstrap setting can give it a cluster.
     package var bootstrapNotice: String? {
-        guard lacksClusterSettings, access(flags["data-dir"] ?? "", F_OK) != 0 else { return nil }
-        if let reasonToWait {
-            return "waiting for consul join, because \(reasonToWait). To bootstrap a new cluster, set "
-                + "bootstrap_expect to its number of servers"
-        }
+        guard waitsForJoin, access("\(flags["data-dir"] ?? "")/identity", F_OK) != 0 else { return nil }
         return
-            "bootstrapping a cluster of one server, because neither bootstrap_expect nor retry_join is set. "
-            + "It cannot join another cluster later; for that, empty data_dir and set retry_join"
+            "waiting for consul join, because bootstrap_expect is not set and retry_join names no other server. "
+            + "To bootstrap a new cluster, set bootstrap_expect to its number of servers"
     }
 
     mutating func takeMembers(_ surroundings: Surroundings) throws(UsageError) {
@@ -84,10 +59,12 @@ extension AgentSettings {
             takeInitialMembers(servers.map { ($0, url($0)) }, own: own, directory: directory)
         } else if formerPeers == nil, expected ?? 1 == 1, servers.isEmpty || servers == [own] {
             address = advertised ?? "127.0.0.1"
-            if reasonToWait == nil {
-                flags["initial-cluster"] = "\(node)=\(url(address))"
-            } else {
+            // Unless the operator asks for a cluster of one, this server may be meant for a cluster that exists.
+            waitsForJoin = expected == nil && !configuration.isTrue("dev")
+            if waitsForJoin {
                 flags["join"] = url(address)
+            } else {
+                flags["initial-cluster"] = "\(node)=\(url(address))"
             }
         } else {
             guard let known: String = advertised ?? own else {

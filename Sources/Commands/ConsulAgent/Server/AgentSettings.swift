@@ -23,6 +23,8 @@ package struct AgentSettings {
     package internal(set) var peerKey: TLSSettings?
     package internal(set) var membership: ServerMembership?
     package internal(set) var gossip: PoolSettings?
+    /// Whether no setting gives this server a cluster if its data directory is empty.
+    var waitsForJoin: Bool = false
 
     package let security: AgentSecurity
     package let dns: DNSSettings

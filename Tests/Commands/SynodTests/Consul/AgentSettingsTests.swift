@@ -114,10 +114,11 @@ import Testing
     }
 
     @Test(
-        "a server without retry_join bootstraps alone unless a setting shows that it is meant to have peers",
+        "a server that knows no other server bootstraps alone only if a setting asks for that",
         arguments: [
-            ("", false), ("bootstrap = false", true), ("bootstrap_expect = 0", true),
-            ("autopilot { min_quorum = 3 }", true), ("autopilot { min_quorum = 1 }", false),
+            ("", true), ("bootstrap = false", true), ("bootstrap_expect = 0", true),
+            (#"retry_join = ["10.0.0.9"]"#, true),
+            (#"retry_join = ["10.0.0.9"] bootstrap_expect = 1"#, false),
             ("bootstrap = false bootstrap_expect = 1", false),
             ("bootstrap = true bootstrap_expect = 0", false),
         ])
