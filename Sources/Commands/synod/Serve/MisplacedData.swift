@@ -1,0 +1,39 @@
+import CommandSupport
+import FoundationEssentials
+import WriteAheadLog
+
+/// Keeps a server from starting empty next to the data that it was meant to use.
+///
+/// The directory that an operator names is not always the one that the server uses: below Consul's `data_dir` and
+/// ZooKeeper's `dataDir`, that is the subdirectory `synod`, and its default name depends on the name of the binary.
+enum MisplacedData {
+    /// Throws if `directory` holds no member's data, but a directory that is easily mistaken for it does.
+    static func refuse(near directory: String) throws(UsageError) {
+        guard !DataDirectory.isClaimed(directory) else { return }
+        let url: URL = URL(fileURLWithPath: directory).standardized
+        // A recovery moves the former data into such a subdirectory, and the server then joins as an empty one.
+        let children: [URL] = names(in: url).filter { !$0.hasPrefix("before-recovery-") }.sorted()
+            .map { url.appendingPathComponent($0) }
+        // With a WAL, the directory of the other default name belongs to a server that has run there.
+        let twins: [URL] =
+            ["synod": "etcd", "etcd": "synod"][url.pathExtension]
+            .map { [url.deletingPathExtension().appendingPathExtension($0)] } ?? []
+        let candidates: [URL] =
+            [url.deletingLastPathComponent()] + children + twins.filter { !names(in: $0).contains("log") }
+        guard let found: URL = candidates.first(where: holdsMemberData) else { return }
+        throw UsageError(
+            message:
+                "cannot start with the empty data directory \(url.path), because \(found.path) holds Synod data that "
+                + "the server would ignore. To use that data, move it into \(url.path), or restore the backup with "
+                + "--data-dir=\(url.path). To start empty, move that data elsewhere")
+    }
+
+    /// A file named `identity` alone may be anything, such as a private key.
+    private static func holdsMemberData(_ url: URL) -> Bool {
+        DataDirectory.isClaimed(url.path) && names(in: url).contains { $0.hasPrefix("store-") }
+    }
+
+    private static func names(in url: URL) -> [String] {
+        (try? FileManager.default.contentsOfDirectory(atPath: url.path)) ?? []
+    }
+}
