@@ -86,7 +86,7 @@ def comparable(value):
     if not isinstance(value, dict):
         return value
     kept = {name: field[14:19] if name.endswith("Time") else comparable(field) for name, field in sorted(value.items())}
-    return {name: field for name, field in kept.items() if field and name not in ("CreateIndex", "ModifyIndex", "Hash")}
+    return {name: field for name, field in kept.items() if field and name not in ("CreateIndex", "ModifyIndex", "LockIndex", "Hash")}
 
 
 @pytest.mark.parametrize("path", [
@@ -112,6 +112,11 @@ def test_tokens_keep_their_permissions(servers):
     assert comparable(new.get("acl/token/self")) == comparable(old.get("acl/token/self"))
     assert [new.ask("GET", f"kv/{key}")[0] for key in ("app/%C3%A9/2", "app/%C3%A9/1", "lock")] == [200, 403, 403]
     assert Client(new.port).ask("PUT", "acl/bootstrap")[0] == 403
+
+
+def test_fencing_tokens_are_above_any_that_consul_can_have_issued_since(servers):
+    old, new = (api.get("kv/lock")[0] for api in servers[:2])
+    assert new["LockIndex"] > old["LockIndex"] + 10**9 and new["ModifyIndex"] > old["ModifyIndex"] + 10**9
 
 
 def test_a_second_restore_keeps_the_locks(servers):

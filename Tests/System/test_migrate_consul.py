@@ -34,6 +34,25 @@ def writing(client):
         thread.join()
 
 
+def indexes(rows):
+    return [(row["CreateIndex"], row["ModifyIndex"], row["LockIndex"]) for row in rows]
+
+
+def test_a_forced_cutover_from_a_lost_datacenter_delays_the_locks_whose_sessions_it_lacks():
+    with Consul(1) as source, Agents(1) as target:
+        old, new, member = source.members[0].client, Client(target.leading_port()), target.members[0]
+        migration.start(member, "consul", f"127.0.0.1:{old.port}")
+        assert old.put(f"kv/lock?acquire={old.put('session/create', {'Checks': [], 'NodeChecks': []})['ID']}")
+        old.put("kv/plain", "x")
+        index = old.get("kv/plain")[0]["ModifyIndex"]
+        until(PATIENCE, lambda: migration.status(member).get("position", 0) >= index, "the cluster does not catch up")
+        source.members[0].process.kill()
+        migrate(member, "cutover", "--yes", "--force")
+        new.put("catalog/register", {"Node": "db", "Address": "192.0.2.7"})
+        session = new.put("session/create", {"Node": "db", "Checks": []})["ID"]
+        assert [new.put(f"kv/{key}?acquire={session}") for key in ("lock", "plain")] == [False, True]
+
+
 def test_a_datacenter_moves_with_its_keys_tokens_catalog_and_locks(tmp_path):
     acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": TOKEN, "agent": TOKEN}}
     (tmp_path / "token").write_text(TOKEN + "\n")
@@ -54,6 +73,12 @@ def test_a_datacenter_moves_with_its_keys_tokens_catalog_and_locks(tmp_path):
             secret = old.put("acl/token", {"Policies": [{"ID": policy["ID"]}]})["SecretID"]
             session = old.put("session/create", {"Node": "db1", "Checks": [], "NodeChecks": [], "TTL": "600s"})["ID"]
             assert old.put(f"kv/lock?acquire={session}", "held")
+            stale = old.get("kv/flagged")[0]["ModifyIndex"]
+            old.put("kv/flagged?flags=7", "y")
+            for key, behavior in ("released", "release"), ("vanished", "delete"):
+                ended = old.put("session/create", {"Node": "db1", "Checks": [], "NodeChecks": [], "Behavior": behavior, "LockDelay": "60s"})
+                assert old.put(f"kv/{key}?acquire={ended['ID']}") and old.put(f"session/destroy/{ended['ID']}")
+            before = {key: old.get(f"kv/{key}") for key in ("flagged", "lock", "released")}
             assert "no differences" in migrate(new, "verify")
             assert Client(target.of(new).port, TOKEN).ask("PUT", "kv/early", "x")[0] != 200
             index = old.ask("GET", "kv/?keys")[2]
@@ -69,6 +94,9 @@ def test_a_datacenter_moves_with_its_keys_tokens_catalog_and_locks(tmp_path):
         assert reader.ask("GET", "kv/deleted")[0] == 404 and reader.get("kv/flagged")[0]["Flags"] == 7
         assert reader.get("kv/lock")[0]["Session"] == session and reader.ask("PUT", "kv/denied", "x")[0] == 403
         assert manager.get("catalog/service/postgres")[0]["Node"] == "db1"
+        assert {key: indexes(manager.get(f"kv/{key}")) for key in before} == {key: indexes(rows) for key, rows in before.items()}
+        assert [manager.put(f"kv/flagged?cas={each}", "z") for each in (stale, before["flagged"][0]["ModifyIndex"])] == [False, True]
+        assert [manager.put(f"kv/{key}?acquire={session}") for key in ("released", "vanished", "flagged")] == [False, False, True]
         manager.put("kv/later", "x")
         assert manager.ask("GET", "kv/?keys")[2] > index
         # Release 0.4 would misread the record of this migration, and refuses this format.

@@ -125,10 +125,7 @@ private final class FollowerRun {
             return .compared(result)
         case .prepare:
             let outcome: MigrationPlanner.Outcome = try connection(to: target).prepare()
-            guard target.record.hasLaterVersion else {
-                return .refused(
-                    "a member of this cluster is down or runs an earlier release; start or upgrade it first")
-            }
+            guard target.record.hasLaterVersion else { return .refused(MigrationTarget.olderMemberRefusal) }
             return try reporting(outcome, to: target)
         case .fence(let attempt):
             return try reporting(try connection(to: target).fence(attempt: attempt), to: target)
@@ -185,7 +182,7 @@ private final class FollowerRun {
         }
         var changes: ClosingChanges =
             try closing.flatMap { $0.attempt == record.attempt ? $0.changes : nil }
-            ?? closingWithoutSource(record)
+            ?? closingWithoutSource(record, target)
         if kind(of: record) == .synod {
             let members: [ServiceMember] = server.status.members
             changes.items += try target.scan {
@@ -202,11 +199,13 @@ private final class FollowerRun {
 
     private func kind(of record: MigrationRecord) -> SourceKind? { SourceKind(rawValue: record.source.kind) }
 
-    private func closingWithoutSource(_ record: MigrationRecord) throws -> ClosingChanges {
+    private func closingWithoutSource(_ record: MigrationRecord, _ target: MigrationTarget) throws
+        -> ClosingChanges
+    {
         switch kind(of: record) {
         case .etcd?: EtcdSource.closing(leases: nil)
         case .zookeeper?: try ZooKeeperSource.closingWithoutLogs(at: record.position)
-        case .consul?: try ConsulSource.closingWithoutSnapshot(at: record.position)
+        case .consul?: try ConsulSource.closingWithoutSnapshot(for: target)
         case .synod?, nil: ClosingChanges()
         }
     }

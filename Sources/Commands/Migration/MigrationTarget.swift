@@ -12,6 +12,8 @@ final class MigrationTarget {
 
     /// A source collects about this much for one batch, so that most batches are a single command.
     static let batchBytes: Int = 768 << 10
+    static let olderMemberRefusal: String =
+        "a member of this cluster is down or runs an earlier release; start or upgrade it first"
     private static let partBytes: Int = 1 << 20
     /// A fenced source still holds elections, and clients see their terms.
     private static let termMargin: UInt64 = 1 << 16
@@ -60,8 +62,29 @@ final class MigrationTarget {
         record = try server.read { try MigrationRecord.read(from: $0) } ?? record
     }
 
+    /// Whether every member understands `KeyIndexImport`, and with it all earlier commands of Consul's state machine.
+    ///
+    /// A member checks that for a command that it proposes, but not for the items of a batch. So this proposes such a
+    /// command, which changes nothing.
+    func canImportKeyIndexes() throws -> Bool {
+        do {
+            _ = try server.call(
+                .command(KeyIndexImport([]).command), on: MultiThreadedEventLoopGroup.singleton.any())
+            return true
+        } catch ServiceError.notUnderstoodByAll {
+            return false
+        } catch {
+            throw MigrationFailure(
+                "this cluster has not accepted a change of the source: \(AdminFailure(error).message)")
+        }
+    }
+
     /// Applies the batch atomically, whatever its size. `command` is `apply` or `finish`.
     func apply(_ batch: MigrationBatch, by command: MigrationCommand = MigrationCommand(.apply)) throws {
+        // A standby gets this command from its primary.
+        if batch.items.contains(where: { $0.holds(SessionRestore.self) }), try !canImportKeyIndexes() {
+            throw MigrationFailure(Self.olderMemberRefusal)
+        }
         var (rest, last): (ArraySlice<UInt8>, MigrationCommand) = (batch.encoded[...], command)
         while rest.count > Self.partBytes {
             var part = MigrationCommand(.stage, number: last.number)

@@ -7,7 +7,9 @@ import Testing
 @testable import ConsulDialect
 
 @Suite("Sessions in Synod's snapshots") struct SnapshotSessionTests {
-    @Test("they are skipped and reported if a member runs an older release", arguments: [false, true])
+    @Test(
+        "they come back with a higher LockIndex, unless an older member prevents the restore",
+        arguments: [false, true])
     func olderMember(isMixed: Bool) throws {
         let source = try ConsulWorld()
         #expect(try source.ask("PUT", "/v1/catalog/register", #"{"Node":"db","Address":"a"}"#).status == 200)
@@ -26,8 +28,12 @@ import Testing
         let head = "PUT /v1/snapshot HTTP/1.1\r\nHost: x\r\nContent-Length: \(archive.count)\r\n\r\n"
         try client.channel.writeInbound(ByteBuffer(bytes: Array(head.utf8) + archive))
         let answer = try #require(try client.answer())
-        #expect(answer.status == 200 && answer.body.contains("older release: 1") == isMixed)
-        let key = try #require(try target.service.read { try CatalogReader($0).key(Array("lock".utf8)) })
-        #expect(key.lockIndex == 1 && key.session == (isMixed ? nil : UniqueID(holder)))
+        let key: CatalogKey? = try target.service.read { try CatalogReader($0).key(Array("lock".utf8)) }
+        if isMixed {
+            #expect(answer.status == 500 && answer.body.contains("not all members understand") && key == nil)
+        } else {
+            #expect(answer.status == 200 && key?.session == UniqueID(holder))
+            #expect(try #require(key).lockIndex > 1_000_000)
+        }
     }
 }

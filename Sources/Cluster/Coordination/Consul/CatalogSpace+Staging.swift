@@ -6,9 +6,16 @@ extension CatalogSpace: StagingSpace {
     static func sizeProbe(forEndOf lease: LeaseID) -> SizeProbe? { nil }
 
     static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe? {
-        guard CatalogCommand.mayDeleteOrRestore(payload) else { return nil }
+        let command: CatalogCommand
+        if SessionRestore.versions.contains(version) {
+            command = .restore(try SessionRestore(decoding: payload, version: version).part)
+        } else if version != KeyIndexImport.currentVersion, CatalogCommand.mayDeleteOrRestore(payload) {
+            command = try CatalogCommand(decoding: payload, version: version)
+        } else {
+            return nil
+        }
         var prefixes: [[UInt8]] = []
-        switch try CatalogCommand(decoding: payload, version: version) {
+        switch command {
         case .key(.deleteTree(let prefix), _): prefixes = [prefix]
         case .transaction(let operations):
             for case .key(.deleteTree(let prefix)) in operations { prefixes.append(prefix) }

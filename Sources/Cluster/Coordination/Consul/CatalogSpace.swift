@@ -11,7 +11,7 @@ import Automata
 /// the older half.
 public struct CatalogSpace: Space {
     public static var id: SpaceID { .catalog }
-    public static var latestCommandVersion: UInt8 { SessionRestore.currentVersion }
+    public static var latestCommandVersion: UInt8 { KeyIndexImport.currentVersion }
     public static func compactRevision(in reader: any OrderedReader) throws -> Int64 {
         let floor = try CatalogState(from: reader).window.floor
         return floor > 0 ? floor : -1
@@ -37,12 +37,16 @@ public struct CatalogSpace: Space {
     public mutating func execute(
         _ payload: UnsafeRawBufferPointer, version: UInt8, in turn: inout Turn
     ) throws -> any SpaceOutcome {
-        if version == SessionRestore.currentVersion {
+        if SessionRestore.versions.contains(version) {
             let restore = try SessionRestore(decoding: payload, version: version)
             if let refusal: LedgerRefusal = turn.state.refusal(of: restore) {
                 return CatalogOutcome(refused: refusal, revision: turn.revision)
             }
-            return SessionRestore.Outcome(steps: try onSessionRestore(restore.part, in: &turn))
+            return SessionRestore.Outcome(steps: try onSessionRestore(restore, in: &turn))
+        }
+        if version == KeyIndexImport.currentVersion {
+            try apply(try KeyIndexImport(decoding: payload, version: version), in: &turn)
+            return CatalogOutcome.done(index: state.keysIndex)
         }
         guard version == BulkTreeDeletion.currentVersion else {
             return try decodeAndApply(payload, version: version, in: &turn)
@@ -268,7 +272,7 @@ public struct CatalogSpace: Space {
 
     /// The clock may be behind by what has passed since it was told last. So a delay is due at once, and begins with a time
     /// that is told by a leader who has seen it: none is cut short.
-    private func set(_ delay: KeyDelay, of key: [UInt8], in transaction: any OrderedTransaction) throws {
+    func set(_ delay: KeyDelay, of key: [UInt8], in transaction: any OrderedTransaction) throws {
         try removeDelay(of: key, in: transaction)
         try CatalogTable.delays.put(delay.tableValue, for: key, in: transaction)
         try CatalogTable.due.put([], for: DueKind.delay.row(at: delay.end, key), in: transaction)

@@ -1,11 +1,18 @@
-/// The last part of a snapshot whose rows include sessions and their locks. They come back in the same revision as
+import ProtobufWire
+
+/// The last part of a snapshot whose rows may include sessions and their locks. They come back in the same revision as
 /// the keys, so no other client can acquire a lock before its holder has it again.
 ///
-/// It has the encoding of `CatalogCommand.restore`. Releases before 0.5 would skip those rows, so it has a command
-/// version of its own.
+/// The history after the snapshot may have happened in another cluster, so the restore makes a `RevisionJump`: every key
+/// gets a `ModifyIndex` and a `LockIndex` above all that this history can have issued. The other state machines have lost
+/// nothing, and see only that the revision has risen.
+///
+/// The encoding is the jump, followed by that of `CatalogCommand.restore`.
 package struct SessionRestore: SpaceCommand {
     package static var space: SpaceID { .catalog }
-    package static var currentVersion: UInt8 { 3 }
+    package static var currentVersion: UInt8 { 4 }
+    /// Version 3 has no jump. The logs and archives of release 0.5 hold it.
+    static let versions: ClosedRange<UInt8> = 3...currentVersion
     /// The `table` of a row that holds a command. Such rows are only staged, and never part of a saved snapshot.
     static let commandsTable: UInt8 = 0xFF
 
@@ -23,17 +30,34 @@ package struct SessionRestore: SpaceCommand {
     }
 
     let part: SnapshotPart
+    /// An empty jump raises nothing.
+    let jump: RevisionJump
 
-    package init(_ part: SnapshotPart) { self.part = part }
+    package init(_ part: SnapshotPart, jump: RevisionJump) { (self.part, self.jump) = (part, jump) }
 
     package init(decoding payload: UnsafeRawBufferPointer, version: UInt8) throws {
-        guard version == Self.currentVersion else { throw CommandDecodingError.unknownVersion(version) }
-        guard case .restore(let part) = try CatalogCommand(decoding: payload, version: version), part.isLast
+        guard Self.versions.contains(version) else { throw CommandDecodingError.unknownVersion(version) }
+        var decoder = CommandDecoder(payload)
+        if version == Self.currentVersion {
+            let encoded: [UInt8] = try decoder.string()
+            do { jump = try RevisionJump(decoding: encoded[...]) } catch {
+                throw CommandDecodingError.malformed
+            }
+        } else {
+            jump = RevisionJump()
+        }
+        guard case .restore(let part) = try CatalogCommand(decoding: decoder.rest(), version: version),
+            part.isLast
         else { throw CommandDecodingError.malformed }
         self.part = part
     }
 
-    package func encoded() -> [UInt8] { CatalogCommand.restore(part).encoded() }
+    package func encoded() -> [UInt8] {
+        var encoder = CommandEncoder(capacity: 64)
+        encoder.write(jump.encoded)
+        encoder.writeRest(CatalogCommand.restore(part).encoded())
+        return encoder.bytes
+    }
 
     package var takesRoom: Bool { true }
 

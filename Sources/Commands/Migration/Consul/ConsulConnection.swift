@@ -11,7 +11,9 @@ struct ConsulConnection {
         let name: [UInt8]
         let value: [UInt8]
         let flags: UInt64
-        let modified: Int64
+        let indexes: KeyIndexImport.Key
+
+        var modified: Int64 { indexes.modified }
     }
 
     /// Of a response that is held in memory, and of one key in a listing.
@@ -97,12 +99,20 @@ struct ConsulConnection {
         let index: Int64 = try send(.GET, "kv/?recurse&consistent", seconds: 60) { (bytes: [UInt8]) in
             try splitter.add(bytes) { (element: [UInt8]) in
                 let entry: JSONValue = try JSONReader.value(in: element)
+                let name = Array(entry.string("Key").utf8)
+                func number(_ field: String) -> UInt64 { UInt64(entry.string(field)) ?? 0 }
+                // Sessions arrive only at the cutover, so every key is free until then.
+                guard
+                    let indexes = KeyIndexImport.Key(
+                        name, .free, created: number("CreateIndex"), modified: number("ModifyIndex"),
+                        lockIndex: number("LockIndex"))
+                else {
+                    throw MigrationFailure("an index of Consul's key \(entry.string("Key")) is out of range")
+                }
                 try body(
                     Key(
-                        name: Array(entry.string("Key").utf8),
-                        value: try Base64.decode(entry.string("Value")),
-                        flags: UInt64(entry.string("Flags")) ?? 0,
-                        modified: Int64(entry.string("ModifyIndex")) ?? 0))
+                        name: name, value: try Base64.decode(entry.string("Value")), flags: number("Flags"),
+                        indexes: indexes))
             }
             guard splitter.pendingBytes <= Self.maxResponseBytes else { throw Self.tooLarge }
         }

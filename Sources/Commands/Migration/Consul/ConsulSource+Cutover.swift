@@ -11,6 +11,7 @@ extension ConsulSource {
         guard ensemble.voters.count > 1 else {
             return .refused("a single Consul server cannot be fenced; stop its clients and use --force")
         }
+        guard try target.canImportKeyIndexes() else { return .refused(MigrationTarget.olderMemberRefusal) }
         guard
             let (leader, description) = try server(where: {
                 $0["Stats"]?["raft"]?.string("state") == "Leader"
@@ -98,16 +99,46 @@ extension ConsulSource {
         {
             notices.append("client agents that use auto_encrypt need auto_encrypt.allow_tls on these servers")
         }
-        return ClosingChanges(
+        let now: NIODeadline = .now()
+        let keys: [KeyIndexImport.Key] = copy.keyIndexes.compactMap { (key: KeyIndexImport.Key) in
+            key.delayed(changedAgoMilliseconds: changeTimes.millisecondsSince(key.modified, at: now))
+        }
+        var changes = ClosingChanges(
             items: [try MigrationItem(advancingTo: index)]
                 + ([copy.restore] + copy.sessions + [agents.command(for: target.record)]).map(
                     MigrationItem.init),
             position: index, notices: notices)
+        try Self.add(keys, to: &changes, for: target)
+        return changes
     }
 
-    static func closingWithoutSnapshot(at index: Int64) throws -> ClosingChanges {
-        ClosingChanges(
-            items: [try MigrationItem(advancingTo: max(1, index))],
+    /// Only a forced cutover goes on without the indexes, because it must not wait for a member that is down or older.
+    private static func add(
+        _ keys: [KeyIndexImport.Key], to changes: inout ClosingChanges, for target: MigrationTarget
+    ) throws {
+        if try target.canImportKeyIndexes() {
+            changes.items.append(MigrationItem(KeyIndexImport(keys).command))
+        } else if target.record.request.isForced {
+            changes.notices.append(
+                "a member is down or runs an earlier release, so keys have new indexes and no lock-delays; "
+                    + "stop all clients, and start them again after 60 s")
+        } else {
+            throw MigrationFailure(MigrationTarget.olderMemberRefusal)
+        }
+    }
+
+    /// Any key that was ever locked may have a holder that does not know yet that it has lost the lock.
+    static func closingWithoutSnapshot(for target: MigrationTarget) throws -> ClosingChanges {
+        var locks: [KeyIndexImport.Key] = []
+        try target.scan { (reader: any OrderedReader) in
+            try CatalogReader(reader).visitTree([]) { (name: [UInt8], key: CatalogKey) in
+                if key.lockIndex > 0 { locks.append(KeyIndexImport.Key(lostLock: name, key)) }
+            }
+        }
+        var changes = ClosingChanges(
+            items: [try MigrationItem(advancingTo: max(1, target.position))],
             notices: ["sessions and locks are lost, and the catalog is that of the last snapshot"])
+        try add(locks, to: &changes, for: target)
+        return changes
     }
 }

@@ -13,6 +13,7 @@ final class ConsulSource: SourceConnection {
     var settledConfiguration: String = ""
     /// The client agents when the cutover began.
     var seeds: GossipSeeds?
+    var changeTimes = SourceChangeTimes()
     let issuesAgentCertificates: Bool
     private let needsTokens: Bool
     private var slowPolls = Interval(.seconds(5))
@@ -48,6 +49,7 @@ final class ConsulSource: SourceConnection {
         // This query returns little, and has the index of the whole KV store.
         let index: Int64 = try connection.index(
             of: "kv/?keys&separator=/&wait=500ms&index=\(target.position)")
+        changeTimes.observe(index, at: .now())
         guard index != target.position else { return target.observe(sourcePosition: index) }
         let start: NIODeadline = .now()
         try copyKeys()
@@ -81,18 +83,20 @@ final class ConsulSource: SourceConnection {
         } catch let fault as SnapshotArchive.Fault { throw MigrationFailure(fault.text) }
     }
 
-    /// Calls `differing` for each key whose value or flags are not the same in the store. Returns the source's index, and
-    /// the names that only the store has.
+    /// Calls `differing` for each key whose value or flags are not the same in the store, and then `each` for every key,
+    /// with the stored key if that has the same value and flags. Returns the source's index, and the names that only the
+    /// store has.
     private func compareKeys(
-        each: (ConsulConnection.Key) -> Void = { _ in },
-        differing: (ConsulConnection.Key, _ isStored: Bool) throws -> Void
+        differing: (ConsulConnection.Key, _ isStored: Bool) throws -> Void,
+        each: (ConsulConnection.Key, _ stored: CatalogKey?) throws -> Void
     ) throws -> (index: Int64, obsolete: [[UInt8]]) {
         var names: Set<[UInt8]> = []
         let index: Int64 = try connection.visitKeys { (key: ConsulConnection.Key) in
             names.insert(key.name)
-            each(key)
             let stored: CatalogKey? = try target.server.read { try CatalogReader($0).key(key.name) }
-            if stored?.value != key.value || stored?.flags != key.flags { try differing(key, stored != nil) }
+            let differs: Bool = stored?.value != key.value || stored?.flags != key.flags
+            if differs { try differing(key, stored != nil) }
+            try each(key, differs ? nil : stored)
         }
         var obsolete: [[UInt8]] = []
         try target.scan { (reader: any OrderedReader) in
@@ -107,19 +111,25 @@ final class ConsulSource: SourceConnection {
     /// The batches need not be atomic, because the target serves no Consul client yet.
     private func copyKeys(endingLoad: Bool = false) throws {
         var (items, bytes): ([MigrationItem], Int) = ([], 0)
-        func add(_ operation: KeyOperation) throws {
-            let item = MigrationItem(CatalogCommand.key(operation, fence: nil).command)
+        func add(_ command: Command) throws {
+            let item = MigrationItem(command)
             items.append(item)
             bytes += item.payload.count + 64
             guard bytes >= MigrationTarget.batchBytes else { return }
             try target.apply(MigrationBatch(items, position: -1))
             (items, bytes) = ([], 0)
         }
-        let (index, obsolete): (Int64, [[UInt8]]) = try compareKeys(differing: {
-            (key: ConsulConnection.Key, _: Bool) in
-            try add(.put(key.name, value: key.value, flags: key.flags, .none))
-        })
-        for name in obsolete { try add(.delete(name, index: nil)) }
+        // The indexes are copied as well, so that a cutover has little left to write, and a forced one knows the locks.
+        let copiesIndexes: Bool = try target.canImportKeyIndexes()
+        let (index, obsolete): (Int64, [[UInt8]]) = try compareKeys { (key: ConsulConnection.Key, _: Bool) in
+            let put: KeyOperation = .put(key.name, value: key.value, flags: key.flags, .none)
+            try add(CatalogCommand.key(put, fence: nil).command)
+        } each: { (key: ConsulConnection.Key, stored: CatalogKey?) in
+            if copiesIndexes, stored.map(key.indexes.matches) != true {
+                try add(KeyIndexImport([key.indexes]).command)
+            }
+        }
+        for name in obsolete { try add(CatalogCommand.key(.delete(name, index: nil), fence: nil).command) }
         var batch = MigrationBatch(items, position: index)
         batch.endsLoading = endingLoad
         try target.apply(batch)
@@ -131,10 +141,11 @@ final class ConsulSource: SourceConnection {
         try follow()
         let position: Int64 = target.position
         var (differences, count): (Differences, Int) = (Differences(), 0)
-        let (index, obsolete): (Int64, [[UInt8]]) = try compareKeys { (key: ConsulConnection.Key) in
-            if key.modified <= position { count += 1 }
-        } differing: { (key: ConsulConnection.Key, isStored: Bool) in
+        let (index, obsolete): (Int64, [[UInt8]]) = try compareKeys {
+            (key: ConsulConnection.Key, isStored: Bool) in
             if key.modified <= position { differences.add(key.name, isOnSource: true, isOnTarget: isStored) }
+        } each: { (key: ConsulConnection.Key, _: CatalogKey?) in
+            if key.modified <= position { count += 1 }
         }
         for name in obsolete where index <= position {
             differences.add(name, isOnSource: false, isOnTarget: true)

@@ -2,7 +2,7 @@ import CZlib
 import Coordination
 
 /// Turns a snapshot of HashiCorp's Consul into the commands that restore it in the target of a migration. It reads the
-/// archive as a stream, and keeps only the sessions and one part in memory.
+/// archive as a stream, and keeps only the sessions, the keys' names and indexes, and one part in memory.
 package struct ConsulSnapshotCopy {
     private static let partBytes: Int = 256 << 10
 
@@ -10,6 +10,8 @@ package struct ConsulSnapshotCopy {
     package let restore: Command
     /// They follow `restore`, and create the sessions with their locks.
     package let sessions: [Command]
+    /// Of all keys and tombstones, for a `KeyIndexImport` that follows `sessions`.
+    package let keyIndexes: [KeyIndexImport.Key]
     /// One line for each kind of record that does not carry over.
     package let notices: [String]
 
@@ -30,7 +32,7 @@ package struct ConsulSnapshotCopy {
         }
         let imported: ConsulStateImport
         do {
-            imported = try ConsulStateImport(MessagePackReader(reading: archive.next)) {
+            imported = try ConsulStateImport(MessagePackReader(reading: archive.next), keepsIndexes: true) {
                 (rows: inout [SnapshotRow]) in
                 bytes += rows[counted...].reduce(0) { $0 + $1.key.count + $1.value.count + 16 }
                 if bytes >= Self.partBytes, archive.failure == nil {
@@ -47,6 +49,7 @@ package struct ConsulSnapshotCopy {
         }
         restore = try part(imported.rows, isLast: true)
         sessions = imported.sessions.entries.flatMap(\.creation).map(\.command)
+        keyIndexes = imported.keyIndexes
         notices = imported.skipped.map { "skipped \($0.key): \($0.value)" }.sorted()
     }
 }

@@ -38,14 +38,20 @@ struct ConsulStateImport {
     /// The number of records that have no counterpart in Synod, by their description.
     private(set) var skipped: [String: Int] = [:]
     var hasTokens: Bool = false
+    /// The indexes of all keys and tombstones, which only a migration keeps.
+    private(set) var keyIndexes: [KeyIndexImport.Key] = []
+    private let keepsIndexes: Bool
     private var authority = ImportedAuthority()
 
     init(_ state: [UInt8]) throws(ConsulFault) {
-        try self.init(MessagePackReader(state)) { _ in }
+        try self.init(MessagePackReader(state), keepsIndexes: false) { _ in }
     }
 
     /// - Parameter consume: may take the rows so far, after each record.
-    init(_ reader: MessagePackReader, consume: (inout [SnapshotRow]) -> Void) throws(ConsulFault) {
+    init(_ reader: MessagePackReader, keepsIndexes: Bool, consume: (inout [SnapshotRow]) -> Void)
+        throws(ConsulFault)
+    {
+        self.keepsIndexes = keepsIndexes
         var reader: MessagePackReader = reader
         guard (try? reader.nextValue())?["LastIndex"] != nil else {
             throw ConsulFault("the snapshot was written by neither Consul nor Synod")
@@ -76,6 +82,7 @@ struct ConsulStateImport {
         var fields: RequestFields { RequestFields(record.withBytesAsText) }
         switch RecordType(rawValue: type) {
         case .key: try addKey(record)
+        case .tombstone: try addIndexes(of: record, as: .deleted)
         case .registration: try addRegistration(fields)
         case .query: try addQuery(fields)
         case .token: try addToken(record)
@@ -95,25 +102,43 @@ struct ConsulStateImport {
         case .coordinates: skip("network coordinates")
         case .autopilot: skip("Autopilot configurations")
         // These hold only Consul's own bookkeeping.
-        case .tombstone, .bootstrap, .index, .chunks, .federationState, .systemMetadata: break
+        case .bootstrap, .index, .chunks, .federationState, .systemMetadata: break
         case nil: skip("records of type \(type)")
         }
     }
 
-    private mutating func addKey(_ record: JSONValue) throws(ConsulFault) {
-        func unsigned(_ name: String) throws(ConsulFault) -> UInt64 {
-            guard case .number(let text) = record[name] ?? .number(0), let number = UInt64(text)
-            else {
-                throw ConsulFault("\(name) is not an unsigned integer")
-            }
-            return number
+    private static func unsigned(_ name: String, of record: JSONValue) throws(ConsulFault) -> UInt64 {
+        guard case .number(let text) = record[name] ?? .number(0), let number = UInt64(text) else {
+            throw ConsulFault("\(name) is not an unsigned integer")
         }
+        return number
+    }
+
+    private mutating func addIndexes(of record: JSONValue, as state: KeyIndexImport.Key.State)
+        throws(ConsulFault)
+    {
+        guard keepsIndexes, let name: [UInt8] = record["Key"]?.rawBytes, !name.isEmpty else { return }
+        let created: UInt64 = try Self.unsigned("CreateIndex", of: record)
+        let modified: UInt64 = try Self.unsigned("ModifyIndex", of: record)
+        let lockIndex: UInt64 = try Self.unsigned("LockIndex", of: record)
+        guard
+            let key = KeyIndexImport.Key(
+                name, state, created: created, modified: modified, lockIndex: lockIndex)
+        else { throw ConsulFault("an index of the key is out of range") }
+        keyIndexes.append(key)
+    }
+
+    private mutating func addKey(_ record: JSONValue) throws(ConsulFault) {
         guard let key: [UInt8] = record["Key"]?.rawBytes, !key.isEmpty else {
             throw ConsulFault("the key is empty")
         }
-        let (value, flags): ([UInt8], UInt64) = (record["Value"]?.rawBytes ?? [], try unsigned("Flags"))
-        var lockIndex: UInt64 = try unsigned("LockIndex")
-        if let holder: [UInt8] = record["Session"]?.rawBytes, !holder.isEmpty {
+        let (value, flags): ([UInt8], UInt64) = (
+            record["Value"]?.rawBytes ?? [], try Self.unsigned("Flags", of: record)
+        )
+        var lockIndex: UInt64 = try Self.unsigned("LockIndex", of: record)
+        let holder: [UInt8] = record["Session"]?.rawBytes ?? []
+        try addIndexes(of: record, as: holder.isEmpty ? .free : .held)
+        if !holder.isEmpty {
             let lock = ImportedSessions.Lock(key: key, value: value, flags: flags)
             if sessions.add(lock, to: String(decoding: holder, as: UTF8.self)) {
                 // Acquiring the lock adds one.

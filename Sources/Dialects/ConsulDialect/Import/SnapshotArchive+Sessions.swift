@@ -41,6 +41,5 @@ extension SnapshotArchive.Contents {
             rows.append(row)
         }
         sessions = imported.entries
-        if !sessions.isEmpty { rowsWithoutSessions = saved }
     }
 }

@@ -62,8 +62,6 @@ final class ConsulCall: ServiceCaller, TurnReader {
     private var readIndexes: ((SeenCatalog) throws -> Finding)?
     private var sharedRead: SharedRead?
     private var onOutcome: ((CatalogOutcome) throws -> ConsulAnswer?)?
-    /// Submitted instead if a member does not understand the pending command.
-    private var fallback: ((ConsulCall) -> Void)?
     /// The answer to a request that is no command.
     private var onDone: (() -> ConsulAnswer)?
     var inspection: ((SeenCatalog) throws -> ConsulAnswer?)?
@@ -407,14 +405,11 @@ final class ConsulCall: ServiceCaller, TurnReader {
         }
     }
 
-    /// Calls `body` for each step of the outcome, or else `fallback` while a member runs an older release.
-    func submit(
-        _ restore: SessionRestore, fallback: @escaping (ConsulCall) -> Void,
-        _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?
-    ) {
+    /// Calls `body` for each step of the outcome.
+    func submit(_ restore: SessionRestore, _ body: @escaping (CatalogOutcome) throws -> ConsulAnswer?) {
         let request: ServiceRequest = request(for: restore)
         perform { [self] in
-            if !isOver { (onOutcome, self.fallback) = (body, fallback) }
+            if !isOver { onOutcome = body }
             endpoint.submit(request, for: self)
         }
     }
@@ -431,9 +426,6 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
         awaitsLinearizableRead = false
-        if let fallback: (ConsulCall) -> Void = fallback.take(), case .failure(.notUnderstoodByAll) = answer {
-            return fallback(self)
-        }
         if let start: NIODeadline = submittedAt.take() {
             endpoint.server.writeLatencies.record(.now() - start, isKey: path.hasPrefix("/v1/kv/"))
         }

@@ -1,4 +1,5 @@
 import Coordination
+import Endpoints
 import NIOCore
 
 // `/v1/snapshot`: everything that this family's clients have put there, as a file.
@@ -55,15 +56,6 @@ extension ConsulCall {
         send((contents.rows + sessions)[...], of: picture, from: 0, contents)
     }
 
-    private func restoreWithoutSessions(_ contents: SnapshotArchive.Contents) {
-        guard let rows: [SnapshotRow] = contents.rowsWithoutSessions else {
-            return fail(ConsulFault(ServiceError.notUnderstoodByAll))
-        }
-        let reason: String = "sessions and their locks, because a member runs an older release"
-        restore(SnapshotArchive.Contents(rows: rows, skipped: [reason: contents.sessions.count]))
-        endpoint.flush()
-    }
-
     private func send(
         _ rows: ArraySlice<SnapshotRow>, of picture: UniqueID, from number: UInt64,
         _ contents: SnapshotArchive.Contents
@@ -92,11 +84,7 @@ extension ConsulCall {
             pending -= 1
             return pending == 0 ? reportRestore(skipped) : nil
         }
-        if contents.sessions.isEmpty {
-            submit(.restore(part), handler)
-        } else {
-            submit(SessionRestore(part), fallback: { $0.restoreWithoutSessions(contents) }, handler)
-        }
+        submit(SessionRestore(part, jump: RevisionJump(toClockAt: ClientTraffic.unixMilliseconds)), handler)
     }
 
     private static func checkRestore(_ outcome: CatalogOutcome) throws(ConsulFault) {

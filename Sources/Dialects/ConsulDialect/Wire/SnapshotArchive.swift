@@ -20,6 +20,10 @@ package enum SnapshotArchive {
     /// The first bytes of the content.
     private static let mark = Array("synod catalog 1\n".utf8)
 
+    /// HashiCorp's Consul refuses a snapshot of an unknown version before it changes anything. With its own version, 1,
+    /// it would commit to the restore, crash on the content, and never start again. Synod goes by `mark` instead.
+    private static let version: Int = 1000
+
     // MARK: Writing
 
     /// Whether this server could restore a snapshot of these rows.
@@ -39,7 +43,8 @@ package enum SnapshotArchive {
             }
         }
         let meta = JSONValue.object([
-            "Version": .number(1), "ID": .text("2-\(index)-\(Timestamp.now)000"), "Index": .number(index),
+            "Version": .number(version), "ID": .text("2-\(index)-\(Timestamp.now)000"),
+            "Index": .number(index),
             "Term": .number(2), "Peers": .text(""), "Configuration": .object(["Servers": .list([])]),
             "ConfigurationIndex": .number(1), "Size": .number(content.count), sessionsField: sessions,
         ]).encoded()
@@ -98,8 +103,6 @@ package enum SnapshotArchive {
         var sessions: [ImportedSessions.Entry] = []
         /// How many records are not restored, by their description.
         var skipped: [String: Int] = [:]
-        /// What to restore from a snapshot of Synod while a member runs a release that cannot restore `sessions`.
-        var rowsWithoutSessions: [SnapshotRow]?
     }
 
     /// Reads a snapshot of Synod or of HashiCorp's Consul.
