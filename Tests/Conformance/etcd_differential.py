@@ -906,7 +906,8 @@ def test_queues(s):
     in_turn("campaign", "Campaign", campaign(71, b"ann"), campaign(72, b"bob"),
             lambda: s.call("LeaseRevoke", pb.LeaseRevokeRequest(ID=71)))
     s.ask("", "Leader", electionpb.LeaderRequest(name=b"queue"))
-    key = s.call("Campaign", campaign(72, b"bob")).leader
+    # With the same value, only Synod would write the key again.
+    key = s.call("Campaign", campaign(72, b"robert")).leader
     s.ask("", "Proclaim", electionpb.ProclaimRequest(leader=key, value=b"new"))
     s.ask("new", "Leader", electionpb.LeaderRequest(name=b"queue"))
     s.ask("no leader", "Proclaim")

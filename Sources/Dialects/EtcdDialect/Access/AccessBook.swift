@@ -148,11 +148,4 @@ extension EtcdEndpoint {
             }
         } catch { throw EtcdFault(reading: error) }
     }
-
-    /// A command as it is to be ordered for whoever has shown this. Of those who have shown nothing it goes as it is: where
-    /// users are bound it is refused when its turn comes.
-    func signed(_ command: Command, by credential: Credential?) throws(EtcdFault) -> Command {
-        guard credential != nil, let user = try user(with: credential) else { return command }
-        return ActingCommand(command, by: user.acting).encoded
-    }
 }

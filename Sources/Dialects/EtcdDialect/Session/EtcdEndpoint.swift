@@ -26,7 +26,6 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
     /// Streams to be ended when no leader is known any more.
     private var leaderRequired: [ObjectIdentifier: EtcdCall] = [:]
 
-    private var isEndingLeaderRequired: Bool = false
     private var mirroredKeys: MirroredKeys?
     /// The writes of one turn share one read of `mirroredKeys`.
     private var isMirrorCurrent: Bool = false
@@ -249,9 +248,6 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
         if !leaderRequired.isEmpty { leaderRequired[ObjectIdentifier(stream)] = nil }
     }
 
-    /// Whether this member is known to have no contact with a quorum.
-    var isCutOff: Bool { isEndingLeaderRequired || server.quorum.isLost }
-
     /// A member that still knows a leader gets no `.leaderLost`, although that leader may not hear it.
     func checkQuorum() {
         guard !shell.isClosed else { return }
@@ -261,9 +257,7 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
     }
 
     private func endStreamsThatRequireLeader() {
-        isEndingLeaderRequired = true
         for call in Array(leaderRequired.values) { call.fail(.noLeader) }
-        isEndingLeaderRequired = false
     }
 
     // MARK: Watchers

@@ -37,6 +37,10 @@ extension Compare {
         Compare(range: KeyRange(key: key), relation: .equal, operand: .createRevision(revision))
     }
 
+    static func isModified(_ key: [UInt8], at revision: Int64) -> Compare {
+        Compare(range: KeyRange(key: key), relation: .equal, operand: .modRevision(revision))
+    }
+
     static func isCreated(_ key: [UInt8], after revision: Int64) -> Compare {
         Compare(range: KeyRange(key: key), relation: .greater, operand: .createRevision(revision))
     }

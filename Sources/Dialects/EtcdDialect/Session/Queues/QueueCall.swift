@@ -11,9 +11,9 @@ import SwiftProtobuf
 ///                       └─ deleted ◄───┘ watch
 ///
 /// After a wait the own key is looked for in a linearizable read: its lease may have ended meanwhile, and then the place is
-/// lost.
+/// lost. `QueueEntry` takes the key out of the queue if the call fails.
 final class QueueCall: EtcdCall, WatchTarget {
-    private enum Step { case lease, entry, value, turn }
+    private enum Step { case lease, quorum, turn, claim }
 
     /// Seconds of a lease that the client has left to us, as etcd has it.
     private static let leaseSeconds: Int64 = 60
@@ -29,13 +29,8 @@ final class QueueCall: EtcdCall, WatchTarget {
     private var place: Int64 = 0
     /// That of the store when the place was taken.
     private var enteredAt: Int64 = 0
-    /// Whether this call has made the key, and has not been answered.
-    private var ownsEntry = false
-    /// While it is on the way to be made: a key created after this revision is ours.
-    private var entersAfter: Int64?
+    private var entry: QueueEntry?
     private var watcher: WatcherID?
-    /// The server has drawn the lease, so the client cannot use the same key through another member.
-    private var ownsLease: Bool = false
 
     override func onMessage(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         guard !hasBegun else { return }
@@ -49,9 +44,12 @@ final class QueueCall: EtcdCall, WatchTarget {
             (name, lease, value) = ([UInt8](request.name), LeaseID(request.lease), [UInt8](request.value))
         }
         queue = KeyQueue(name: name)
-        guard lease.rawValue == 0 else { return enter() }
+        guard lease.rawValue == 0 else {
+            // A write without a quorum would time out, and could still take the lock afterward.
+            step = .quorum
+            return endpoint.submit(.linearizableRead, for: self)
+        }
         lease = LeaseID(Int64.random(in: 1 ... .max))
-        ownsLease = true
         endpoint.submit(LedgerCommand.grantLease(lease, seconds: Self.leaseSeconds), for: self)
     }
 
@@ -64,43 +62,19 @@ final class QueueCall: EtcdCall, WatchTarget {
 
     override func onEnd() {
         stopWatching()
-        // The client may wait on through another member, with the same key. A deletion that waited here for a quorum
-        // would then take its place away, so the key is left to its lease.
-        guard ownsLease || !endpoint.isCutOff else { return }
-        // Nobody is to wait for somebody who does not want it any more.
-        if ownsEntry {
-            withdraw(if: .isCreated(key, at: place), behind: place - 1)
-        } else if let entersAfter {
-            withdraw(if: .isCreated(key, after: entersAfter), behind: entersAfter)
-        }
-    }
-
-    /// A deletion can be delayed for any time, in which a client with a lease of its own may repeat the call and be told that
-    /// it holds the lock. Its key is therefore deleted only while a key from `revision` or earlier is still ahead of it.
-    private func withdraw(if isMeant: Compare, behind revision: Int64) {
-        let departure: KeyValueTransaction = .departure(key, if: isMeant)
-        guard !ownsLease else { return endpoint.leave(departure, credential) }
-        var guarded = KeyValueTransaction()
-        guarded.compares = [
-            Compare(range: queue.range, relation: .greater, operand: .createRevision(revision))
-        ]
-        guarded.failure = [.transaction(departure)]
-        endpoint.leave(guarded, credential)
+        entry.take()?.onCallEnded()
     }
 
     // MARK: Steps
 
-    private func enter() {
-        step = .entry
-        entersAfter = endpoint.refreshStatus().revision
+    private func enter() throws(EtcdFault) {
         key = queue.key(of: lease)
-        var entry = KeyValueTransaction()
-        entry.compares = [.isCreated(key, at: 0)]
-        var put = PutOperation(key: key, value: value)
-        put.lease = lease.rawValue
-        entry.success = [.put(put), .range(queue.first)]
-        entry.failure = [.range(RangeQuery(range: KeyRange(key: key))), .range(queue.first)]
-        endpoint.submit(KeyValueCommand.transaction(entry), for: self)
+        let entry = try QueueEntry(key, in: queue, for: self)
+        let write: KeyValueCommand = entry.write(method == .campaign ? value : nil, lease: lease)
+        try endpoint.refuseMirroredWrite(write)
+        let request: ServiceRequest = try request(for: write.command)
+        self.entry = entry
+        endpoint.submit(request, for: entry)
     }
 
     override func onAnswer(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) throws(EtcdFault) {
@@ -108,35 +82,32 @@ final class QueueCall: EtcdCall, WatchTarget {
         case (_, .failure(let error)): throw EtcdFault(error)
         case (.lease, .success(.outcome(let outcome as LedgerOutcome, _))):
             if case .refused(let refusal, _) = outcome { throw EtcdFault(refusal) }
-            enter()
-        case (.entry, .success(.outcome(let outcome as KeyValueOutcome, _))): try onEntered(outcome)
-        case (.value, .success(.outcome(let outcome as KeyValueOutcome, _))):
-            guard case .transaction(let result, _) = outcome, result.succeeded else { throw .candidacyLost }
-            askForTurn()
+            try enter()
+        case (.quorum, .success(.ready)): try enter()
+        case (.claim, .success(.outcome(let outcome as KeyValueOutcome, _))):
+            if case .refused(let refusal, _) = outcome { throw EtcdFault(refusal) }
+            guard case .transaction(let result, let revision) = outcome, result.succeeded else { throw lost }
+            try respond(at: revision)
         case (.turn, .success(.ready)): try onTurn()
         default: throw EtcdFault(.internalError, "etcdserver: unexpected answer \(answer)")
         }
     }
 
-    private func onEntered(_ outcome: KeyValueOutcome) throws(EtcdFault) {
-        entersAfter = nil
-        if case .refused(let refusal, _) = outcome { throw EtcdFault(refusal) }
-        guard case .transaction(let result, let revision) = outcome, result.answers.count == 2,
-            case .range(let first) = result.answers[1]
-        else { throw EtcdFault(.internalError, "etcdserver: unexpected answer \(outcome)") }
-        (place, enteredAt) = (revision, revision)
-        ownsEntry = result.succeeded
-        if !result.succeeded, case .range(let own) = result.answers[0], let entry = own.keyValues.first {
-            place = entry.createRevision
-            if method == .campaign, entry.value != value { return proclaim() }
-        }
-        guard first.keyValues.first?.createRevision == place else { return askForTurn() }
-        try respond(at: revision)
+    func onEntered(_ result: Result<QueueEntry.Position, EtcdFault>) {
+        do throws(EtcdFault) {
+            let position: QueueEntry.Position = try result.get()
+            (place, enteredAt) = (position.place, position.revision)
+            guard position.isFirst else { return askForTurn() }
+            try respond(at: position.revision)
+        } catch { fail(error) }
     }
 
-    /// Who campaigns again with the same lease has the same place, and may have another value.
-    private func proclaim() {
-        step = .value
+    private var lost: EtcdFault { method == .lock ? .lockLost : .candidacyLost }
+
+    /// Writes the key again, so that the withdrawal of another call that has written it since cannot release the lock.
+    private func claim(keeping value: [UInt8]) {
+        step = .claim
+        entry?.keep()
         endpoint.submit(
             KeyValueCommand.transaction(.proclamation(of: value, key, createdAt: place, lease)), for: self)
     }
@@ -156,9 +127,10 @@ final class QueueCall: EtcdCall, WatchTarget {
             return (before, own, try reader.revision())
         }
         guard own?.createRevision == place else {
-            ownsEntry = false
-            throw method == .lock ? .lockLost : .candidacyLost
+            entry?.keep()
+            throw lost
         }
+        if before == nil, let own, own.modRevision != enteredAt { return claim(keeping: own.value) }
         // etcd's elections answer with the revision from before the wait.
         guard let before else { return try respond(at: method == .lock ? revision : enteredAt) }
         var specification = WatchSpecification(range: KeyRange(key: before.key), startRevision: revision + 1)
@@ -168,7 +140,7 @@ final class QueueCall: EtcdCall, WatchTarget {
     }
 
     private func respond(at revision: Int64) throws(EtcdFault) {
-        ownsEntry = false
+        entry?.keep()
         let (header, key, place) = (endpoint.header, key, place)
         try send { writer throws(EtcdFault) in
             writer.header(header, revision: revision)
@@ -230,15 +202,5 @@ extension KeyValueTransaction {
         transaction.compares = [isMeant]
         transaction.success = [.delete(DeleteOperation(range: KeyRange(key: key)))]
         return transaction
-    }
-}
-
-extension EtcdEndpoint {
-    /// Takes a key out of a queue for a client that does not hear of it any more.
-    fileprivate func leave(_ transaction: KeyValueTransaction, _ credential: Credential?) {
-        let departure = KeyValueCommand.transaction(transaction).command
-        guard let command = try? signed(departure, by: credential) else { return }
-        submit(.command(command))
-        eventLoop.execute { self.flushAfterTurn() }
     }
 }
