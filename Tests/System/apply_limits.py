@@ -112,20 +112,20 @@ def fenced_delete(cluster: Agents) -> None:
     fence = first.get("kv/fenced")[0]["LockIndex"]
     first.put(f"kv/fenced?release={sessions[0]}")
     expect(first.put(f"kv/fenced?acquire={sessions[1]}"), "the lock was not released")
-    expect(second.ask("DELETE", f"kv/fenced?fence={fence}")[1] is False, "the former holder deleted the lock")
-    expect(first.ask("DELETE", f"kv/fenced?recurse&fence={fence}")[0] == 400, "a tree was deleted with a fence")
+    expect(second.ask("DELETE", f"fence/{fence}/fenced")[1] is False, "the former holder deleted the lock")
+    expect(first.ask("DELETE", f"fence/{fence}/fenced?recurse")[0] == 400, "a tree was deleted with a fence")
     for method in "PUT", "DELETE":
-        for target in f"fenced?fence={fence + 2}", f"unlocked?fence={fence}", "unlocked?fence=0":
-            status, text, _ = second.ask(method, f"kv/{target}")
+        for target in f"{fence + 2}/fenced", f"{fence}/unlocked", "0/unlocked":
+            status, text, _ = second.ask(method, f"fence/{target}")
             expect(status == 400 and "never issued" in text, f"{method} {target}: {status} {text}")
     index = first.get("kv/fenced")[0]["ModifyIndex"]
     for cas, wanted in (index - 1, False), (index + 1, False), (index, True):
-        deleted = second.ask("DELETE", f"kv/fenced?fence={fence + 1}&cas={cas}")[1]
+        deleted = second.ask("DELETE", f"fence/{fence + 1}/fenced?cas={cas}")[1]
         expect(deleted is wanted, f"cas={cas} at index {index} returned {deleted}")
     expect(first.ask("GET", "kv/fenced")[0] == 404, "the holder's deletion had no effect")
-    expect(first.ask("DELETE", f"kv/fenced?fence={fence}")[1] is False, "a deleted key forgot its fence")
+    expect(first.ask("DELETE", f"fence/{fence}/fenced")[1] is False, "a deleted key forgot its fence")
     first.put("kv/fenced", "again")
-    expect(second.ask("DELETE", f"kv/fenced?fence={fence + 1}")[1] is True, "a valid fence was refused")
+    expect(second.ask("DELETE", f"fence/{fence + 1}/fenced")[1] is True, "a valid fence was refused")
     expect(first.ask("GET", "kv/fenced")[0] == 404, "the deletion without cas had no effect")
 
 

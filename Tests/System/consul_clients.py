@@ -36,8 +36,8 @@ def takes_over(cluster: Agents) -> str:
     expect(waited > 11, f"the lock was free after {waited:.1f} s")
     new = client.get("kv/lock")[0]["LockIndex"]
     expect(new > old, f"the lock's number was {old} and is {new}")
-    expect(client.put(f"kv/lock?fence={old}", "late") is False, "a late holder has written")
-    expect(client.put(f"kv/lock?fence={new}", "in time") is True, "the holder cannot write")
+    expect(client.put(f"fence/{old}/lock", "late") is False, "a late holder has written")
+    expect(client.put(f"fence/{new}/lock", "in time") is True, "the holder cannot write")
     leader.start()
     cluster.wait_ready()
     return f"free after {waited:.1f} s"

@@ -89,7 +89,7 @@ def loses(client: Client) -> str:
     expect(holder.stdout.readline() == "held\n", "it has no lock")
     client.ask("DELETE", "kv/lost/.lock")
     expect(holder.stdout.readline() == "told\n", "the child goes on without the lock")
-    expect(holder.wait(30) == 0, "it does not end")
+    expect(holder.wait(30) == 2, "it does not report the loss")
     return ""
 
 

@@ -99,7 +99,7 @@ class Contender(threading.Thread):
     def hold(self, name: str, lock: Lock, session: str, number: int, held: float) -> None:
         for _ in range(self.random.randrange(6)):
             began = time.monotonic()
-            status, answer, index = self.ask("PUT", f"kv/{name}?fence={number}&index", self.value())
+            status, answer, index = self.ask("PUT", f"fence/{number}/{name}?index", self.value())
             if status == 200 and answer is True:
                 lock.events.append(Event(began, time.monotonic(), index, number, "write"))
             time.sleep(self.random.uniform(0, 0.05))

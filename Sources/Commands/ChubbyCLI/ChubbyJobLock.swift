@@ -78,7 +78,11 @@ final class ChubbyJobLock: Sendable {
                     Self.report("cannot renew the session that locks \(command.path); stopping the command")
                 }
             }
-            if outcome.interruption == nil { return outcome.exitCode }
+            if outcome.interruption == nil {
+                guard status.snapshot.isLost else { return outcome.exitCode }
+                Self.report("the lock on \(command.path) was lost while the command was running")
+                return 1
+            }
             guard case .signal(let signal)? = outcome.interruption else { return 1 }
             return outcome.exitCode == 0 ? 128 + signal : outcome.exitCode
         } catch {

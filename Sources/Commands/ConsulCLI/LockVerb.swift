@@ -14,8 +14,8 @@ enum LockVerb {
         details: """
             Waits for the lock PREFIX/.lock, runs the command CHILD with CONSUL_LOCK_HELD=true in \
             its environment, and releases the lock when the command exits. If the lock is lost, \
-            the command and its descendants get SIGTERM and then SIGKILL. See \
-            docs/guides/consul-locks.md.
+            the command and its descendants get SIGTERM and then SIGKILL, and the exit code is \
+            2. See docs/guides/consul-locks.md.
             """,
         flags: [
             .option(
@@ -104,8 +104,10 @@ enum LockVerb {
             result = .failure(error)
         }
         say("Child terminated, releasing lock")
+        let interruption: LockedJob.Interruption? = (try? result.get())?.interruption
+        isCutOff = interruption == .lockExpiring
+        let isLost: Bool = isCutOff || watch.status.snapshot.isLost
         watch.end()
-        isCutOff = (try? result.get())?.interruption == .lockExpiring
         do {
             if !isCutOff { say(try holders.release() ? "Cleanup aborted, lock in use" : "Cleanup succeeded") }
         } catch { writeAll("Lock release failed: \((error as? UsageError)?.message ?? "\(error)")\n", to: 2) }
@@ -115,6 +117,11 @@ enum LockVerb {
                 outcome.status == 0 ? "" : "Error running handler: \(ChildProcess.describe(outcome.status))"
             case .failure(let error): error.message
             }
+        guard !isLost else {
+            if !text.isEmpty { writeAll(text + "\n", to: 2) }
+            throw UsageError(
+                message: "The lock \(prefix)/.lock was lost while the command was running", exitCode: 2)
+        }
         guard !text.isEmpty else { return }
         guard line.has("child-exit-code") else { return writeAll(text + "\n", to: 2) }
         throw UsageError(message: text, exitCode: 2)

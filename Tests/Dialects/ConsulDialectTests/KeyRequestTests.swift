@@ -98,9 +98,10 @@ import Testing
         let world = try ConsulWorld()
         let (first, second) = (try world.session(), try world.session())
         #expect(try world.ask("PUT", "/v1/kv/l?acquire=\(first)&index").index > 1)
-        #expect(try world.ask("PUT", "/v1/kv/l?fence=1", "mine").body == "true")
+        #expect(try world.ask("PUT", "/v1/fence/1/l", "mine").body == "true")
         _ = try world.ask("PUT", "/v1/session/destroy/\(first)")
         #expect(try world.ask("PUT", "/v1/kv/l?acquire=\(second)").body == "true")
-        #expect(try world.ask("PUT", "/v1/kv/l?fence=1", "late").body == "false")
+        #expect(try world.ask("PUT", "/v1/fence/1/l", "late").body == "false")
+        #expect(try world.ask("PUT", "/v1/kv/l?fence=2", "old form").body.contains("/v1/fence/TOKEN/KEY"))
     }
 }

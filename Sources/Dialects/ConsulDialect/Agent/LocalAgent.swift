@@ -178,23 +178,49 @@ package final class LocalAgent: Sendable {
     // MARK: Changes
 
     /// Applies the changes of an authorized request. The result fails with a `ConsulFault`.
+    ///
+    /// A registration that fails is undone. A removal is not, because that would keep a stopped service in discovery.
     func apply(_ changes: [NodeChange], token: String) -> EventLoopFuture<Void> {
-        let origin = LocalState.Origin(source: .api, token: token)
+        let request: UInt64
         do {
-            try store.commit { (local: inout LocalState) throws(ConsulFault) in
-                try admit(changes, to: local)
-                return changes.map { ($0, origin) }
+            request = try store.begin(changes, from: LocalState.Origin(source: .api, token: token)) {
+                (local: LocalState) throws(ConsulFault) in try admit(changes, to: local)
             }
         } catch { return loop.makeFailedFuture(error) }
         onChanged(changes)
+        let registers: Bool = changes.contains { if case .register = $0 { true } else { false } }
+        if !registers { store.confirm(request) }
         // A lost status is soon replaced, so it does not wait for an fsync.
         let isStatus: Bool = changes.allSatisfy { if case .update = $0 { true } else { false } }
         guard !isStatus else { return synchronize(updates: changes) }
-        return store.save(on: loop).and(synchronize(within: longestWait(after: changes))).flatMapThrowing {
-            [sync] _ in
-            guard let refusal: String = sync.refusals(of: changes).first else { return }
-            throw ConsulFault("\(refusal); the agent keeps the change and tries again every minute")
-        }
+        if registers { sync.forgetRefusals(of: changes) }
+        let wait: TimeAmount = longestWait(after: changes)
+        return store.save(on: loop).flatMapErrorThrowing { throw registers ? $0 : Self.unsaved($0) }
+            .and(synchronize(within: wait)).flatMapThrowing { [self] _ in
+                guard let refusal: String = sync.refusals(of: changes).first else {
+                    return store.confirm(request)
+                }
+                throw ConsulFault(
+                    registers
+                        ? refusal : "\(refusal); the agent keeps the change and tries again every minute")
+            }.flatMapError { [self] (error: any Error) in
+                guard registers else { return loop.makeFailedFuture(error) }
+                return undo(request, changes, within: wait).flatMapThrowing { throw error }
+            }
+    }
+
+    /// The catalog may have accepted a part of the request, so the response also waits for the reversal to reach it.
+    private func undo(_ request: UInt64, _ changes: [NodeChange], within wait: TimeAmount) -> EventLoopFuture<
+        Void
+    > {
+        sync.compareSoon()
+        store.undo(request)
+        onChanged(changes)
+        return store.save(on: loop).recover { _ in }.and(synchronize(within: wait)).map { _ in }
+    }
+
+    private static func unsaved(_ error: any Error) -> any Error {
+        ConsulFault("\(ServerFailure(error).reason); the change is in effect, but may not survive a restart")
     }
 
     private func synchronize(updates: [NodeChange]) -> EventLoopFuture<Void> {
@@ -268,7 +294,7 @@ package final class LocalAgent: Sendable {
             var stored: [JSONValue.Member] = []
             if case .members(let members)? = store[.tokens] { stored = members.filter { $0.name != key } }
             store.set(.tokens, to: .members(stored + [.init(name: key, value: .text(secret))]))
-            return store.save(on: loop)
+            return store.save(on: loop).flatMapErrorThrowing { throw Self.unsaved($0) }
         }
     }
 }

@@ -88,10 +88,10 @@ final class ConsulRequests: HTTPRequests {
         if path.utf8.contains(0xEF), let bytes = RequestTarget.pathBytes(of: head.uri),
             !bytes.elementsEqual(path.utf8)
         {
-            guard case .key = route else {
+            guard case .key(let key) = route else {
                 return connection.respondText(.badRequest, "The name in the request path is not valid UTF-8.")
             }
-            call.binaryKey = Array(bytes.dropFirst("/v1/kv/".utf8.count))
+            call.binaryKey = Array(bytes.dropFirst(path.utf8.count - key.utf8.count))
         }
         call.anonymousClient = client
         self.call = call

@@ -56,7 +56,11 @@ final class HTTPRestrictionHandler: ChannelDuplexHandler {
         if let exemption, head.headers.first(name: exemption.name) == exemption.value { return nil }
         // Any other kind of target is redirected or rejected before it is routed.
         if case .path(let path) = RequestTarget(head.method, head.uri),
-            restrictions.blockedPrefixes.contains(where: { path.utf8.starts(with: $0.utf8) })
+            // Blocking a key also blocks its fenced writes.
+            case let plain = FencedPath(path)?.plainPath ?? path,
+            restrictions.blockedPrefixes.contains(where: {
+                path.utf8.starts(with: $0.utf8) || plain.utf8.starts(with: $0.utf8)
+            })
         {
             return "Endpoint is blocked by agent configuration (http_config.block_endpoints)"
         }

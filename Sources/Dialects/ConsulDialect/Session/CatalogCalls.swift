@@ -4,7 +4,12 @@ import Coordination
 extension ConsulCall {
     // MARK: Registering
 
-    func fields() throws(ConsulFault) -> RequestFields { try RequestFields(body: body) }
+    func fields() throws(ConsulFault) -> RequestFields {
+        let fields = try RequestFields(body: body)
+        // HashiCorp's agent has checked the request of its client, and adds fields of its own to the RPC.
+        if receiver == nil { try ConsulRoute(path: path)?.bodySchema?.refuseUnknownFields(in: fields.value) }
+        return fields
+    }
 
     private func refuseOtherScope(_ fields: RequestFields) throws(ConsulFault) {
         let wanted = try fields.text("Datacenter") ?? ""

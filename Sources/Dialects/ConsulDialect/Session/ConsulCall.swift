@@ -427,7 +427,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
     func receive(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) {
         awaitsLinearizableRead = false
         if let start: NIODeadline = submittedAt.take() {
-            endpoint.server.writeLatencies.record(.now() - start, isKey: path.hasPrefix("/v1/kv/"))
+            let isKey: Bool = path.hasPrefix("/v1/kv/") || path.hasPrefix(FencedPath.prefix)
+            endpoint.server.writeLatencies.record(.now() - start, isKey: isKey)
         }
         switch answer {
         case .success(.ready): endpoint.awaitView(self)

@@ -8,6 +8,9 @@ extension ConsulCall {
     // MARK: Reading
 
     func readKey(_ key: [UInt8]) throws(ConsulFault) {
+        guard FencedPath(path) == nil else {
+            throw ConsulFault(.methodNotAllowed, "method GET not allowed; read the key with GET /v1/kv/KEY")
+        }
         if endpoint.server.access.settings.listsNeedRight, query.contains("keys") || query.contains("recurse")
         {
             try now { try $0.demand(.list, key) }
@@ -170,7 +173,7 @@ extension ConsulCall {
         } else {
             condition = .none
         }
-        let fence = try number("fence")
+        let fence: UInt64? = try fencingToken()
         try demandWriting(key)
         let operation: KeyOperation = .put(key, value: body, flags: flags, condition)
         // With `acquire`, 0 asks for a lock that nobody has held yet.
@@ -180,14 +183,32 @@ extension ConsulCall {
         try requireIssued(fence, for: key) { [self] in change(operation, fence: fence) }
     }
 
+    /// The token in the request's path; nil if the write is not fenced.
+    private func fencingToken() throws(ConsulFault) -> UInt64? {
+        guard !query.contains("fence") else {
+            throw ConsulFault(
+                .badRequest,
+                "cannot write the key with ?fence, which HashiCorp's agents drop; "
+                    + "send the request to /v1/fence/TOKEN/KEY instead")
+        }
+        guard let text: String = FencedPath(path)?.token else { return nil }
+        guard let token = UInt64(text) else { throw Self.neverIssued(text) }
+        return token
+    }
+
+    private static func neverIssued(_ token: String) -> ConsulFault {
+        ConsulFault(
+            .badRequest,
+            "the fencing token \(token) was never issued for this key; pass the LockIndex of the key that you locked"
+        )
+    }
+
     /// Refuses a token that the key has not reached, such as that of another key, because it would fence nothing.
     /// `LockIndex` never falls, so the result still holds when the write is applied.
     private func requireIssued(
         _ fence: UInt64, for key: [UInt8], then write: @escaping () throws(ConsulFault) -> Void
     ) throws(ConsulFault) {
-        let refusal = ConsulFault(
-            .badRequest,
-            "fence=\(fence) was never issued for this key; pass the LockIndex of the key that you locked")
+        let refusal: ConsulFault = Self.neverIssued("\(fence)")
         guard fence > 0 else { throw refusal }
         if try now({ try $0.all.lockIndex(of: key) }) >= fence { return try write() }
         // The lock may have been acquired through another member.
@@ -219,9 +240,13 @@ extension ConsulCall {
 
     func deleteKey(_ key: [UInt8]) throws(ConsulFault) {
         try refuseConflicts("cas", "recurse")
-        // A fence is the LockIndex of one key and has no meaning for a tree.
-        try refuseConflicts("fence", "recurse")
+        let fence: UInt64? = try fencingToken()
         if query.contains("recurse") {
+            guard fence == nil else {
+                throw ConsulFault(
+                    .badRequest,
+                    "cannot delete a prefix with a fencing token, which protects one key; omit ?recurse")
+            }
             let rights = try rights()
             guard rights.allowsWriting(below: key) else {
                 throw rights.refusal(.write, .key, String(decoding: key, as: UTF8.self))
@@ -230,7 +255,6 @@ extension ConsulCall {
         }
         guard !key.isEmpty else { throw ConsulFault(.badRequest, "Missing key name") }
         let index = try number("cas")
-        let fence = try number("fence")
         try demandWriting(key)
         guard let fence else { return change(.delete(key, index: index), fence: nil) }
         try requireIssued(fence, for: key) { [self] () throws(ConsulFault) in

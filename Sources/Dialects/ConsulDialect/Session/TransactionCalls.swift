@@ -39,6 +39,9 @@ extension ConsulCall {
                 .payloadTooLarge,
                 "Transaction contains too many operations (\(elements.count) > \(Self.mostOperations))")
         }
+        if receiver == nil {
+            try RequestSchema.transaction.refuseUnknownFields(in: parsed, as: "Failed to parse body")
+        }
         var parts: [Part] = []
         for element in elements {
             for kind in ["KV", "Node", "Service", "Check"] {

@@ -1,5 +1,6 @@
 /// What a path is about.
 enum ConsulRoute: Equatable {
+    /// Also the route of a `FencedPath`.
     case key(String)
     case transaction
     case createSession
@@ -36,6 +37,10 @@ enum ConsulRoute: Equatable {
         // By bytes: a key may begin with a character that combines with the slash.
         if path.utf8.starts(with: "/v1/kv/".utf8) {
             self = .key(String(decoding: path.utf8.dropFirst(7), as: UTF8.self))
+            return
+        }
+        if let fenced = FencedPath(path) {
+            self = .key(fenced.key)
             return
         }
         guard path.hasPrefix("/v1/") else { return nil }

@@ -1,4 +1,4 @@
-/// The fields of an object that a client has sent. Those that nobody knows are passed over, as newer clients send more.
+/// The fields of an object that a client has sent. `RequestSchema` refuses those that nobody knows.
 package struct RequestFields {
     let value: JSONValue
 

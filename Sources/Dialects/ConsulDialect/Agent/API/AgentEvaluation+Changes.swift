@@ -6,6 +6,7 @@ extension AgentEvaluation {
 
     func registerService() throws -> [NodeChange] {
         let fields = try RequestFields(body: request.body)
+        try RequestSchema.agentService.refuseUnknownFields(in: fields.value)
         let main: (service: CatalogService, checks: [CatalogCheck]) = try fields.agentService()
         var changes: [NodeChange] = try register(main.service, main.checks)
         // Only a sidecar needs the other services of the node, to find a free port.
@@ -50,7 +51,9 @@ extension AgentEvaluation {
     // MARK: Checks
 
     func registerCheck() throws -> [NodeChange] {
-        var check: CatalogCheck = try RequestFields(body: request.body).separateCheck()
+        let fields = try RequestFields(body: request.body)
+        try RequestSchema.agentCheck.refuseUnknownFields(in: fields.value)
+        var check: CatalogCheck = try fields.separateCheck()
         try demandScripts(for: check)
         try demand(check: check)
         if let known: CatalogCheck = try records.check(check.id) {

@@ -55,6 +55,7 @@ struct AgentRequest: Sendable {
                 try evaluation.update(id, status: status, output: query.values("note").first ?? ""))
         case .updateCheck(let id):
             let fields = try RequestFields(body: body)
+            try RequestSchema.checkUpdate.refuseUnknownFields(in: fields.value)
             let status: String = try fields.text("Status") ?? ""
             guard [CatalogCheck.passing, CatalogCheck.warning, CatalogCheck.critical].contains(status) else {
                 throw ConsulFault(.badRequest, "Invalid check status: '\(status)'")

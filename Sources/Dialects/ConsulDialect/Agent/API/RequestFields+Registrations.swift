@@ -24,7 +24,7 @@ extension CatalogService {
 
 extension JSONValue {
     /// Whether Go would decode it to the zero value of its type.
-    fileprivate var isZeroValue: Bool {
+    var isZeroValue: Bool {
         switch self {
         case .null, .flag(false), .number("0"), .text(""), .text("0s"), .list([]): true
         case .members(let members): members.allSatisfy(\.value.isZeroValue)

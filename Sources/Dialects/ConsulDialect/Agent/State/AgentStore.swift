@@ -7,6 +7,7 @@ import Synchronization
 final class AgentStore: Sendable {
     private struct Shared {
         var stored: StoredState
+        var unconfirmed = UnconfirmedRegistrations()
         var unwritten: [UInt8] = []
         /// These wait for an fsync of everything that was committed before them.
         var waiters: [EventLoopPromise<Void>] = []
@@ -80,10 +81,40 @@ final class AgentStore: Sendable {
             while let origin: LocalState.Origin = rest.first?.1 {
                 let changes: [NodeChange] = rest.prefix { $0.1 == origin }.map(\.0)
                 rest = rest.dropFirst(changes.count)
-                for change in changes { shared.stored.local.apply(change, from: origin, at: time) }
-                append(StoredState.record(changes, from: origin, at: time), to: &shared)
+                apply(changes, from: origin, at: time, to: &shared)
             }
         }
+    }
+
+    /// Applies the changes of a request if `admit` accepts them. Pass the result to `confirm` or `undo`.
+    func begin(
+        _ changes: [NodeChange], from origin: LocalState.Origin,
+        if admit: (LocalState) throws(ConsulFault) -> Void
+    ) throws(ConsulFault) -> UInt64 {
+        try shared.withLock { (shared: inout Shared) throws(ConsulFault) -> UInt64 in
+            try admit(shared.stored.local)
+            let request: UInt64 = shared.unconfirmed.begin(changes, in: shared.stored.local)
+            if !changes.isEmpty { apply(changes, from: origin, at: now, to: &shared) }
+            return request
+        }
+    }
+
+    func confirm(_ request: UInt64) { shared.withLock { $0.unconfirmed.confirm(request) } }
+
+    /// Restores what the request has replaced.
+    func undo(_ request: UInt64) {
+        shared.withLock { (shared: inout Shared) in
+            for reversal in shared.unconfirmed.undo(request, in: shared.stored.local) {
+                apply([reversal.change], from: reversal.origin, at: reversal.time ?? now, to: &shared)
+            }
+        }
+    }
+
+    private func apply(
+        _ changes: [NodeChange], from origin: LocalState.Origin, at time: Int64, to shared: inout Shared
+    ) {
+        for change in changes { shared.stored.local.apply(change, from: origin, at: time) }
+        append(StoredState.record(changes, from: origin, at: time), to: &shared)
     }
 
     subscript(setting: StoredState.Setting) -> JSONValue? { shared.withLock { $0.stored.settings[setting] } }
@@ -142,12 +173,12 @@ final class AgentStore: Sendable {
             } else {
                 try file?.append(batch.lines, isDurable: !batch.waiters.isEmpty)
             }
-        } catch { failure = error.message + "; the change is in effect, but may not survive a restart" }
+        } catch { failure = error.message }
         let isNewFailure: Bool = shared.withLock { [failure] (shared: inout Shared) in
             defer { shared.lastFailure = failure }
             return shared.lastFailure != failure
         }
-        if let failure, isNewFailure { warn(failure) }
+        if let failure, isNewFailure { warn(failure + "; recent changes may not survive a restart") }
         for waiter in batch.waiters {
             waiter.completeWith(failure.map { .failure(ConsulFault($0)) } ?? .success(()))
         }

@@ -27,6 +27,8 @@ struct LocalState: Sendable {
         var origin: Origin
         /// When its TTL began.
         var updatedAt: Int64
+        /// Whether it has got a result since it was last registered.
+        var wasUpdated: Bool = false
         fileprivate var bytes: Int
 
         var expiry: Int64? {
@@ -158,6 +160,7 @@ struct LocalState: Sendable {
             check.value.status != status, check.value.output != output
         )
         (check.value.status, check.value.output, check.updatedAt) = (status, output, now)
+        check.wasUpdated = true
         checks[key] = check
         nextExpiry = min(nextExpiry, check.expiry ?? .max)
         // The runner of a probe has already held back changes of the output alone.

@@ -83,6 +83,16 @@ final class CatalogSync: Sendable {
         }
     }
 
+    /// Keeps a new request from being judged by the refusal of an earlier one.
+    func forgetRefusals(of changes: [NodeChange]) {
+        let items: [Item] = changes.flatMap(Self.items)
+        state.withLock { (state: inout State) in
+            for item in items where state.refusals.removeValue(forKey: item) != nil {
+                state.nextComparison = .distantPast
+            }
+        }
+    }
+
     private static func items(of change: NodeChange) -> [Item] {
         switch change {
         case .register(let service, let checks):
@@ -133,7 +143,15 @@ final class CatalogSync: Sendable {
             store.set(.adopts, to: .flag(false))
         }
         try store.commit { $0.compare(with: catalog) }
+        let local: LocalState = store.local
         state.withLock { (state: inout State) in
+            // A refusal no longer concerns an item that agrees with the catalog, such as one that was undone.
+            state.refusals = state.refusals.filter {
+                switch $0.key {
+                case .service(let key): local.pendingServices[key] != nil
+                case .check(let key): local.pendingChecks[key] != nil
+                }
+            }
             state.index = catalog.index
             state.nextComparison = .now() + .seconds(.random(in: Self.comparisonSeconds))
         }
@@ -189,7 +207,9 @@ final class CatalogSync: Sendable {
             return previous != refusal
         }
         if let refusal, isNew {
-            settings.warn("\(refusal); the agent keeps the change and tries again every minute")
+            settings.warn(
+                "\(refusal); unless a client is told that its registration has failed, the agent tries again every minute"
+            )
         }
         guard let failure, failure.isTransient else { return nil }
         store.withLocal { $0.putBack(step) }
