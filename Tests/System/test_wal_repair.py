@@ -135,16 +135,30 @@ def test_a_forced_new_cluster_does_not_repeat_the_joins_after_the_damage(tmp_pat
             first.kill()
 
 
-def test_a_single_server_warns_when_it_discards_its_last_write():
+def test_a_single_server_refuses_to_start_without_a_last_write_that_was_fsynced():
     with Cluster("synod") as cluster:
         (server,) = cluster.members
         put_values(server)
         server.kill()
         flip(server, VALUES[-1])
+        for _ in range(2):
+            server.start()
+            assert server.process.wait(60) == 1
+        assert "its readable data lists no other voter" in server_log(server)
+
+
+def test_a_single_server_discards_a_last_write_that_may_be_torn():
+    with Cluster("synod") as cluster:
+        (server,) = cluster.members
+        put_values(server)
+        server.kill()
+        flip(server, VALUES[-1])
+        # After a power failure, the record of the WAL's end can be empty.
+        Path(server.directory, "log", "end").write_bytes(b"")
         server.start()
         cluster.wait_ready()
         assert values(server) == VALUES[:-1]
-        assert "is discarded, because no other voter has a copy" in server_log(server)
+        assert "is discarded, because nothing shows that it was fsynced" in server_log(server)
 
 
 @pytest.mark.parametrize("size", [1, 3])

@@ -48,12 +48,6 @@ struct EndMarker {
         )
     }
 
-    /// Forgets an end that the WAL is about to give up, durably, because new frames will take the same indexes.
-    static func discard(in directory: String, options: WriteAheadLog.Options) throws(FileError) {
-        try options.files.remove("\(directory)/\(name)")
-        if options.synchronises { try options.files.synchronizeDirectory(directory) }
-    }
-
     /// Records a write that has just become durable. A failure leaves the marker behind, which is no reason to stop.
     mutating func advance(to segment: Segment) {
         guard case .drawn(let nonce) = segment.layout else { return }

@@ -164,10 +164,7 @@ extension WriteAheadLog {
         if let end = EndMarker.read(for: header.layout, in: directory, options: options),
             walk.frames < end.frames
         {
-            if options.keepsUnreadableLastWrite || walk.frames < end.lastWrite {
-                throw WriteAheadLogError.damaged(path, at: walk.end, "writes that were fsynced are missing")
-            }
-            try EndMarker.discard(in: directory, options: options)
+            throw WriteAheadLogError.damaged(path, at: walk.end, "writes that were fsynced are missing")
         }
         try segment.resume(behind: walk, options: options)
         return segment

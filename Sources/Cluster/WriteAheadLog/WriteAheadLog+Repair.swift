@@ -10,6 +10,8 @@ package struct LogGap: Hashable, Sendable {
     package let records: Int
     /// Whether the part is known to have been fsynced. If not, it may be a write that a crash interrupted.
     package let wasFsynced: Bool
+    /// Whether the part belongs to the last write, so that no readable record bounds what it held.
+    package var isLastWrite: Bool = false
 }
 
 /// Reading a damaged log, and replacing it.
@@ -99,11 +101,17 @@ extension WriteAheadLog {
         let found = SegmentSalvage(
             bytes, layout: layout, headerCheck: headerCheck, lastCheck: lastCheck)
         let end: EndMarker.End? = EndMarker.read(for: layout, in: directory, options: options)
-        func report(_ range: Range<Int>, records: Int, wasFsynced: Bool) {
+        func reportFsynced(_ range: Range<Int>, records: Int) {
             gap(
                 LogGap(
                     file: file, offset: range.lowerBound, bytes: range.count, records: records,
-                    wasFsynced: wasFsynced))
+                    wasFsynced: true))
+        }
+        func reportLastWrite(_ range: Range<Int>, from index: Int, records: Int = 1) {
+            gap(
+                LogGap(
+                    file: file, offset: range.lowerBound, bytes: range.count, records: records,
+                    wasFsynced: index < Int(end?.frames ?? 0), isLastWrite: true))
         }
         for part: SegmentSalvage.Part in found.parts {
             switch part {
@@ -115,9 +123,11 @@ extension WriteAheadLog {
             case .gap(let lost):
                 // A segment gets its name only after its preamble is fsynced.
                 let isPreamble: Bool = lost.index < minimumPreambleRecords && number > 1
-                report(
-                    lost.range, records: lost.count,
-                    wasFsynced: !isLast || isPreamble || lost.index < found.fsyncedBefore)
+                if !isLast || isPreamble || lost.index < found.fsyncedBefore {
+                    reportFsynced(lost.range, records: lost.count)
+                } else {
+                    reportLastWrite(lost.range, from: Int(lost.index), records: lost.count)
+                }
             }
         }
         let rest: Range<Int> = found.offset..<bytes.count
@@ -125,7 +135,7 @@ extension WriteAheadLog {
             guard case .drawn = layout else {
                 throw WriteAheadLogError.damaged(file, at: found.offset, "a record cannot be read")
             }
-            report(rest, records: 2, wasFsynced: true)
+            reportFsynced(rest, records: 2)
         } else if isLast, case .numbered = layout {
             var walk = SegmentWalk(
                 bytes, header: try SegmentHeader(bytes, file: file), file: file)
@@ -134,12 +144,14 @@ extension WriteAheadLog {
                 throw WriteAheadLogError.damaged(file, at: walk.end, "a record cannot be read")
             }
         } else if isLast, found.mayHaveLostEarlierWrites(end, unreadable: contents.unreadable) {
-            report(rest, records: 2, wasFsynced: true)
-            report(rest, records: 1, wasFsynced: false)
+            reportFsynced(rest, records: 2)
+            reportLastWrite(rest, from: Int(found.index))
         } else if isLast, found.index < end?.frames ?? 0 || found.hasUnreadableEnd || found.hasLaterHeader {
             let earlier: SegmentSalvage.Gap? = found.fsyncedEnd
-            if let earlier { report(earlier.range, records: earlier.count, wasFsynced: true) }
-            report((earlier?.range.upperBound ?? found.offset)..<bytes.count, records: 1, wasFsynced: false)
+            if let earlier { reportFsynced(earlier.range, records: earlier.count) }
+            reportLastWrite(
+                (earlier?.range.upperBound ?? found.offset)..<bytes.count,
+                from: Int(found.index) + (earlier?.count ?? 0))
         }
     }
 

@@ -197,11 +197,13 @@ extension Entry {
 
     @Test("a member does not start if its latest promise may be lost, or if it has no peer")
     func refusals() throws {
-        func verdict(voters: UInt64, records: Int, wasFsynced: Bool) throws -> LogRepair.Verdict {
+        func verdict(voters: UInt64, records: Int, wasFsynced: Bool, isLastWrite: Bool = false) throws
+            -> LogRepair.Verdict
+        {
             var repair = LogRepair(
                 storedUpTo: .zero, Configuration(voters: (1...voters).map { ProcessID($0) }))
             try repair.absorb(.promised(Ballot(round: 1, process: ProcessID(1))))
-            repair.noteGap(records: records, bytes: 200, wasFsynced: wasFsynced)
+            repair.noteGap(records: records, bytes: 200, wasFsynced: wasFsynced, isLastWrite: isLastWrite)
             return repair.finish(process: ProcessID(1), incarnationFloor: 0)
         }
         #expect(
@@ -211,6 +213,9 @@ extension Entry {
             try verdict(voters: 1, records: 1, wasFsynced: true)
                 == .refuse("its readable data lists no other voter"))
         #expect(try verdict(voters: 1, records: 1, wasFsynced: false) == .discardLastWrite)
+        #expect(
+            try verdict(voters: 1, records: 1, wasFsynced: true, isLastWrite: true)
+                == .refuse("its readable data lists no other voter"))
     }
 
     /// The WAL has a change of the voters in slot 1 or 3, and the record between the first two entries is unreadable.

@@ -87,21 +87,20 @@ private final class BadSectorFiles: FileSystem {
         #expect(failure(ofOpening: fixture) == .damaged)
         let (records, gaps) = try salvage(fixture)
         #expect(records == Self.records.dropLast(count))
-        #expect(gaps.map(\.wasFsynced) == (count == 1 ? [false] : [true, false]))
+        #expect(gaps.map(\.isLastWrite) == (count == 1 ? [true] : [false, true]))
+        #expect(gaps.allSatisfy { $0.wasFsynced })
     }
 
-    @Test("a last write that has been discarded is not missed again")
-    func discardedWrite() throws {
+    @Test("a damaged last write counts as fsynced exactly if the marker covers it", arguments: [true, false])
+    func damagedLastWrite(hasMarker: Bool) throws {
         var fixture: LogFixture = try written()
-        try fixture.leave([[[1], [2], [3]]])
         var bytes: [UInt8] = try fixture.directory.bytes(of: LogFileName.segment(1))
-        // The first 40 bytes are the frame that resumed the segment.
-        for offset: Int in 16 * 1024 + 40..<17 * 1024 { bytes[offset] = 0 }
+        bytes[16 * 1024 - 1] ^= 1
         try fixture.directory.write(bytes, to: LogFileName.segment(1))
+        if !hasMarker { try fixture.directory.write([], to: EndMarker.name) }
+        #expect(try salvage(fixture).gaps.map { [$0.isLastWrite, $0.wasFsynced] } == [[true, hasMarker]])
         fixture.options.keepsUnreadableLastWrite = false
-        #expect(try fixture.records() == Self.records)
-        fixture.options.keepsUnreadableLastWrite = true
-        #expect(try fixture.records() == Self.records)
+        #expect(failure(ofOpening: fixture) == (hasMarker ? .damaged : nil))
     }
 
     @Test("a damaged marker is ignored")

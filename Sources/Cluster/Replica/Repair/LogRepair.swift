@@ -9,7 +9,7 @@ package struct LogRepair: Sendable {
     package enum Verdict: Hashable, Sendable {
         /// Replace the WAL with one that holds these records.
         case replace([ReplicaRecord])
-        /// Only the last write is unreadable, and there is no peer to ask.
+        /// Only the last write is unreadable, nothing shows that it was fsynced, and there is no peer to ask.
         case discardLastWrite
         /// The member must not start, for this reason.
         case refuse(String)
@@ -47,13 +47,13 @@ package struct LogRepair: Sendable {
     }
 
     /// Takes a stretch of unreadable records. A damaged segment header is a gap of no records.
-    package mutating func noteGap(records: Int, bytes: Int, wasFsynced: Bool) {
+    package mutating func noteGap(records: Int, bytes: Int, wasFsynced: Bool, isLastWrite: Bool = false) {
         hasLostFsyncedData = hasLostFsyncedData || wasFsynced
         guard records > 0 else { return }
         lostRecords += records
         lostBytes += bytes
         if records > 1 || state.acceptor.promised > .none { state.removedSegments.noteLostVotes() }
-        guard wasFsynced else {
+        guard wasFsynced, !isLastWrite else {
             lost.includesLastWrite = true
             if expectsMarker { isPromiseUnknown = true }
             return

@@ -64,7 +64,9 @@ struct RecoveredLog {
             try repair.absorb(ReplicaRecord(decoding: bytes))
         } gap: { gap in
             gaps.append(gap)
-            repair.noteGap(records: gap.records, bytes: gap.bytes, wasFsynced: gap.wasFsynced)
+            repair.noteGap(
+                records: gap.records, bytes: gap.bytes, wasFsynced: gap.wasFsynced,
+                isLastWrite: gap.isLastWrite)
         }
         let clock = UInt64(time(nil))
         var verdict: LogRepair.Verdict = repair.finish(
@@ -89,8 +91,8 @@ struct RecoveredLog {
                     .warning,
                     """
                     the last write to the WAL cannot be read in \(gap.file, as: "file") at byte \
-                    \(gap.offset, as: "offset") and is discarded, because no other voter has a copy. Unless a \
-                    power failure interrupted it, acknowledged writes are lost; see docs/operations/damage.md
+                    \(gap.offset, as: "offset") and is discarded, because nothing shows that it was \
+                    fsynced and no other voter has a copy. A crash leaves such a write; see docs/operations/damage.md
                     """)
             }
             return false
@@ -101,7 +103,7 @@ struct RecoveredLog {
                 .damaged,
                 """
                 the WAL is damaged \(places). The member cannot repair it because \(reason). If it is the only \
-                voter, restore a backup: see docs/operations/disaster.md. Otherwise move its data directory and \
+                voter, restore a backup or salvage it: see docs/operations/damage.md. Otherwise move its data directory and \
                 WAL aside and start it empty, with --join if its flags would bootstrap a cluster: \
                 see "A lost disk" in docs/operations/README.md
                 """)
@@ -113,7 +115,7 @@ struct RecoveredLog {
     }
 
     private static func announce(_ gap: LogGap, _ report: Reporter) {
-        guard gap.wasFsynced else {
+        guard !gap.isLastWrite else {
             return report(
                 .warning,
                 """

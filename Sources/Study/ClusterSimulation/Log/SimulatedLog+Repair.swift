@@ -34,7 +34,9 @@ extension SimulatedLog {
             try WriteAheadLog.salvage(SimulatedLogDirectory.path, options: options) { bytes in
                 try repair.absorb(ReplicaRecord(decoding: bytes))
             } gap: {
-                repair.noteGap(records: $0.records, bytes: $0.bytes, wasFsynced: $0.wasFsynced)
+                repair.noteGap(
+                    records: $0.records, bytes: $0.bytes, wasFsynced: $0.wasFsynced,
+                    isLastWrite: $0.isLastWrite)
             }
             switch repair.finish(process: settings.replica.process, incarnationFloor: settings.startTime) {
             case .discardLastWrite: return try open(isStrict: false, wasReplaced: false)

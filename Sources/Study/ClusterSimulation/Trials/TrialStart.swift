@@ -59,7 +59,7 @@ struct TrialStart {
     )
         throws(Violation)
     {
-        // The only voter has no peer to ask, and discards an unreadable last write.
+        // The only voter has no peer to ask, and discards a last write that may be torn.
         guard stored(upTo: slot).configuration.voters != [process] else { return }
         let copy: SimulatedFiles = files.copied()
         for target: ReplicaRecord in targets {
