@@ -26,6 +26,7 @@ package struct ChangeJournal: Sendable {
     private static let bytesPerReservedRevision: UInt64 = 16 << 10
 
     private let retention: Retention
+    private var expiry: JournalExpiry
     /// Nil until it has been read from the store.
     private var index: JournalIndex?
     /// Whether a journal that is turned off has no rows left.
@@ -33,7 +34,9 @@ package struct ChangeJournal: Sendable {
     /// What the latest staged command has added beyond the limit. The following transactions remove it bit by bit.
     private var stagedExcessBytes: Int64 = 0
 
-    package init(_ retention: Retention) { self.retention = retention }
+    package init(_ retention: Retention) {
+        (self.retention, expiry) = (retention, JournalExpiry(retentionMilliseconds: retention.milliseconds))
+    }
 
     /// Another store has taken the place of the one that the journal was written to.
     package mutating func forgetStore() { (index, isRemoved) = (nil, false) }
@@ -61,7 +64,9 @@ package struct ChangeJournal: Sendable {
     }
 
     /// Writes what the turn has collected, and removes some of what is too old or too much.
-    package mutating func finish(_ turn: inout Turn, through revision: Int64, at unixMilliseconds: Int64)
+    package mutating func finish(
+        _ turn: inout Turn, through revision: Int64, unixMilliseconds: Int64, at now: Instant
+    )
         throws
     {
         let transaction: any OrderedTransaction = turn.transaction
@@ -82,11 +87,12 @@ package struct ChangeJournal: Sendable {
             try Self.table.put(row, for: Self.key(current.end), in: transaction)
             try row.withUnsafeBytes { try current.add($0, at: current.end) }
         }
-        let expiry: Int64 = unixMilliseconds - retention.milliseconds
+        let expiry: Int64 = expiry.advance(&current, unixMilliseconds: unixMilliseconds, at: now)
         // Expiry starts a little late, so that few transactions have to trim.
-        let hasExpired: Bool =
-            current.start < current.last
-            && current.oldestTime < expiry - min(retention.milliseconds / 16, 60_000)
+        let delay: Int64 = min(retention.milliseconds / 16, 60_000)
+        let hasExpired: Bool = current.start < current.last && current.oldestTime < expiry - delay
+        // A restart forgets the running time that has not been stored.
+        let isStoredExpiryOld: Bool = current.storedExpiry.map { $0 < expiry - delay } ?? true
         let isFull: Bool = current.bytes > retention.bytes
         if hasExpired || isFull {
             var trim = JournalTrim(current, addedBytes: Int(current.end - before), in: transaction)
@@ -94,7 +100,9 @@ package struct ChangeJournal: Sendable {
             if isFull { try trim.shrink(toBytes: Int64(retention.bytes), tolerating: stagedExcessBytes) }
             current = trim.index
         }
-        if hasExpired || isFull || current.end - current.storedEnd > Self.bytesBetweenIndexes {
+        if hasExpired || isFull || isStoredExpiryOld
+            || current.end - current.storedEnd > Self.bytesBetweenIndexes
+        {
             try current.write(to: transaction)
         }
         stagedExcessBytes = max(0, min(stagedExcessBytes, current.bytes - Int64(retention.bytes)))

@@ -40,15 +40,19 @@ struct JournalIndex: Sendable {
     private(set) var end: UInt64 = 0
     /// The revision at the end of the last row; 0 without a row.
     private(set) var through: Int64 = 0
-    /// At most the time of the first row.
+    /// The time of the first row.
     var oldestTime: Int64 = 0
+    /// The time before which rows have expired. See `JournalExpiry`. It is nil until it has been stored or computed.
+    var expiry: Int64?
+    /// The `expiry` of the index in the store.
+    private(set) var storedExpiry: Int64?
     /// The `end` of the index in the store.
     private(set) var storedEnd: UInt64 = 0
 
     init(from reader: any OrderedReader) throws {
-        var first: UInt64?
-        try ChangeJournal.table.visit(in: reader) { key, _ in
-            first = try ChangeJournal.offset(of: key)
+        var (first, firstTime): (UInt64?, Int64) = (nil, 0)
+        try ChangeJournal.table.visit(in: reader) { key, value in
+            (first, firstTime) = (try ChangeJournal.offset(of: key), try JournalRow(value).unixMilliseconds)
             return false
         }
         guard let first else { return }
@@ -57,6 +61,9 @@ struct JournalIndex: Sendable {
             try stored.fitsLastRow(in: reader)
         {
             self = stored
+            oldestTime = firstTime
+            // Release 0.5 stored the time of the first row in place of the expiry, which is stored below that time.
+            if expiry == firstTime { expiry = nil }
         }
         try addRows(in: reader)
     }
@@ -136,7 +143,7 @@ struct JournalIndex: Sendable {
     mutating func write(to transaction: any OrderedTransaction) throws {
         var encoder = CommandEncoder(capacity: 512)
         for number in [start, last, end] { encoder.write(number) }
-        for number in [through, oldestTime] { encoder.write(number) }
+        for number in [through, min(expiry ?? .max, oldestTime - 1)] { encoder.write(number) }
         for part in shares.flatMap({ [$0.changes, $0.values] }) {
             encoder.write(part.cursor)
             for number in [part.bytes, part.floor.revision, part.floor.unixMilliseconds] {
@@ -145,7 +152,7 @@ struct JournalIndex: Sendable {
             encoder.write(UInt8(part.floor.isFromSizeLimit ? 1 : 0))
         }
         try transaction.put(encoder.bytes, for: MetaKey.journalIndex.bytes, in: .meta)
-        storedEnd = end
+        (storedEnd, storedExpiry) = (end, expiry)
     }
 
     private static func stored(in reader: any OrderedReader) throws -> JournalIndex? {
@@ -165,10 +172,10 @@ struct JournalIndex: Sendable {
         (index.start, index.last, index.end) = (
             try decoder.number(), try decoder.number(), try decoder.number()
         )
-        (index.through, index.oldestTime) = (try decoder.signedNumber(), try decoder.signedNumber())
+        (index.through, index.expiry) = (try decoder.signedNumber(), try decoder.signedNumber())
         index.shares = try (0..<shareCount).map { _ in Share(changes: try part(), values: try part()) }
         try decoder.end()
-        index.storedEnd = index.end
+        (index.storedEnd, index.storedExpiry) = (index.end, index.expiry)
         return index
     }
 }

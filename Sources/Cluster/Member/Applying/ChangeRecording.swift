@@ -7,8 +7,8 @@ import Paxos
 package struct ChangeRecording: Sendable {
     /// The host's wall clock, for changes that bring no time of their own. The host sets it before each batch.
     package var unixMilliseconds: Int64 = 0
-    /// Whether the clock may be wrong, so that no change must be removed for its age.
-    package var suspendsExpiry: Bool = false
+    /// The host's monotonic clock, by which changes age. While it stands still, no further change expires.
+    package var now: Instant = .zero
     package let keepsCommands: Bool
     private(set) var journal: ChangeJournal?
     private var origins = OriginResolver()
@@ -37,8 +37,7 @@ package struct ChangeRecording: Sendable {
     }
 
     mutating func finish(_ turn: inout Turn, through revision: Int64) throws {
-        let now: Int64 = suspendsExpiry ? 0 : unixMilliseconds
-        try journal?.finish(&turn, through: revision, at: now)
+        try journal?.finish(&turn, through: revision, unixMilliseconds: unixMilliseconds, at: now)
     }
 }
 

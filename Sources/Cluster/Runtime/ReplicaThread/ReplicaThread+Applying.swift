@@ -43,8 +43,7 @@ extension ReplicaThread {
         let begun = MonotonicClock.now()
         replayMarker?.record(from: member.applier.applied.next, through: member.glance.chosen)
         member.recording.unixMilliseconds = WallClock.unixMilliseconds
-        member.recording.suspendsExpiry = clockSteps.hasSteppedRecently(
-            unixMilliseconds: member.recording.unixMilliseconds, at: begun)
+        member.recording.now = begun
         guard member.applier.queuedEntries < ReplicaThread.entriesForApplyThread else {
             return handOverBatch()
         }

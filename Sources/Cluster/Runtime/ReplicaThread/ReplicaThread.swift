@@ -65,7 +65,6 @@ final class ReplicaThread {
     var members: [ServiceMember] = []
     /// Nil once the entries that the WAL held at startup are applied.
     var replayMarker: ReplayMarker?
-    var clockSteps = ClockStepDetector()
     var compactionPace: CompactionPace = CompactionPace()
     var departure: MemberDeparture?
     var recoveryRestart: Instant?

@@ -32,8 +32,6 @@ final class StoreCopy: @unchecked Sendable {
             try StoreCopy.copy(view, to: store, pause: pause)
             applier = try store.read { try Applier(families, from: $0) }
             applier.recording = ChangeRecording(retention: history)
-            // Only the replica thread knows whether the clock has stepped. It removes old changes once it has this store.
-            applier.recording.suspendsExpiry = true
             durable = try store.durableSlot()
         } catch {
             folders.discard(folder)
@@ -77,6 +75,7 @@ final class StoreCopy: @unchecked Sendable {
         applier.enqueue(first: applier.applied.next, entries)
         defer { applier.dropQueue() }
         applier.recording.unixMilliseconds = WallClock.unixMilliseconds
+        applier.recording.now = MonotonicClock.now()
         while applier.hasWork {
             applier.adopt(try store.write { try applier.batch(in: $0, within: allowance) })
         }

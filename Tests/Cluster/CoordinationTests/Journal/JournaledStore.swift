@@ -17,6 +17,8 @@ final class JournaledStore {
     private var applier: Applier
     private let retention: ChangeJournal.Retention?
     var now: Int64 = 1000
+    /// How far the wall clock is ahead of `now`.
+    var clockError: Int64 = 0
 
     init(bytes: Int? = 1 << 30, milliseconds: Int64 = 1 << 40) throws {
         retention = bytes.map { ChangeJournal.Retention(milliseconds: milliseconds, bytes: $0) }
@@ -39,7 +41,8 @@ final class JournaledStore {
         }
         applier.enqueue(first: first, entries)
         applier.awaited = .all
-        applier.recording.unixMilliseconds = now
+        applier.recording.unixMilliseconds = now + clockError
+        applier.recording.now = Instant.zero + .milliseconds(UInt64(now))
         var outcomes: [any SpaceOutcome] = []
         while applier.hasWork {
             let batch = try store.write { try applier.batch(in: $0) }
@@ -57,7 +60,7 @@ final class JournaledStore {
 
     func wrap(_ command: Command, by principal: String) -> Payload {
         OriginEnvelope.wrap(
-            command, from: ClientLabel(address: "10.0.0.1", principal: principal.utf8), at: now)
+            command, from: ClientLabel(address: "10.0.0.1", principal: principal.utf8), at: now + clockError)
     }
 
     static func put(_ key: String, _ value: String = "v") -> KeyValueCommand {
