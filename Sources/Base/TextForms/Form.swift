@@ -50,8 +50,6 @@ public struct FormReader {
 
     public init(_ text: String) {
         bytes = Array(text.utf8)
-        // A mark of the order of bytes says nothing about UTF-8.
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { place = 3 }
     }
 
     public var isAtEnd: Bool { place >= bytes.count }

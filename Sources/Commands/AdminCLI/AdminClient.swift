@@ -82,7 +82,9 @@ package struct AdminClient {
     }
 
     private static func onlyLocalMember() throws -> Target {
-        let lines: [Substring] = try ProcessInput.contents("/proc/net/unix").split(separator: "\n")
+        // The sockets of other programs can have names that are not UTF-8.
+        let table: [UInt8] = try ProcessInput.bytes(of: "/proc/net/unix")
+        let lines: [Substring] = String(decoding: table, as: UTF8.self).split(separator: "\n")
         let sockets: [String] = Set(lines.compactMap { $0.split(separator: " ").last.map(String.init) })
             .filter { $0.hasPrefix(AdminSocket.listedPrefix) }.sorted()
         guard let first: String = sockets.first else {

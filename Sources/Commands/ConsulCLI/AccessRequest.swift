@@ -23,8 +23,7 @@ enum AccessRequest {
         }
         if line.text("local") != nil { set("Local", .flag(line.has("local"))) }
         if let rules: String = line.text("rules") {
-            do { set("Rules", .text(String(decoding: try VerbLine.content(of: rules), as: UTF8.self))) } catch
-            {
+            do { set("Rules", .text(try VerbLine.text(of: rules))) } catch {
                 throw UsageError(message: "Error loading rules: \(error.message)")
             }
         }

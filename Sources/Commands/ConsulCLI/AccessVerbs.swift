@@ -133,7 +133,7 @@ enum AccessVerbs {
         ] + [policy, role, token].flatMap(verbs)
 
     private static func text(of word: String) throws(UsageError) -> String {
-        trimmed(String(decoding: try VerbLine.content(of: word), as: UTF8.self))
+        trimmed(try VerbLine.text(of: word))
     }
 
     private static func verbs(_ kind: Kind) -> [ConsulVerb] {

@@ -91,7 +91,7 @@ package struct ConsulCaller: Sendable {
         // Either flag takes precedence over both environment variables.
         let usesTokenFlag: Bool = line.text("token") ?? "" != "" && line.text("token-file") ?? "" == ""
         if !usesTokenFlag, let file = text("token-file", "CONSUL_HTTP_TOKEN_FILE") {
-            token = trimmed(try ProcessInput.contents(file))
+            token = try Secrets.readToken(from: file)
         }
         headers = token.map { [("X-Consul-Token", $0)] } ?? []
         places =

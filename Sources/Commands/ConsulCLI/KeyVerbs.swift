@@ -199,7 +199,9 @@ enum KeyVerbs {
         try line.refuse(beyond: 1, "1", "Error! ")
         guard let word = line.words.first else { throw UsageError(message: "Error! Missing DATA argument") }
         let rows: JSONValue
-        do { rows = try JSONReader.value(in: try VerbLine.content(of: word)) } catch let error as UsageError {
+        do { rows = try JSONReader.value(in: Array(try VerbLine.text(of: word).utf8)) } catch let error
+            as UsageError
+        {
             throw UsageError(message: "Error! Failed to read file: \(error.message)")
         } catch { throw UsageError(message: "Cannot unmarshal data: \(error)") }
         guard case .list(let pairs) = rows else {

@@ -19,7 +19,7 @@ enum LoginVerbs {
         func value(in line: VerbLine) throws(UsageError) -> JSONValue? {
             guard let text: String = line.text(flag) else { return nil }
             guard flag == "config" else { return flag == "bind-vars" ? line.pairs(flag) : .text(text) }
-            let content: [UInt8] = try VerbLine.content(of: text)
+            let content = Array(try VerbLine.text(of: text).utf8)
             do { return try JSONReader.value(in: content) } catch {
                 throw UsageError(message: "-config is not valid JSON: \(error)")
             }
@@ -90,7 +90,7 @@ enum LoginVerbs {
 
     private static func logIn(_ line: VerbLine, _ caller: ConsulCaller) throws {
         guard line.text("type") ?? "jwt" == "jwt" else { throw UsageError(message: "-type must be jwt") }
-        let bearer: String = trimmed(try ProcessInput.contents(try line.required("bearer-token-file")))
+        let bearer: String = try Secrets.readToken(from: try line.required("bearer-token-file"))
         let request: JSONValue = .object([
             "AuthMethod": .text(try line.required("method")), "BearerToken": .text(bearer),
             "Meta": line.pairs("meta"),

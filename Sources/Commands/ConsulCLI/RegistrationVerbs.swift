@@ -45,8 +45,7 @@ enum RegistrationVerbs {
 
     /// The services in a file that a Consul's agent would read.
     private static func services(in path: String) throws(UsageError) -> [JSONValue] {
-        let text = String(
-            decoding: try ProcessInput.bytes(of: path == "-" ? "/dev/stdin" : path), as: UTF8.self)
+        let text: String = try VerbLine.text(of: path == "-" ? path : "@" + path)
         let document: JSONValue
         do { document = try HCLReader.value(in: text) } catch {
             throw UsageError(message: "Error parsing \(path): \(error.description)")

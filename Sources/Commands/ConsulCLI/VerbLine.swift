@@ -48,4 +48,9 @@ package struct VerbLine {
         return try ProcessInput.bytes(of: word == "-" ? "/dev/stdin" : String(word.dropFirst()))
     }
 
+    /// The same for a word that stands for text.
+    static func text(of word: String) throws(UsageError) -> String {
+        try ProcessInput.text(
+            of: try content(of: word), named: word == "-" ? "the standard input" : String(word.dropFirst()))
+    }
 }

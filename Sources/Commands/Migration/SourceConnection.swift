@@ -112,7 +112,7 @@ extension MigrationSource {
 
     /// The password or token; empty if there is none.
     func password() throws -> String {
-        passwordFile.isEmpty ? "" : String(try ProcessInput.contents(passwordFile).prefix { !$0.isNewline })
+        passwordFile.isEmpty ? "" : try Secrets.password(inFile: passwordFile)
     }
 
     /// Nil unless the source has refused the credentials.

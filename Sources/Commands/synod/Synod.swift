@@ -28,12 +28,8 @@ enum Synod {
                 to: 2)
             exit(1)
         }
-        // Swift replaces invalid bytes, which would silently change a value or a path.
-        for index: Int in 0..<Int(CommandLine.argc)
-        where index > 0 && CommandLine.unsafeArgv[index].flatMap({ String(validatingCString: $0) }) == nil {
-            writeAll(
-                "synod: argument \(index) is not valid UTF-8; pass binary data on standard input or in a file\n",
-                to: 2)
+        if let problem: String = ProcessInput.invalidText {
+            writeAll("synod: \(problem)\n", to: 2)
             exit(2)
         }
         let invokedAs = CommandLine.arguments[0].split(separator: "/").last.map(String.init) ?? "synod"

@@ -140,16 +140,18 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
               client-cert-auth: false
             """
         let all = try values(
-            ["--config-file=c", "--name=a"], environment: ["SYNOD_DATA_DIR": "/d"], file: yaml)
+            ["--config-file=c", "--name=b"], file: yaml)
         #expect(all["name"] == "b")
         #expect(all["snapshot-count"] == "500")
         #expect(all["unsafe-no-fsync"] == "true")
         #expect(all["listen-metrics-urls"] == "http://127.0.0.1:1,http://127.0.0.1:2")
         #expect(!all.isGiven("data-dir"))
         #expect(!all.isGiven("wal-dir"))
-        #expect(
-            all.notices == ["these settings are ignored because a configuration file is used: data-dir, name"]
-        )
+        #expect(all.notices.isEmpty)
+        let hidden = complaint {
+            _ = try values(["--config-file=c"], environment: ["SYNOD_DATA_DIR": "/d"], file: yaml)
+        }
+        #expect(hidden?.message.hasPrefix("SYNOD_DATA_DIR would be ignored") == true)
     }
 
     @Test("JSON is read as well, and unknown keys are refused by name")
@@ -394,13 +396,21 @@ private func complaint(_ body: () throws -> Void) -> UsageError? {
             complaint { _ = try values(["--config-file=c"], file: file) }?.message.hasPrefix("c: ") == true)
     }
 
-    @Test("a mark at the beginning of a file says its encoding and is no part of it")
-    func marks() {
-        for bytes: [UInt8] in [
-            [0xC3, 0xA4], [0xEF, 0xBB, 0xBF, 0xC3, 0xA4], [0xFF, 0xFE, 0xE4, 0], [0xFE, 0xFF, 0, 0xE4],
-        ] {
-            #expect(ProcessInput.text(of: bytes) == "ä")
-        }
+    @Test(
+        "a text file is UTF-8, with or without a byte order mark",
+        arguments: [("ä\n", "ä\n"), ("\u{FEFF}ä\r\n", "ä\r\n"), ("# a\rä\r", "# a\nä\n"), ("", "")])
+    func text(saved: String, read: String) throws {
+        #expect(Array(try ProcessInput.text(of: Array(saved.utf8), named: "f").utf8) == Array(read.utf8))
+    }
+
+    @Test(
+        "a file in another encoding is refused with its name and line",
+        arguments: [([0x61, 0x0A, 0xE4], 2), ([0xFF, 0xFE, 0x61, 0], 1), ([0x61, 0, 0x0A, 0], 1)]
+            as [([UInt8], Int)])
+    func otherEncoding(bytes: [UInt8], line: Int) {
+        #expect(
+            complaint { _ = try ProcessInput.text(of: bytes, named: "f") }?.message
+                == "cannot read f: line \(line) is not UTF-8 text; save the file as UTF-8")
     }
 
     @Test("an empty variable switches off what an empty flag does, and is unset otherwise")

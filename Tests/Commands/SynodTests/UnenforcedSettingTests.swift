@@ -15,15 +15,15 @@ import Testing
     }
 
     @Test(
-        "a security flag beside a configuration file stops the start unless the file agrees",
+        "a flag beside a configuration file stops the start unless the file agrees",
         arguments: [
             ("consul-acl", "deny"), ("listen-consul", ""), ("host-whitelist", "a"), ("bcrypt-cost", "12"),
             ("tls-min-version", "TLS1.3"), ("chubby-administrator", "ann"),
-            ("zookeeper-required-schemes", "digest"),
+            ("zookeeper-required-schemes", "digest"), ("data-dir", "/d"), ("name", "other"),
         ])
     func besideFile(flag: String, value: String) {
         let arguments = ["--config-file=c", "--\(flag)=\(value)"]
-        #expect(failure(arguments)?.hasPrefix("--\(flag) is a security setting") == true)
+        #expect(failure(arguments)?.hasPrefix("--\(flag) would be ignored") == true)
         #expect(failure(arguments, file: "\(flag): '\(value)'") == nil)
     }
 

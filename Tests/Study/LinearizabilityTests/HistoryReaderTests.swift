@@ -20,7 +20,7 @@ import Testing
         "a whole history in each form",
         arguments: [
             "0 invoke write 1\r\n0 ok write 1\r\n1 invoke read\r\n1 ok read 1\r\n",
-            "\u{FEFF}0 invoke write 1\n0 ok write 1\n1 invoke read\n1 ok read 1",
+            "0 invoke write 1\n0 ok write 1\n1 invoke read\n1 ok read 1",
             """
             #jepsen.history.Op{:index 0, :time 12, :type :invoke, :process 0, :f :write, :value 1}
             #jepsen.history.Op{:index 1, :time 13, :type :info, :process :nemesis, :f :start, :value "all"}

@@ -13,7 +13,7 @@ import Testing
         "a message is drawn however it is plainly meant",
         arguments: [
             [sends, receives], [receives, sends],
-            ["\u{FEFF}# a comment\r", sends + " \r", "\r", "  " + receives + ",\r"],
+            ["# a comment\r", sends + " \r", "\r", "  " + receives + ",\r"],
             [#"{"name":"a","event":"sends","sent":"m","to":"b","at":1.5e15,"label":null}"#, receives],
             [sends, #"{"name":"b","process":"p2","event":"receives","received":["m"]}"#],
             [

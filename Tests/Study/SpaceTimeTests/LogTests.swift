@@ -43,13 +43,11 @@ import Testing
         "every layout gives the same run, however the file was saved", arguments: layouts,
         ["\n", "\r\n", "\r"])
     func sameRun(text: String, end: String) throws {
-        for mark in ["", "\u{FEFF}"] {
-            let (run, remarks) = try read(mark + text.replacing("\n", with: end))
-            #expect(run.processes == ["a", "b"] && remarks.isEmpty)
-            #expect(run.events.map(\.sentence) == ["starts", "calls", "hears"])
-            #expect(run.events.map(\.clock) == [[1, 0], [2, 0], [2, 1]])
-            #expect(run.messages.map { [$0.sentBy, $0.receivedBy] } == [[1, 2]])
-        }
+        let (run, remarks) = try read(text.replacing("\n", with: end))
+        #expect(run.processes == ["a", "b"] && remarks.isEmpty)
+        #expect(run.events.map(\.sentence) == ["starts", "calls", "hears"])
+        #expect(run.events.map(\.clock) == [[1, 0], [2, 0], [2, 1]])
+        #expect(run.messages.map { [$0.sentBy, $0.receivedBy] } == [[1, 2]])
     }
 
     @Test(

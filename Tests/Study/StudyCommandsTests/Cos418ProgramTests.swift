@@ -30,17 +30,15 @@ import Testing
         #expect(run(["--help"]).code == 0)
     }
 
-    @Test(
-        "without a file of delays they are the assignment's, however the other files were saved",
-        arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian])
-    func withoutDelays(encoding: String.Encoding) throws {
+    @Test("without a file of delays they are the assignment's, however the other files were saved")
+    func withoutDelays() throws {
         let folder = FileManager.default.temporaryDirectory.appending(
             path: "synod-cos418-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
         func file(_ name: String, _ text: String) throws -> String {
             let path = folder.appending(path: name)
-            try #require(("\u{FEFF}" + text.replacing("\n", with: " \r\n")).data(using: encoding)).write(
+            try #require(("\u{FEFF}" + text.replacing("\n", with: " \r\n")).data(using: .utf8)).write(
                 to: path)
             return path.path
         }

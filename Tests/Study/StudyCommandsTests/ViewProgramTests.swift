@@ -11,7 +11,7 @@ import Testing
 
     private func view(_ options: [String]) throws -> (code: Int32, said: String, complaints: [String]) {
         let path = FileManager.default.temporaryDirectory.appending(path: "synod-\(UUID().uuidString)")
-        try #require(("\u{FEFF}" + Self.log).data(using: .utf16LittleEndian)).write(to: path)
+        try #require(("\u{FEFF}" + Self.log).data(using: .utf8)).write(to: path)
         defer { try? FileManager.default.removeItem(at: path) }
         var (said, complaints) = ("", [String]())
         let code = ViewProgram(say: { said += $0 }, complain: { complaints.append($0) }).run(

@@ -42,10 +42,7 @@
         /// Text loses a byte order mark and the white space around it, which `etcdctl put KEY < FILE` leaves there.
         private static func content(of bytes: [UInt8], as type: ConfigType) -> ConfigContent? {
             guard type != .bytes else { return .bytes(bytes) }
-            guard
-                let whole = String(
-                    validating: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self)
-            else { return nil }
+            guard let whole = String(bytes: bytes, encoding: .utf8) else { return nil }
             let text: String = trimmed(whole[...])
             switch type {
             case .string, .bytes: return .string(text)

@@ -19,7 +19,10 @@ struct ProcessEntry {
     }
 
     private init?(named name: String) {
-        guard let status = try? ProcessInput.contents("/proc/\(name)/stat"),
+        // The name of a process can be any bytes.
+        let status = String(
+            decoding: (try? ProcessInput.bytes(of: "/proc/\(name)/stat")) ?? [], as: UTF8.self)
+        guard
             let id = pid_t(status.prefix { $0 != " " }),
             let nameEnd = status.utf8.lastIndex(of: UInt8(ascii: ")"))
         else { return nil }

@@ -23,11 +23,12 @@ package struct BackupKeys: Sendable {
             return
         }
         do {
-            keys = try AgeKeys(text: ProcessInput.text(of: try LocalFile.read(path, maxBytes: 1 << 20)))
+            keys = try AgeKeys(text: try TextFile.read(path, maxBytes: 1 << 20))
         } catch {
             throw UsageError(
                 message:
-                    "cannot use --\(Self.flagName)=\(path): \((error as? FileFailure)?.reason ?? "\(error)")")
+                    "cannot use --\(Self.flagName)=\(path): \((error as? TextFile.Failure)?.reason ?? "\(error)")"
+            )
         }
     }
 

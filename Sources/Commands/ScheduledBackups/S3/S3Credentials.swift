@@ -52,14 +52,15 @@ package final class WebIdentityCredentials: S3Credentials {
     package func onExpired() -> Bool { current.withLock { $0.take() } != nil }
 
     private func assumeRole() throws -> (signer: S3Signer, expiry: Int64) {
-        let token: [UInt8] = try BackupFile.attempt {
+        let file: [UInt8] = try BackupFile.attempt {
             try LocalFile.read(tokenFile, maxBytes: Self.maxTokenBytes)
         }
+        let token: String = try ProcessInput.text(of: file, named: tokenFile).filter { !$0.isWhitespace }
         let fields: [(name: String, value: String)] = [
             ("Action", "AssumeRoleWithWebIdentity"), ("Version", "2011-06-15"),
             ("RoleSessionName", sessionName),
             ("RoleArn", role),
-            ("WebIdentityToken", String(decoding: token, as: UTF8.self).filter { !$0.isWhitespace }),
+            ("WebIdentityToken", try Secrets.nonempty(token, from: tokenFile)),
         ]
         let form: String = fields.filter { !$0.value.isEmpty }
             .map { "\($0.name)=\(PercentEncoding.component.encode($0.value))" }.joined(separator: "&")

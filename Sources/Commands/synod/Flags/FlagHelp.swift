@@ -71,8 +71,8 @@ enum FlagHelp {
             | Configuration file | `data-dir: data` | A YAML or JSON file, named by `--config-file`. |
 
             Giving the same setting as a flag and as an environment variable is an error. With a
-            configuration file, all other flags and environment variables are ignored. If one of them is a
-            security setting that differs from the file, the server does not start.
+            configuration file, all settings come from that file. If a flag or an environment variable differs
+            from it, the server does not start.
 
             | Value | Examples | Notes |
             |---|---|---|

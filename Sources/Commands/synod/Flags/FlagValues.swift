@@ -4,7 +4,7 @@ import CommandSupport
 ///
 /// The order is etcd's: a configuration file overrides everything else; a flag given both on the command
 /// line and in the environment is an error, because one of the two is not what the operator thinks.
-/// Unlike etcd, the server does not start if the file would override a security setting.
+/// Unlike etcd, the server does not start if the file would override any setting with another value.
 struct FlagValues: Equatable, Sendable {
     /// By the flag's own name; only what was given.
     private(set) var given: [String: String] = [:]
@@ -45,14 +45,8 @@ struct FlagValues: Equatable, Sendable {
         }
         translated = Set(beneath.keys).subtracting(line.values.keys).subtracting(environmentValues.keys)
         if let read, let path = given["config-file"], !path.isEmpty {
-            let ignored = given.keys.filter { $0 != "config-file" }.sorted()
-            if !ignored.isEmpty {
-                notices.append(
-                    "these settings are ignored because a configuration file is used: "
-                        + ignored.joined(separator: ", "))
-            }
             let file = try ConfigurationFile(text: try read(path), path: path, flags: flags)
-            for flag in flags where flag.isSecuritySetting {
+            for flag in flags where flag.name != "config-file" {
                 guard let value = given[flag.name],
                     !flag.isEquivalent(value, file.values[flag.name] ?? flag.standard)
                 else { continue }
@@ -60,7 +54,8 @@ struct FlagValues: Equatable, Sendable {
                     line.values[flag.name] == nil && environmentValues[flag.name] != nil
                     ? "\(prefix)_\(ServerFlag.environmentSuffix(flag.name))" : "--\(flag.name)"
                 throw UsageError(
-                    message: "\(source) is a security setting that the configuration file would override; "
+                    message:
+                        "\(source) would be ignored, because all settings come from the configuration file; "
                         + "set \(flag.name) in \(path) and nowhere else")
             }
             given = file.values

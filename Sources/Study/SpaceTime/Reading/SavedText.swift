@@ -33,8 +33,7 @@ struct SavedText {
     let lines: [Line]
 
     init(_ text: String, named name: String) {
-        var bytes = Array(text.utf8)[...]
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { bytes = bytes.dropFirst(3) }
+        let bytes = Array(text.utf8)
         let end: UInt8 = bytes.contains(0x0A) ? 0x0A : 0x0D
         self.name = name
         lines = bytes.split(separator: end, omittingEmptySubsequences: false).enumerated().map {

@@ -73,10 +73,10 @@ struct SolveCommand {
             guard settings.format != .svg || settings.topics.count <= 1 else {
                 throw OptionError("--format svg draws one topic, so give --show only once")
             }
-            // A file in UTF-16 has up to twice the bytes of its text.
+            // The solver reports a run that is a little too long, with advice.
             let run: String =
                 try settings.example.map(ExampleRuns.text)
-                ?? FileText(paths[0] == "-" ? "/dev/stdin" : paths[0], bytesLimit: 2 * RunLimits.bytes + 2)
+                ?? FileText(paths[0] == "-" ? "/dev/stdin" : paths[0], bytesLimit: 2 * RunLimits.bytes)
                 .text
             do {
                 let solution = try Solution(run, topics: settings.topics)

@@ -114,14 +114,9 @@ struct LinearizableProgram {
     }
 
     private func contents(of path: String) throws -> String {
-        let bytes: [UInt8]
-        do { bytes = try LocalFile.read(path == "-" ? "/dev/stdin" : path) } catch {
+        do { return try TextFile.read(path == "-" ? "/dev/stdin" : path) } catch {
             throw HistoryError(line: nil, "cannot be read: \(error.reason)")
         }
-        guard !bytes.starts(with: [0xFF, 0xFE]), !bytes.starts(with: [0xFE, 0xFF]) else {
-            throw HistoryError(line: 1, "this is UTF-16; save it as UTF-8")
-        }
-        return String(decoding: bytes, as: UTF8.self)
     }
 
     private func write(_ text: String, to path: String) throws {

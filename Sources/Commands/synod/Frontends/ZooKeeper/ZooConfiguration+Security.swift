@@ -61,7 +61,7 @@ extension ZooConfiguration {
         guard let path = properties["\(key).passwordPath"], !path.isEmpty else {
             return properties["\(key).password"]
         }
-        return trimmed(try surroundings.read(path))
+        return try Secrets.nonempty(trimmed(try surroundings.read(path)), from: path)
     }
 
     private mutating func takeRequiredSchemes() throws(UsageError) {
