@@ -166,6 +166,7 @@ def alone_and_damaged():
                 ("is damaged after zxid", lambda snapshots, logs: flip(logs[-1], 40)),
                 ("is damaged after zxid", lambda snapshots, logs: flip(logs[-1], 25)),
                 ("are missing", lambda snapshots, logs: (tear(snapshots[1:]), logs[1].unlink())),
+                ("has no transaction log", lambda snapshots, logs: [file.unlink() for file in logs + snapshots[1:]]),
                 ("no intact snapshot", lambda snapshots, logs: (tear(snapshots), logs[0].unlink()))):
             done = restored(damage)
             expect(done.returncode == 1 and words in done.stderr, f"{words}: {done}")

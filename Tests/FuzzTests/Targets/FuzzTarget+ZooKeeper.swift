@@ -116,7 +116,7 @@ enum JuteSample {
     }
 
     private static func restore(_ files: [String: [UInt8]]) throws -> MemoryStore {
-        var data = try ScratchDirectory.with(files) { try ApacheData(directory: $0, logDirectory: nil) }
+        var data = try ScratchDirectory.with(files) { try ApacheData(directory: $0, logDirectory: $0) }
         let store = MemoryStore()
         _ = try data.fill(store)
         return store

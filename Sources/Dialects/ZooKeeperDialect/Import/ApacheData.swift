@@ -14,7 +14,7 @@ public struct ApacheData {
 
     /// Throws `ApacheDataError`.
     ///
-    /// - Parameter logDirectory: its `dataLogDir`; nil where it has none.
+    /// - Parameter logDirectory: where the server kept its transaction logs. If that is not known, `directory` must have them.
     public init(directory: String, logDirectory: String?) throws {
         let snapshots = try ApacheFile.all("snapshot", in: directory)
         let logs = try ApacheFile.all("log", in: logDirectory ?? directory)
@@ -35,10 +35,10 @@ public struct ApacheData {
         {
             throw failure("the transactions end at \(Self.text(revision)), before \(newest.path)")
         }
-        if logs.isEmpty {
-            notices.append(
-                "\(logDirectory ?? directory) has no transaction log: if the server had a dataLogDir, "
-                    + "pass it with --data-log-dir, or the changes after the snapshot will be missing")
+        guard !logs.isEmpty || logDirectory != nil else {
+            throw ApacheDataError(
+                "\(directory) has no transaction log, so the changes after its snapshot would be missing. Pass the "
+                    + "server's dataLogDir with --data-log-dir, or this directory if the server had none")
         }
         revision = max(1, revision, Self.epochBeginning(in: directory))
     }

@@ -266,7 +266,7 @@ private let three = """
         let files = ["/data/version-2/log.1": "", "/data/version-2/snapshot.0": ""]
         #expect(
             try configuration(minimal, files: files).inheritance()
-                == ApacheDirectories(data: "/data", log: nil))
+                == ApacheDirectories(data: "/data", log: "/data"))
         let ensemble = try configuration(three, id: "1", files: files)
         let refusal = #expect(throws: UsageError.self) { try ensemble.inheritance() }
         #expect(refusal?.message.contains("synod restore COPY --zoo-cfg=zoo.cfg") == true)

@@ -11,7 +11,7 @@ struct ApacheDirectories: Equatable, Sendable {
     private static let importTimeFile: String = "zookeeper-import"
 
     let data: String
-    /// Nil where its transactions lie beside its snapshots.
+    /// Nil unless a zoo.cfg or a flag says where its transaction logs are.
     let log: String?
 
     /// Makes of them the data directory of a first member. `notice` is told what the operator should know.

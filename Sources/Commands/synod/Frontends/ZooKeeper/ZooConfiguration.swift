@@ -34,7 +34,8 @@ struct ZooConfiguration {
 
     /// Where Apache's server would keep its data by this file.
     var apacheDirectories: ApacheDirectories {
-        ApacheDirectories(data: properties["dataDir"] ?? "", log: properties["dataLogDir"])
+        ApacheDirectories(
+            data: properties["dataDir"] ?? "", log: properties["dataLogDir"] ?? properties["dataDir"])
     }
 
     let path: String
