@@ -100,7 +100,9 @@ def disaster(folder):
         try:
             recover(tools, path, cluster)
             found[kind] = [seen(member, revision, revision - 100) for member in cluster.members]
-            expect(cluster.members[1].gateway.put("after", "x") == revision + 1, f"{kind} goes on elsewhere")
+            # Synod skips the revisions that the lost cluster can have issued after the snapshot.
+            step = cluster.members[1].gateway.put("after", "x") - revision
+            expect(step > 10**12 if kind == "synod" else step == 1, f"{kind} goes on elsewhere")
         finally:
             cluster.__exit__(None, None, None)
     for kind, members in found.items():

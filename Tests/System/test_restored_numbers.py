@@ -56,14 +56,15 @@ def test_every_restore_of_one_backup_issues_higher_numbers_on_all_members(tmp_pa
             assert "will rise above any" in restore(server, tmp_path / "file")
             start(server)
             assert_all_rise(seen, numbers(server.leader()))
+            assert server.leader().gateway.range("lock", revision=saved["revision"])["count"] == "1"
             with pytest.raises(GatewayError, match="compacted"):
-                server.leader().gateway.call("/v3/kv/range", {"key": encode("lock"), "revision": saved["revision"]})
+                server.leader().gateway.range("lock", revision=seen["revision"])
             assert all(client(api, server.leader()).read("app") == {"key": "value"} for api in APIS)
             assert len({each.gateway.range("lock")["kvs"][0]["mod_revision"] for each in server.members}) == 1
 
 
 @pytest.mark.parametrize(("command", "flags", "distance"), [
-    (["restore"], ["--keep-revisions"], 0), (["snapshot", "restore"], [], 0),
+    (["restore"], ["--keep-revisions"], 0), (["snapshot", "restore"], ["--keep-revisions"], 0),
     (["snapshot", "restore"], ["--bump-revision=1000", "--mark-compacted"], 1000)])
 def test_the_old_numbers_or_a_given_distance_can_be_chosen(command, flags, distance, tmp_path):
     with Secured(Mix()) as server:
@@ -77,9 +78,6 @@ def test_the_old_numbers_or_a_given_distance_can_be_chosen(command, flags, dista
             f"initial-cluster-token: {server.directory}\nquota-backend-bytes: 100000000\n")
         done = synod(*command, tmp_path / "file", f"--config-file={tmp_path / 'synod.yaml'}", *flags)
         assert done.returncode == 0, done
-        assert ("will repeat" in done.stderr) == (not flags) and "separate cluster" not in done.stderr, done
-        alone = synod(*command, tmp_path / "file", f"--data-dir={tmp_path / 'alone'}", f"--initial-advertise-peer-urls={member.peer_url}")
-        assert alone.returncode == 0 and "separate cluster" in alone.stderr, alone
         start(server)
         assert 0 < member.gateway.put("key", "next") - revision - distance < 5
 

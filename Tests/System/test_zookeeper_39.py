@@ -109,7 +109,7 @@ def test_synod_restores_a_snapshot(saved, tmp_path):
 
     def restore(data):
         (tmp_path / "snapshot").write_bytes(data)
-        command = [program("synod")[0], "restore", tmp_path / "snapshot", f"--zoo-cfg={configuration}"]
+        command = [program("synod")[0], "restore", tmp_path / "snapshot", f"--zoo-cfg={configuration}", "--keep-revisions"]
         return subprocess.run(command, capture_output=True, text=True, timeout=60)
 
     assert "truncated or damaged" in restore(body[: len(body) // 2]).stderr

@@ -88,6 +88,8 @@ public struct ServerOptions: Sendable {
     var isForcedByRecovery: Bool = false
     /// What a restore or a forced cluster does to the revision. One that follows the clock gets its time later.
     package var revisionJump: RevisionJump? = nil
+    /// Whether the settings take the initial members from DNS, which is asked only while the data directory is empty.
+    package var discoversMembers: Bool = false
     /// Makes the last changes to a store that is being restored. They must be the same on every member.
     package var adjustRestoredStore: @Sendable (any OrderedStore) throws -> Void = { _ in }
     /// Entries that are kept behind a durable point for members that lag.

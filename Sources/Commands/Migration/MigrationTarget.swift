@@ -114,9 +114,7 @@ final class MigrationTarget {
     ///
     /// - Parameter jumps: raises the revision above any that the source can have issued after its last change that has arrived.
     func finish(with changes: ClosingChanges, _ result: MigrationResult, jumps: Bool) throws {
-        var clock = RevisionJump(toClockAt: Self.unixMilliseconds)
-        // The history of the APIs that were serving is whole.
-        clock.marksCompacted = record.importedSpace == nil
+        let clock = RevisionJump(toClockAt: Self.unixMilliseconds)
         var plain = MigrationCommand(.finish)
         plain.record.result = result
         var (batch, command): (MigrationBatch, MigrationCommand) = (
@@ -130,9 +128,15 @@ final class MigrationTarget {
         (batch.hold, command.record.awaitsSourceEnd) = (
             changes.heldLeases.map(LeaseHold.init), changes.heldLeases != nil
         )
-        do { try apply(batch, by: command) } catch ServiceError.notUnderstoodByAll
-            where record.request.isForced
-        {
+        do {
+            do { try apply(batch, by: command) } catch ServiceError.notUnderstoodByAll where jumps {
+                // A member with release 0.5 cannot refuse single revisions, so etcd's whole history must go. That of the APIs
+                // that were serving has lost nothing.
+                command.jump?.raisesSequences = false
+                command.jump?.marksCompacted = record.importedSpace == nil
+                try apply(batch, by: command)
+            }
+        } catch ServiceError.notUnderstoodByAll where record.request.isForced {
             // A cutover that is forced must not wait for a member that is down or older.
             batch.hold = nil
             if jumps {

@@ -78,6 +78,45 @@ import Testing
         #expect(try world.catchUp() == [1, 2].map { "\($0): compacted \(ledger.compactRevision)" })
     }
 
+    @Test(
+        "a jump cancels only the watchers that resume inside it, whether they came before or after it",
+        arguments: [false, true])
+    func watchersAcrossJump(comeFirst: Bool) throws {
+        var world = try WatchWorld()
+        _ = try world.happens(put("a"))
+        let jump = RevisionJump(toClockAt: 1_800_000_000_000)
+        let end: Int64 = jump.revision(after: 2)
+        let starts: [Int64] = [2, 3, 4, end - 1, end]
+        func register() {
+            for (id, start) in starts.enumerated() { _ = world.ask(watch(UInt64(id), from: start)) }
+        }
+        if comeFirst { register() }
+        var ledger = world.ledger
+        let consequences = try world.store.write { transaction in
+            var turn = Turn(in: transaction)
+            try ledger.jump(jump, in: &turn)
+            _ = try ledger.apply(put("b").command, in: &turn)
+            return turn.consequences
+        }
+        world.ledger = ledger
+        #expect(world.tell(.applied(AppliedEvents(consequences, after: 2, through: ledger.revision))) == [])
+        if !comeFirst { register() }
+        var heard: [String] = []
+        while world.hub.isHistoryDue {
+            heard += world.tell(.historyRead(try world.slice()))
+            // A client resumes after the revision of a response.
+            for case .events(_, let batch) in world.delivered {
+                #expect(!ledger.skipped.contains(batch.revision))
+            }
+        }
+        let next: String = "b@\(end + 1)"
+        #expect(
+            heard.sorted() == [
+                "0: a@2", "0: \(next)", "1: \(next)", "2: compacted \(end)", "3: compacted \(end)",
+                "4: \(next)",
+            ])
+    }
+
     @Test("history comes in slices, in which a revision is whole, and each serves everybody at its place")
     func slices() throws {
         var settings = WatchHub.Settings()

@@ -19,6 +19,9 @@ public struct RestoredNumbers {
         try check("compacted revision", LedgerState.compactRevision(in: reader))
         try visit(.history) { key, _ in try check("revision", HistoryPosition(historyKey: key).revision) }
         try check("term", JumpRecord(from: reader).termBase)
+        guard try SkippedRevisions(from: reader).areValid(upTo: LedgerReader(reader).revision()) else {
+            throw CheckpointError(.damaged, "a backup whose list of skipped revisions is invalid")
+        }
         try checkLeases()
         for family in Ledger.families { try family.checkRestored(self) }
     }

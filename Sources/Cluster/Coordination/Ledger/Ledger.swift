@@ -19,6 +19,7 @@ public struct Ledger: Sendable {
     package internal(set) var migration: MigrationState
     /// See `JumpRecord.termBase`.
     package private(set) var termBase: UInt64
+    package private(set) var skipped: SkippedRevisions
 
     /// Reads revision, compaction and alarms from the store.
     public init(_ families: [any Space.Type] = Ledger.families, from reader: any OrderedReader) throws {
@@ -28,7 +29,8 @@ public struct Ledger: Sendable {
         revision = try LedgerReader(reader).revision()
         state = try LedgerState(from: reader)
         migration = try MigrationState(from: reader)
-        termBase = try JumpRecord(from: reader).termBase
+        let jumps = try JumpRecord(from: reader)
+        (termBase, skipped) = (jumps.termBase, jumps.skipped)
         self.families = families
         spaces = try families.map { try $0.init(from: reader) }
         ids = families.map { $0.id }
@@ -65,13 +67,13 @@ public struct Ledger: Sendable {
                 spaces[index] = space
             }
             record.termBase = jump.counter(after: record.termBase)
+            // A distance that the operator has chosen says nothing about the revisions that were lost.
+            if jump.followsClock { record.skipped.gaps.append(.init(before: revision, after: target)) }
         }
-        if jump.marksCompacted {
-            try turn.compact(at: turn.revision)
-            turn.consequences.hasDiscardedHistory = true
-        }
+        if jump.marksCompacted { try turn.compact(at: turn.revision) }
+        turn.consequences.hasJumped = true
         try record.write(to: turn.transaction)
-        (revision, state, termBase) = (turn.revision, turn.state, record.termBase)
+        (revision, state, termBase, skipped) = (turn.revision, turn.state, record.termBase, record.skipped)
     }
 
     /// Clients such as Patroni reject a response whose term is lower than one that they have seen from this cluster ID.
@@ -94,7 +96,7 @@ public struct Ledger: Sendable {
     public mutating func apply(
         _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, in turn: inout Turn
     ) throws -> any SpaceOutcome {
-        if space == .ledger, MigrationCommand.versions.contains(version) {
+        if space == .ledger, MigrationCommand.has(version: version) {
             return try apply(try MigrationCommand(payload: payload), in: &turn)
         }
         if space == .ledger, version == StagingCommand.currentVersion {
@@ -229,7 +231,7 @@ public struct Ledger: Sendable {
             return (try? LedgerCommand(decoding: payload, version: version))?.takesRoom ?? true
         }
         if space == .ledger {
-            return MigrationCommand.versions.contains(version)
+            return MigrationCommand.has(version: version)
                 && (try? MigrationCommand(payload: payload))?.takesRoom == true
         }
         guard let index = try? index(of: space, version) else { return true }
@@ -248,7 +250,7 @@ public struct Ledger: Sendable {
     private func refused(
         _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, _ refusal: LedgerRefusal
     ) -> any SpaceOutcome {
-        if space == .ledger, MigrationCommand.versions.contains(version) {
+        if space == .ledger, MigrationCommand.has(version: version) {
             return MigrationOutcome(refused: refusal, revision: revision)
         }
         guard !LedgerCommand.isEncoded(in: payload, version: version, of: space),

@@ -143,8 +143,8 @@ public struct Consequences: Sendable {
     public var changes: [Change] = []
     /// The changes of a staged command are too many to pass around, and must be read from history.
     package internal(set) var omitsChanges: Bool = false
-    /// A recovery has raised the revision and marked all earlier history as compacted.
-    package internal(set) var hasDiscardedHistory: Bool = false
+    /// A recovery has raised the revision, so some watchers may wait for revisions that are skipped or compacted.
+    package internal(set) var hasJumped: Bool = false
     public var leases: [LeaseChange] = []
     /// A member has published itself.
     public var hasChangedMembers = false

@@ -76,6 +76,10 @@ package struct MigrationCommand: CodedMessage {
     static let version: UInt8 = 4
     /// Releases before 0.5 do not understand the later version; see `needsLaterVersion`.
     static let versions: ClosedRange<UInt8> = version...5
+    /// Of a command with a jump that keeps the history and raises sequences, which releases before 0.6 do not understand.
+    static let jumpVersion: UInt8 = 7
+
+    static func has(version: UInt8) -> Bool { versions.contains(version) || version == jumpVersion }
 
     package enum Action: UInt64, CodedEnumeration {
         // From an operator.
@@ -144,9 +148,10 @@ package struct MigrationCommand: CodedMessage {
     }
 
     package var command: Command {
-        Command(
-            space: .ledger, version: needsLaterVersion ? Self.versions.upperBound : Self.version,
-            payload: encoded)
+        let version: UInt8 =
+            jump?.raisesSequences == true
+            ? Self.jumpVersion : needsLaterVersion ? Self.versions.upperBound : Self.version
+        return Command(space: .ledger, version: version, payload: encoded)
     }
 
     init(payload: UnsafeRawBufferPointer) throws {

@@ -6,6 +6,7 @@ import ProtobufWire
 /// distance would not do as the default, because two restores of one backup would issue the same numbers. The jump therefore
 /// goes to a reading of the clock that no cluster can overtake: one revision for each microsecond since 2025, and one step of
 /// any other counter for each millisecond. That stays below 2^53, which every JSON parser reads exactly, until the year 2310.
+/// The history stays, and clients are refused only the `SkippedRevisions`.
 package struct RevisionJump: CodedMessage {
     /// 2025-01-01.
     private static let epochMilliseconds: Int64 = 1_735_689_600_000
@@ -16,18 +17,20 @@ package struct RevisionJump: CodedMessage {
     package var unixMilliseconds: Int64 = 0
     package private(set) var followsClock: Bool = false
     private var distance: Int64 = 0
-    /// Whether etcd's history before the jump counts as compacted, so that watchers must read their keys again.
+    /// Whether all of etcd's history before the jump counts as compacted, as with etcd's `--mark-compacted`.
     package var marksCompacted: Bool = false
+    /// False in the jumps of release 0.5, which must still be applied as they were.
+    package var raisesSequences: Bool = false
 
     package init() {}
 
     package init(toClockAt unixMilliseconds: Int64) {
         (self.unixMilliseconds, followsClock) = (unixMilliseconds, true)
-        (distance, marksCompacted) = (Self.fallbackDistance, true)
+        (distance, raisesSequences) = (Self.fallbackDistance, true)
     }
 
     /// `distance` must be in `0..<1 << 60`.
-    package init(by distance: Int64) { self.distance = distance }
+    package init(by distance: Int64) { (self.distance, raisesSequences) = (distance, distance > 0) }
 
     private var clockMilliseconds: Int64 {
         followsClock ? min(max(unixMilliseconds, 0), 1 << 45) - Self.epochMilliseconds : 0
@@ -43,11 +46,24 @@ package struct RevisionJump: CodedMessage {
         return clock > current ? clock : current.saturatingAdding(UInt64(distance))
     }
 
+    /// For the counter that numbers sequential znodes, which clients parse into 32 bits.
+    ///
+    /// No reading of the clock that fits is out of a busy counter's reach. The counter therefore gives up a share of the
+    /// numbers that it has left, so no series of jumps makes it overflow. For a counter at 0, that is 2^25 numbers and one
+    /// more for each second since 2025, so that two restores of one backup differ. The share is 4.5% in 2027, and never
+    /// more than half.
+    package func sequence(after current: Int64) -> Int64 {
+        let left: Int64 = max(0, Int64(Int32.max) - max(0, current))
+        let share: Int64 = min(1 << 25 + max(0, clockMilliseconds) / 1000, 1 << 30)
+        return current + (left * share) >> 31
+    }
+
     package mutating func fields(_ coder: inout some FieldCoder) {
         coder.code(1, "unixMilliseconds", &unixMilliseconds)
         coder.code(2, "distance", &distance)
         coder.code(3, "marksCompacted", &marksCompacted)
         coder.code(4, "followsClock", &followsClock)
+        coder.code(5, "raisesSequences", &raisesSequences)
     }
 }
 

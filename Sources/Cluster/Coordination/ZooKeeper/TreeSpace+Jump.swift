@@ -10,6 +10,30 @@ extension TreeSpace: JumpingSpace {
         try turn.record(TreeChange(.accessChanged, TreePath.root, AccessEntry.open, at: revision).change)
         state.revision = revision
         try state.write(to: turn.transaction)
+        if jump.raisesSequences { try Self.raiseSequences(by: jump, in: turn) }
+    }
+
+    /// Only a znode that has had a child has a counter. A table cannot be written while it is visited, so this works a page
+    /// at a time.
+    private static func raiseSequences(by jump: RevisionJump, in turn: Turn) throws {
+        let pageRows: Int = 1024
+        var next: [UInt8]? = []
+        while let start: [UInt8] = next.take() {
+            var page: [(path: [UInt8], tally: ChildTally)] = []
+            try TreeTable.tallies.visit(atOrAfter: start, in: turn.transaction) { key, value in
+                guard page.count < pageRows else {
+                    next = [UInt8](key)
+                    return false
+                }
+                try turn.allowance?.spend(5)
+                page.append(([UInt8](key), try ChildTally(decoding: value)))
+                return true
+            }
+            for var row in page {
+                row.tally.created = jump.sequence(after: row.tally.created)
+                try TreeTable.tallies.put(row.tally.encoded, for: row.path, in: turn.transaction)
+            }
+        }
     }
 
     private static func bigEndian(_ revision: Int64) -> [UInt8] {

@@ -99,6 +99,8 @@ extension MemberCore {
         let revision = compaction.compactor.due(
             revision: ledger.revision, compacted: ledger.compactRevision, now: now, isLeading: isLeading)
         guard let revision, !ledger.migration.isReadOnly else { return }
+        // Skipped revisions do not count as kept, so the history before a jump stays until enough have followed it.
+        guard !ledger.skipped.contains(revision) else { return }
         outputs.append(.report(.compacts(before: revision)))
         for command in ledger.compactions(at: revision) { propose(command, .compact) }
     }

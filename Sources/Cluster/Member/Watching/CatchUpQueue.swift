@@ -39,6 +39,7 @@ public struct HistorySlice: Sendable {
     let entries: UInt64
     /// Below it the changes of a family cannot be read any more; of each family that one of them watches.
     let compacted: [(space: SpaceID, revision: Int64)]
+    let skipped: SkippedRevisions
     /// Holds every change with `from <= revision <= last` that concerns one of them.
     var from: Int64 = 0
     var last: Int64 = -1
@@ -47,5 +48,16 @@ public struct HistorySlice: Sendable {
 
     func compactRevision(of space: SpaceID) -> Int64 {
         compacted.first { $0.space == space }?.revision ?? -1
+    }
+
+    /// The compact revision with which the watcher must be canceled, or nil if it can go on.
+    func compactRevision(canceling watcher: Watcher) -> Int64? {
+        let compacted: Int64 = compactRevision(of: watcher.specification.space)
+        // A client resumes after the last revision that it has seen, so the first skipped one is a valid start.
+        let start: Int64 = watcher.specification.startRevision
+        if let gap = skipped.gap(containing: start), start > gap.before + 1 {
+            return max(gap.after, compacted)
+        }
+        return watcher.next < compacted ? compacted : nil
     }
 }

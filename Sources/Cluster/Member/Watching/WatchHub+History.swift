@@ -6,11 +6,10 @@ extension WatchHub {
     /// changes nothing here, before `.historyRead`.
     public func nextSlice(in reader: any OrderedReader) throws -> HistorySlice {
         let history = LedgerReader(reader)
-        var slice = HistorySlice(entries: behind.entries, compacted: try compactRevisions(history))
-        let first = behind.order.first { handle in
-            let watcher = table.watchers[Int(handle)]!
-            return watcher.next >= slice.compactRevision(of: watcher.specification.space)
-        }
+        var slice = HistorySlice(
+            entries: behind.entries, compacted: try compactRevisions(history),
+            skipped: try SkippedRevisions(from: reader))
+        let first = behind.order.first { slice.compactRevision(canceling: table.watchers[Int($0)]!) == nil }
         guard let first else { return slice }
         slice.from = table.watchers[Int(first)]!.next
         slice.last = slice.from - 1
@@ -19,8 +18,9 @@ extension WatchHub {
         var handles: [WatcherIndex.Handle] = []
         var asks: [PreviousWish] = []
         var isGap: Bool = true
+        let start: Int64 = slice.skipped.gap(containing: slice.from)?.after ?? slice.from
         slice.last = try history.changes(
-            from: slice.from, through: min(head, slice.from + settings.sliceRevisions),
+            from: start, through: min(head, start + settings.sliceRevisions),
             byteLimit: settings.sliceBytes,
             matching: { space, key in
                 isGap = false
@@ -31,11 +31,13 @@ extension WatchHub {
                 return true
             }, into: &slice.events)
         if isGap {
-            // A restore skips trillions of revisions. With no bytes to spend, this stops just before the next change.
+            // Revisions can be unused by the trillion. With no bytes to spend, this stops just before the next change.
             slice.last = try history.changes(
-                from: slice.from, through: head, byteLimit: 0, matching: { _, _ in false },
+                from: start, through: head, byteLimit: 0, matching: { _, _ in false },
                 into: &slice.events)
         }
+        // Clients see this revision and resume after it, so it must not be one that would be refused.
+        if let gap = slice.skipped.gap(containing: slice.last) { slice.last = gap.before }
         for (position, event) in slice.events.enumerated() where asks[position].includes(event) {
             slice.previous.ask(about: event, at: Int32(position))
         }
@@ -67,12 +69,11 @@ extension WatchHub {
         settle(slice)
     }
 
-    /// Ends the watchers that need what their family has given up.
+    /// Ends the watchers that need what their family has given up, or that resume after writes that were lost.
     private mutating func endCompacted(_ slice: HistorySlice, _ outputs: inout [WatchOutput]) {
         for handle in behind.order {
             let watcher = table.watchers[Int(handle)]!
-            let revision = slice.compactRevision(of: watcher.specification.space)
-            guard watcher.next < revision else { continue }
+            guard let revision: Int64 = slice.compactRevision(canceling: watcher) else { continue }
             outputs.append(
                 .deliver(
                     .watchCompacted(watcher.id, compactRevision: revision),

@@ -48,10 +48,10 @@ public struct AppliedEvents: Sendable {
 
     /// What watchers are told of a batch. If it leaves events out, they read those revisions from history.
     ///
-    /// That is also how a watcher learns of a recovery that came after its registration. It finds the history compacted,
-    /// and does not continue after writes that were lost.
+    /// That is also how a watcher learns of a recovery that came after its registration. If it resumes after writes that were
+    /// lost, it is told there that its revision is compacted.
     package init(_ consequences: Consequences, after: Int64, through: Int64) {
-        if consequences.omitsChanges || consequences.hasDiscardedHistory {
+        if consequences.omitsChanges || consequences.hasJumped {
             self.init(after: through, through: through, events: [])
         } else {
             self.init(after: after, through: through, events: consequences.changes)

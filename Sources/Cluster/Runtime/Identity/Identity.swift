@@ -27,6 +27,7 @@ struct Identity: Hashable, Sendable {
         findPlace: () throws -> Joining.Place
     ) throws -> Identity {
         guard let owner else { return try Identity(options, owner: nil, findPlace: findPlace) }
+        if owner.formation == nil { try first?.checkRestoredAlone(against: options) }
         let told = try? Identity(options, owner: owner, origin: first?.origin)
         var identity = Identity(
             clusterID: owner.clusterID, memberID: ProcessID(owner.memberID),

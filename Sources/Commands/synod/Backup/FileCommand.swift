@@ -116,19 +116,8 @@ extension FileCommand {
         }
     }
 
-    private static let keptRevisions: String = """
-        As in etcd, revisions continue from the backup's, so some are issued a second time. To prevent that, use \
-        --bump-revision and --mark-compacted, or synod restore.
-        """
-    private static let raisedRevisions: String = """
-        The new cluster's revisions start above any that the old one can have issued, so fencing tokens keep rising and \
-        watchers read their keys again. --keep-revisions turns that off.
-        """
-
     /// Where no directory is named it makes the one that a server of this personality starts with.
-    ///
-    /// - Parameter keepsRevisions: the default of the commands that stand in for etcd's.
-    static func restore(as personality: Personality, keepsRevisions: Bool = false) -> FileCommand {
+    static func restore(as personality: Personality) -> FileCommand {
         FileCommand(
             name: "restore", abstract: "Restore a backup into the data directory of a new member.",
             discussion: HelpText.wrapped(
@@ -144,13 +133,15 @@ extension FileCommand {
                 flags that you used here. The old cluster's member list and alarms are not restored. The \
                 default data directory is NAME.\(personality.directorySuffix).
 
-                \(keepsRevisions ? keptRevisions : raisedRevisions)
+                The new cluster's revisions start above any that the old one can have issued, so fencing tokens keep rising. \
+                The history stays, and only watchers that have seen later writes than FILE holds read their keys again. \
+                --keep-revisions turns that off, for a migration that has lost no write.
 
                 """), flags: restoreFlags,
             // As etcd's tool, which is told the same in scripts by flags and variables at once.
             environmentPrefix: personality == .etcd ? nil : personality.environmentPrefix
         ) { file, values in
-            var command = try RestoreCommand(file, values, personality, keepsRevisions: keepsRevisions)
+            var command = try RestoreCommand(file, values, personality)
             try command.run()
         }
     }

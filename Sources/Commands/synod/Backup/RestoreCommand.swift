@@ -14,11 +14,8 @@ struct RestoreCommand {
     private var logDirectory: String?
     private let keys: BackupKeys
     private var options: ServerOptions
-    /// Risky defaults that apply, which are reported once the restore has succeeded.
-    private var warnings: [String] = []
 
-    /// - Parameter keepsRevisions: the command's default.
-    init(_ file: String, _ given: FlagValues, _ personality: Personality, keepsRevisions: Bool) throws {
+    init(_ file: String, _ given: FlagValues, _ personality: Personality) throws {
         BackupLocation(file, given).warnOfUnusedFlags(command: "restore")
         var values: FlagValues = given
         var logDirectory: String? = values.given["data-log-dir"]
@@ -34,6 +31,9 @@ struct RestoreCommand {
         if let path: String = values.given["config-file"], !path.isEmpty {
             try Self.supply(&values, from: path)
         }
+        if given.isGiven("initial-advertise-peer-urls"), !Self.listsMembers(values) {
+            throw Self.missingMemberList("--initial-advertise-peer-urls is set")
+        }
         var memberValues: FlagValues = values
         memberValues.withdraw(restoreFlags.filter { !restoredMemberFlagNames.contains($0.name) })
         (self.file, self.values, self.logDirectory) = (file, values, logDirectory)
@@ -41,17 +41,7 @@ struct RestoreCommand {
         options = try ServeSettings(memberValues, personality: personality).server
         // The data directory of a ZooKeeper has lost no history.
         let isMigration: Bool = !values.isGiven("to") && access("\(file)/.", F_OK) == 0
-        options.revisionJump = try Self.jump(values, keepsRevisions: keepsRevisions || isMigration)
-        if options.revisionJump == nil, !isMigration, !values.isGiven("keep-revisions") {
-            warnings.append(
-                "the revisions are kept, so fencing tokens issued after this backup will repeat. "
-                    + "If there were later writes, restore with --keep-revisions=false instead")
-        }
-        if given.isGiven("initial-advertise-peer-urls"), !values.isGiven("initial-cluster") {
-            warnings.append(
-                "without --initial-cluster, this member becomes a cluster of one. "
-                    + "Any other member that is restored this way becomes a separate cluster")
-        }
+        options.revisionJump = try Self.jump(values, keepsRevisions: isMigration)
         options.adjustRestoredStore = {
             [names = options.initialCluster.map(\.name)] (store: any OrderedStore) in
             for (node, services) in try FormerMemberNodes.convert(except: names, in: store) {
@@ -71,17 +61,29 @@ struct RestoreCommand {
         ).values
         values.supply(
             file.filter { name, _ in restoreFlags.contains { $0.name == name } && name != "keep-revisions" })
-        guard values["initial-cluster"].isEmpty || !values.isGiven("initial-cluster") else { return }
+        guard !listsMembers(values) else { return }
         if let listening: String = file["listen-peer-urls"], !listening.contains("//0.0.0.0"),
             !listening.contains("//[::]")
         {
             values.supply(["initial-advertise-peer-urls": listening])
         }
         if let flag: String = ["join", "discovery-srv"].first(where: { file[$0]?.isEmpty == false }) {
-            say(
-                "\(path) has \(flag) and no initial-cluster, so this member becomes a cluster of one. "
-                    + "Restore no other member; start them with empty data directories")
+            throw missingMemberList("\(path) has \(flag)")
         }
+    }
+
+    private static func listsMembers(_ values: FlagValues) -> Bool {
+        values.isGiven("initial-cluster") && !values["initial-cluster"].isEmpty
+    }
+
+    /// - Parameter sign: the setting which shows that the member has peers.
+    private static func missingMemberList(_ sign: String) -> UsageError {
+        UsageError(
+            message: """
+                cannot restore without --initial-cluster, because \(sign): each member that is restored this way would become a \
+                separate cluster. List all members in --initial-cluster. For a single server, or one that the others will join \
+                with empty data directories, list only that one, as NAME=PEER_URL
+                """, exitCode: 2)
     }
 
     private static func jump(_ values: FlagValues, keepsRevisions: Bool) throws(UsageError) -> RevisionJump? {
@@ -110,13 +112,15 @@ struct RestoreCommand {
             try PointInTimeRestore.checkUnused(for: file, values)
             restored = access("\(file)/.", F_OK) == 0 ? try restoreZooKeeperDirectory() : try restoreFile()
         }
-        for warning in warnings { Self.say("warning: \(warning)") }
         if let jump: RevisionJump = options.revisionJump {
             Self.say(
                 "when the cluster starts, its revision will rise "
                     + (jump.followsClock
                         ? "above any that was issued before" : "by \(values["bump-revision"])")
-                    + (jump.marksCompacted ? ", and watchers must read their keys again" : ""))
+                    + (jump.marksCompacted
+                        ? ", and watchers must read their keys again"
+                        : jump.followsClock
+                            ? ", and watchers that have seen later writes must read their keys again" : ""))
         }
         print(
             "restored member \"\(options.name)\" into \(options.dataDirectory): member ID "

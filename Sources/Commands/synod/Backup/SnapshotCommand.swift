@@ -32,7 +32,7 @@ enum SnapshotCommand {
         let rest = Array(arguments.dropFirst())
         let asksForHelp = rest.contains { ["--help", "-h"].contains($0) }
         switch arguments.first {
-        case "restore": return FileCommand.restore(as: personality, keepsRevisions: true).run(rest)
+        case "restore": return FileCommand.restore(as: personality).run(rest)
         case "status" where !asksForHelp:
             do throws(UsageError) { try status(rest) } catch {
                 writeAll("synod snapshot status: \(error.message)\n", to: 2)

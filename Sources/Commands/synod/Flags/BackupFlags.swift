@@ -95,8 +95,8 @@ let restoreFlags: [ServerFlag] =
         ServerFlag(
             name: "keep-revisions", section: .member, kind: .bool, standard: "false",
             help: """
-                Continue with the backup's revisions, zxids and indexes, so that later ones are issued a second time. This is \
-                the default for a dataDir of ZooKeeper, and of synod snapshot restore.
+                Continue with the backup's revisions, zxids, indexes and sequence numbers, so that later ones are issued a second \
+                time. Use it only for a migration that has lost no write. It is the default for a dataDir of ZooKeeper.
                 """),
         ServerFlag(
             name: "bump-revision", section: .member, kind: .unsigned, standard: "0",
@@ -106,6 +106,6 @@ let restoreFlags: [ServerFlag] =
         ServerFlag(
             name: "mark-compacted", section: .member, kind: .bool, standard: "false",
             help:
-                "With --bump-revision, mark etcd's earlier history as compacted, so that watchers must read their keys again."
+                "With --bump-revision, mark all of etcd's earlier history as compacted, so that all watchers must read their keys again."
         ),
     ] + PointInTimeRestore.flags

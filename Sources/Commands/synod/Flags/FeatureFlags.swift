@@ -122,7 +122,7 @@ let featureFlags: [ServerFlag] = [
         name: "keep-revisions", section: .unsafe, kind: .bool, standard: "false",
         help: """
             With --force-new-cluster, do not raise the revision above any that the lost members can have issued. \
-            Fencing tokens can then repeat. As in etcd, the default is true for a server that runs under the name etcd.
+            Fencing tokens can then repeat.
             """),
     ServerFlag(
         name: "unsafe-no-fsync", section: .unsafe, kind: .bool, standard: "false",

@@ -89,7 +89,7 @@ struct ServeSettings: Sendable {
         try takeTimes(values)
         try takeLimits(values)
         let keepsRevisions: Bool? = values.given["keep-revisions"].flatMap(GoSyntax.bool)
-        if server.forcesNewCluster, !(keepsRevisions ?? (personality == .etcd)) {
+        if server.forcesNewCluster, keepsRevisions != true {
             server.revisionJump = RevisionJump(toClockAt: 0)
         } else if !server.forcesNewCluster, keepsRevisions == true {
             notices.append("--keep-revisions has no effect without --force-new-cluster")
@@ -142,7 +142,8 @@ struct ServeSettings: Sendable {
         server.listenPeerURLs = listening.map(\.text)
 
         var initialCluster = values.isGiven("initial-cluster") ? values["initial-cluster"] : ""
-        let isDiscovered = !values["discovery-srv"].isEmpty && !isRestart
+        server.discoversMembers = !values["discovery-srv"].isEmpty
+        let isDiscovered = server.discoversMembers && !isRestart
         if isDiscovered {
             guard initialCluster.isEmpty else {
                 throw UsageError(

@@ -73,7 +73,8 @@ extension MemberReport {
     }
 
     private var history: [Finding] {
-        let kept: Int64 = status.revision - max(status.compactRevision, 0)
+        let kept: Int64 =
+            status.revision - max(status.compactRevision, 0) - skipped.count(above: status.compactRevision)
         let limit: Int64 = status.compactRevision > 0 ? 1_000_000 : 10_000
         guard !configuration.compactsAutomatically, kept > limit,
             number("storage_usage_bytes", label: "etcd") > 1 << 20

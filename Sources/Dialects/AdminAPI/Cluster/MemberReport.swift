@@ -8,6 +8,7 @@ struct MemberReport: Sendable {
     var configuration: MemberConfiguration
     /// Empty if the member records no history.
     var reaches: [JournalReader.Reach] = []
+    var skipped = SkippedRevisions()
 
     var name: String { status.members.first { $0.id == status.memberID }?.label ?? "this member" }
 
@@ -47,6 +48,7 @@ extension MemberReport {
         self.init(
             status: service.status, metrics: service.metrics, quotaBytes: service.limits.quotaBytes,
             configuration: configuration)
+        skipped = (try? service.read { try SkippedRevisions(from: $0) }) ?? skipped
         guard configuration.recordsHistory else { return }
         reaches =
             (try? service.read { try JournalReader($0).reaches(of: DataAPI.allCases.map(\.space)) }) ?? []

@@ -31,9 +31,13 @@ struct UndoRequest: Sendable {
             isExactKey, isSingleRevision, viewer
         )
         let current: Int64 = try LedgerReader(view).revision()
-        guard case let named = revision + (isSingleRevision ? 1 : 0), named > current else {
-            return try plan(request, in: view)
+        let named: Int64 = revision + (isSingleRevision ? 1 : 0)
+        if !isFromTime, let gap = try SkippedRevisions(from: view).gap(containing: named) {
+            throw AdminFailure.conflict(
+                "undo cannot use revision \(named), because a recovery has skipped the revisions between \(gap.before) and "
+                    + "\(gap.after). Use revision \(gap.before) for the data as it was recovered")
         }
+        guard named > current else { return try plan(request, in: view) }
         throw AdminFailure.invalid("revision \(named) is in the future; the current revision is \(current)")
     }
 

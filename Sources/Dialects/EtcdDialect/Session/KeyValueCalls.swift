@@ -60,7 +60,7 @@ extension UnaryCall {
         } else {
             try checkSize(message)
             try TransactionCost.check(transaction, storeBytes: endpoint.refreshStatus().storeBytesInUse)
-            try submit(.transaction(transaction), ifResponseFits: transaction)
+            try submit(writing: transaction)
         }
     }
 

@@ -99,8 +99,23 @@ public final class EtcdSnapshot {
             try addUsers(history, transaction)
             try history.finish(
                 revision: revision, compactedAt: marksCompacted ? revision : compacted, in: transaction)
+            try skippedRevisions(upTo: revision).write(to: transaction)
         }
         return (revision, history.events)
+    }
+
+    /// Only a snapshot that was taken from Synod has any.
+    private func skippedRevisions(upTo revision: Int64) throws -> SkippedRevisions {
+        var skipped = SkippedRevisions()
+        guard let meta = try file.bucket("meta") else { return skipped }
+        try file.visit(meta) { entry in
+            guard entry.key.elementsEqual(SnapshotBucket.skippedKey.utf8) else { return }
+            guard let found = try? SkippedRevisions(decoding: Array(entry.value)[...]),
+                found.areValid(upTo: revision)
+            else { throw EtcdSnapshotError.damaged("its list of skipped revisions is invalid") }
+            skipped = found
+        }
+        return skipped
     }
 
     /// In the order of their revisions, each with its place within the revision.

@@ -9,6 +9,7 @@ struct SnapshotBucket {
     }
 
     static let revisionKey: String = "synodRevision"
+    static let skippedKey: String = "synodSkippedRevisions"
 
     let name: String
     private let content: Content
@@ -77,8 +78,11 @@ struct SnapshotBucket {
             if try reader.isCompactionFinished() { entries.append(element("finishedCompactRev", revision)) }
             entries.append(element("scheduledCompactRev", revision))
         }
-        // etcd takes the revision from the last event, but the other APIs raise it without one. etcd ignores this key.
-        if try !StorageUsage.markedAccountsInUse(in: view).isEmpty {
+        // etcd takes the revision from the last event, but jumps and the other APIs raise it without one. etcd ignores
+        // these keys.
+        let skipped = try SkippedRevisions(from: view)
+        if !skipped.gaps.isEmpty { entries.append(element(skippedKey, skipped.encoded)) }
+        if try !skipped.gaps.isEmpty || !StorageUsage.markedAccountsInUse(in: view).isEmpty {
             entries.append(element(revisionKey, EventsWalk.key(revision: try reader.revision(), sub: 0)))
         }
         return sorted(entries)

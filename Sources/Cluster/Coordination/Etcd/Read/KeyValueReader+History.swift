@@ -21,6 +21,7 @@ extension KeyValueReader {
         let compacted = try compactRevision()
         if revision > current { throw KeyValueRefusal.futureRevision }
         if revision > 0, revision < compacted { throw KeyValueRefusal.compacted }
+        if try SkippedRevisions(from: reader).contains(revision) { throw KeyValueRefusal.compacted }
         let last = revision > 0 ? revision : current
 
         let progress = try CompactionProgress(from: reader)

@@ -40,7 +40,12 @@ extension KeyValueReader {
         if query.revision > current { throw KeyValueRefusal.futureRevision }
         if query.revision < (try compactRevision()) { throw KeyValueRefusal.compacted }
         // A newest version needs no search among older ones.
-        return query.revision == current ? .max : query.revision
+        guard query.revision != current else { return .max }
+        // Only commands have a known revision, and their effect must not depend on the skipped revisions.
+        if knownRevision == nil, try SkippedRevisions(from: reader).contains(query.revision) {
+            throw KeyValueRefusal.compacted
+        }
+        return query.revision
     }
 
     /// What the index tells of the keys that may be in the answer, in key order, and the count of all.
