@@ -20,6 +20,18 @@ spec:
     - {name: etcd, port: 2379}
     - {name: zookeeper, port: 2181}
 ---
+# Only the members can reach the peer port.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: synod}
+spec:
+  podSelector: {matchLabels: {app: synod}}
+  policyTypes: [Ingress]
+  ingress:
+    - from: [{podSelector: {matchLabels: {app: synod}}}]
+      ports: [{port: 2380}]
+    - ports: [{port: 2379}, {port: 2181}]
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: synod}

@@ -28,9 +28,13 @@ persistence:
   # The default is the cluster's default storage class.
   storageClass: ""
 
+# Unless tls.peers is enabled, members authenticate each other with a secret that the chart generates. To use your own, name
+# a Secret whose key `secret` has at least 16 characters. Do that if you apply the output of `helm template`, as Argo CD does.
+peerSecretName: ""
+
 # Each Secret has the keys tls.crt, tls.key and ca.crt. Without a secretName, cert-manager issues the certificate.
 tls:
-  # mTLS between members. You cannot turn it on or off after the installation.
+  # Certificates between members, instead of the secret. You cannot turn it on or off after the installation.
   peers:
     enabled: false
     secretName: ""

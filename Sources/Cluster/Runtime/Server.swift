@@ -151,11 +151,13 @@ public final class Server: CoordinationService, @unchecked Sendable {
         }
         var ownFormation = try Server.claim(directory, identity, found)
 
+        let keys = DialbackKeys(in: directory)
         let folders = try StoreFolders(directory, toleratesDamage: repairs, openStore: openStore)
         let repair: StoreRepair = StoreRepair(
             options: options, identity: identity, directory: directory, folders: folders,
             fetcher: CheckpointFetcher(
-                options: options, identity: identity, formation: ownFormation, folders: folders, loop: loop,
+                options: options, identity: identity, formation: ownFormation, keys: keys, folders: folders,
+                loop: loop,
                 instruments: instruments, report: report),
             metrics: integrityMetrics, report: report)
         func recover(_ identity: Identity, acceptsLoss: Bool = false) throws -> HostRecovery {
@@ -166,7 +168,9 @@ public final class Server: CoordinationService, @unchecked Sendable {
                     marksOlderStore: true)
             }
         }
+        var droppedMembers: [Identity.Member] = []
         if try SoleSurvivor.isWanted(options.forcesNewCluster, in: directory, ownFormation) {
+            droppedMembers = KnownPeers.read(from: directory, identity)
             ownFormation = try SoleSurvivor.beginAnew(
                 from: try recover(identity, acceptsLoss: true), in: directory, ownFormation,
                 jump: options.revisionJump, report)
@@ -186,7 +190,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         exporter = CheckpointExporter(
             store: store, families: options.families, loop: loop, clusterID: identity.clusterID,
             own: identity.memberID,
-            formation: ownFormation, times: times, encryption: options.peerEncryption,
+            formation: ownFormation, keys: keys, times: times, encryption: options.peerEncryption,
             instruments: instruments, report: report
         ) { inbox.send($0) }
         network = PeerNetwork(
@@ -194,7 +198,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
             frameLimit: 2 * options.limits.commandBytes, times: times, encryption: options.peerEncryption,
             host: inbox,
             checkpoints: importer, instruments: instruments, commands: CommandVersions(of: options.families),
-            hints: AddressHints(members: options.initialCluster),
+            hints: AddressHints(members: options.initialCluster), keys: keys,
             report: report)
         keeper = StoreMaintenance(
             store: store, folders: folders, host: inbox, instruments: instruments, families: options.families,
@@ -221,7 +225,9 @@ public final class Server: CoordinationService, @unchecked Sendable {
         network.datacenterHash = options.datacenterHash
         network.locator = PeerLocator(options, own: identity.memberID, board: board, duplicate: duplicate)
         network.admission = MemberAdmission(
-            options, identity: identity, secondCluster: secondCluster, board: board, report: report)
+            options, identity: identity, droppedMembers: droppedMembers, secondCluster: secondCluster,
+            board: board, report: report)
+        network.authenticator = options.peerAccess.map { PeerAuthenticator($0, server: self) }
         do {
             try network.listen(
                 on: listenURLs, limit: options.peerConnectionLimit, sharing: options.peerPortSharing,
@@ -304,6 +310,9 @@ public final class Server: CoordinationService, @unchecked Sendable {
     /// Removes this member from its cluster, or throws a `ServerError` that says why it stays. Not for event loops.
     package func leave() throws { try departure.leave(self, on: network.loop) }
 
+    /// Whether the peer port is for members only.
+    package var restrictsPeers: Bool { network.authenticator?.isRestricted == true }
+
     package var adminRelay: AdminRelay { network.adminRelay }
 
     /// Sends a request to the `adminRelay` of another member, and returns its response.
@@ -328,7 +337,8 @@ public final class Server: CoordinationService, @unchecked Sendable {
     /// Tells this member's address to the server at a peer URL, which joins if it is still looking for a cluster.
     /// Returns whether that server is a member already. Throws if it does not answer. Not for event loops.
     package func invite(_ url: String) throws -> Bool {
-        network.locator?.learn([url])
+        // Whoever answers at a learned address can pose as a member, and the caller need not be an administrator.
+        if !restrictsPeers { network.locator?.learn([url]) }
         let answer: JoinAnswer = try PeerInquiry.join(
             JoinRequest(report: options.joinReport()), asking: try PeerURL(url), by: network.encryption,
             on: network.loop, within: .seconds(5)

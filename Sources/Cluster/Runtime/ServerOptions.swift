@@ -134,6 +134,8 @@ public struct ServerOptions: Sendable {
 
     /// Must be there where a peer URL says `https`.
     public var peerEncryption: PeerEncryption? = nil
+    /// Who may use the peer port. Nil admits every server that names a member's ID or asks to join.
+    package var peerAccess: PeerAccessPolicy? = nil
     /// The peer port also accepts plaintext, while TLS is being turned on.
     package var isInTLSTransition: Bool = false
     /// Peer URLs at which a client agent has said that it runs. A bootstrap does not wait for a server there.

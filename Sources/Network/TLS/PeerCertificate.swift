@@ -19,6 +19,9 @@ package struct PeerCertificate: Sendable {
     /// For messages.
     package var names: String { RefusedCertificate(bytes)?.names ?? "no name" }
 
+    /// Empty if there is none.
+    package var commonName: String { CertificateSubject.commonName(of: bytes) ?? "" }
+
     /// - Parameter host: a DNS name or an IP address. The common name counts only if there are no DNS names.
     package func isValid(for host: String) -> Bool {
         defer { ERR_clear_error() }

@@ -7,7 +7,7 @@ import NIOSSL
 /// The connection is then ordinary mutual TLS, with forward secrecy.
 package struct SharedKeyIdentity: Sendable {
     /// The only name in these certificates.
-    static let name: String = "shared-key.synod"
+    package static let name: String = "shared-key.synod"
     /// Before and after the present, so that no difference between clocks matters.
     private static let validDays: Int = 50 * 365
 

@@ -20,7 +20,8 @@ public final class TLSEncryption: Sendable {
         let usesSharedKey: Bool = if case .sharedKey = settings.identity { true } else { false }
         failures = HandshakeFailures { (line: String) in
             // A client with another key only sends an alert, because it sees this side's certificate first.
-            notice(usesSharedKey && line.contains(" alert ") ? line + "; check encrypt on both agents" : line)
+            let remedy: String = "; check encrypt or --peer-secret-file on both sides"
+            notice(usesSharedKey && line.contains(" alert ") ? line + remedy : line)
         }
     }
 

@@ -56,6 +56,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if and .Values.tls.certManager.issuerRef.name (not (or .Values.tls.peers.enabled .Values.tls.clients.enabled)) -}}
 {{- fail "tls.certManager.issuerRef.name needs tls.peers.enabled or tls.clients.enabled" -}}
 {{- end -}}
+{{- if and .Values.peerSecretName .Values.tls.peers.enabled -}}
+{{- fail "peerSecretName and tls.peers.enabled cannot be used together; remove one of them" -}}
+{{- end -}}
 {{- if and .Values.consulDNS (not (has "consul" .Values.apis)) -}}
 {{- fail "consulDNS needs consul in apis" -}}
 {{- end -}}

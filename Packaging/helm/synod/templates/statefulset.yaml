@@ -75,6 +75,10 @@ spec:
             # These are variables, because an image of release 0.4 would refuse the flags.
             - {name: SYNOD_CLUSTER_SIZE_FILE, value: /etc/synod/scripts/bootstrap-expect}
             - {name: SYNOD_DEAD_MEMBER_TIMEOUT, value: {{ .Values.deadMemberTimeout | default "5m" | quote }}}
+            {{- if not .Values.tls.peers.enabled }}
+            # An image of release 0.5 would refuse this flag.
+            - {name: SYNOD_PEER_SECRET_FILE, value: /etc/synod/peer-secret/secret}
+            {{- end }}
             - {name: RESTORE_FROM, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: restore-from}}}
             - {name: RESTORE_TO, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: restore-to}}}
             - {name: RESTORE_TIMELINE, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: restore-timeline}}}
@@ -126,6 +130,9 @@ spec:
             - {name: tls-{{ $side }}, mountPath: /etc/synod/tls/{{ $side }}, readOnly: true}
             {{- end }}
             {{- end }}
+            {{- if not .Values.tls.peers.enabled }}
+            - {name: peer-secret, mountPath: /etc/synod/peer-secret, readOnly: true}
+            {{- end }}
             {{- if .Values.backup.claimName }}
             - {name: backups, mountPath: /backups}
             {{- end }}
@@ -157,6 +164,13 @@ spec:
               - {key: tls-combined.pem, path: tls-combined.pem}
               {{- end }}
         {{- end }}
+        {{- end }}
+        {{- if not .Values.tls.peers.enabled }}
+        - name: peer-secret
+          secret:
+            secretName: {{ .Values.peerSecretName | default (printf "%s-peers" $name) | quote }}
+            defaultMode: 288
+            items: [{key: secret, path: secret}]
         {{- end }}
         {{- with .Values.backup.claimName }}
         - name: backups

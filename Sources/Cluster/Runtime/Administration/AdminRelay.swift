@@ -35,12 +35,15 @@ extension PeerNetwork {
             let cause: String = self.link(to: member)?.failure.map { " (\($0))" } ?? ""
             throw ServerError(.failed, "there is no peer connection to it" + cause)
         }
-        guard link.welcome?.version ?? 0 >= 5 else {
+        let version: UInt16 = link.welcome?.version ?? 0
+        guard version >= 5 else {
             throw ServerError(.failed, "it runs a release before 0.4")
         }
+        // Release 0.5 allows no frame between this greeting and the request.
         let greeting = PeerGreeting(
             purpose: .administration, clusterID: clusterID, sender: own, receiver: member,
-            formation: formation.known?.nonce ?? 0)
+            formation: formation.known?.nonce ?? 0,
+            key: version >= PeerGreeting.dialbackVersion ? keys.own(for: member) : nil)
         do {
             return try await loop.flatSubmit { [self] in
                 PeerInquiry.administer(route, greeting, request, by: encryption, on: loop, within: time)

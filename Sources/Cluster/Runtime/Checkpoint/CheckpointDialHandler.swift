@@ -35,8 +35,7 @@ final class CheckpointDialHandler: ChannelInboundHandler, @unchecked Sendable {
     func progressed() { watch.progressed() }
 
     func channelActive(context: ChannelHandlerContext) {
-        let frame = PeerFrame.encoded(.greeting) { greeting.encode(into: &$0) }
-        context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)), promise: nil)
+        context.writeAndFlush(NIOAny(ByteBuffer(bytes: greeting.frames)), promise: nil)
         let channel = context.channel
         greetingTimer = context.eventLoop.scheduleTask(in: TimeAmount(times.greeting)) {
             self.end(channel, "the peer handshake timed out")

@@ -24,6 +24,7 @@ final class CheckpointExporter: Sendable {
     private let clusterID: UInt64
     private let own: ProcessID
     private let formation: OwnFormation
+    private let keys: DialbackKeys
     private let times: LinkTimes
     private let encryption: PeerEncryption?
     private let tell: @Sendable (HostInput) -> Void
@@ -43,7 +44,8 @@ final class CheckpointExporter: Sendable {
     init(
         store: CurrentStore, families: [any Space.Type] = Ledger.families, loop: any EventLoop,
         clusterID: UInt64, own: ProcessID,
-        formation: OwnFormation, times: LinkTimes, encryption: PeerEncryption?,
+        formation: OwnFormation, keys: DialbackKeys = DialbackKeys(), times: LinkTimes,
+        encryption: PeerEncryption?,
         instruments: Instruments, report: Reporter, tell: @escaping @Sendable (HostInput) -> Void
     ) {
         self.store = store
@@ -52,6 +54,7 @@ final class CheckpointExporter: Sendable {
         self.clusterID = clusterID
         self.own = own
         self.formation = formation
+        self.keys = keys
         self.times = times
         self.encryption = encryption
         self.tell = tell
@@ -159,7 +162,7 @@ final class CheckpointExporter: Sendable {
         guard let route else { throw PeerProtocolError("there is no connection to the peer") }
         let greeting = PeerGreeting(
             purpose: .checkpoint, clusterID: clusterID, sender: own, receiver: receiver,
-            formation: formation.known?.nonce ?? 0)
+            formation: formation.known?.nonce ?? 0, key: keys.own(for: receiver))
         let welcome = loop.makePromise(of: PeerGreetingAnswer.self)
         let answer = loop.makePromise(of: CheckpointAnswer.self)
         let handler = CheckpointDialHandler(greeting, times: times, welcome: welcome, answer: answer)

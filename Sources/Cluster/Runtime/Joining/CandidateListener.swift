@@ -32,8 +32,8 @@ struct CandidateListener {
                         channel.eventLoop.makeCompletedFuture {
                             try admission.admit(channel) {
                                 try channel.pipeline.syncOperations.addHandler(
-                                    JoinRequestHandler(contacted, answer))
-                                if url.isSecure { try encryption?.listening(channel) }
+                                    JoinRequestHandler(options.peerAccess, contacted, answer))
+                                try url.prepare(accepted: channel, by: encryption)
                                 try sharing?.add(to: channel)
                             }
                         }
@@ -55,6 +55,7 @@ struct CandidateListener {
 private final class JoinRequestHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
+    private let policy: PeerAccessPolicy?
     private let contacted: (ClusterContact, String) -> Void
     private let answer: (JoinRequest) -> JoinAnswer?
     private var reader = PeerFrameReader()
@@ -63,9 +64,10 @@ private final class JoinRequestHandler: ChannelInboundHandler {
     private var deadline: Scheduled<Void>?
 
     init(
-        _ contacted: @escaping (ClusterContact, String) -> Void,
+        _ policy: PeerAccessPolicy?, _ contacted: @escaping (ClusterContact, String) -> Void,
         _ answer: @escaping (JoinRequest) -> JoinAnswer?
     ) {
+        self.policy = policy
         self.contacted = contacted
         self.answer = answer
     }
@@ -89,6 +91,13 @@ private final class JoinRequestHandler: ChannelInboundHandler {
         }
         guard let request else { return }
         noteContact(with: request, context)
+        if let policy, policy.bootstrapNeedsCredentials, policy.credentials(context.channel, []) != .ofMember
+        {
+            return JoinAnswer.refused(
+                "it has a --peer-secret-file, and this server does not have the same secret"
+            )
+            .send(on: context.channel)
+        }
         guard let response = answer(request) else { return context.close(promise: nil) }
         response.send(on: context.channel)
     }

@@ -7,32 +7,40 @@ import NIOCore
 ///
 /// Only the leader adds members, and one at a time, so two servers cannot both get one name or address. It uses the
 /// same log entries as `etcdctl member add`, which members of 0.3 understand.
+///
+/// While the peer port is restricted, the leader adds only servers with credentials. Any server may learn the ID that the
+/// member list has for its address, because `PeerAuthenticator` keeps it from using an ID whose address is not its own.
 final class MemberAdmission: Sendable {
     private enum Message: Sendable {
-        case request(JoinCandidate, any Channel)
+        case request(JoinCandidate, hasCredentials: Bool, any Channel)
+        case saveKeys
         case stop
     }
 
     let secondCluster: SecondClusterStop
     private let own: BootstrapAgreement.Report
     private let identity: Identity
+    /// The members that this start has dropped by forcing a new cluster. They may join it without credentials.
+    private let droppedMembers: [Identity.Member]
     private let board: StatusBoard
     private let report: Reporter
     private let inbox: Mailbox<Message> = Mailbox(capacity: 32)
 
     init(
-        _ options: ServerOptions, identity: Identity, secondCluster: SecondClusterStop, board: StatusBoard,
+        _ options: ServerOptions, identity: Identity, droppedMembers: [Identity.Member],
+        secondCluster: SecondClusterStop, board: StatusBoard,
         report: Reporter
     ) {
         self.secondCluster = secondCluster
         own = options.joinReport()
         self.identity = identity
+        self.droppedMembers = droppedMembers
         self.board = board
         self.report = report
     }
 
     /// On the peers' event loop.
-    func receive(_ request: JoinRequest, on channel: any Channel, isFormed: Bool) {
+    func receive(_ request: JoinRequest, on channel: any Channel, isFormed: Bool, hasCredentials: Bool) {
         if !isFormed, !identity.isJoining {
             var roster = Roster()
             roster.clusterID = identity.clusterID
@@ -45,7 +53,7 @@ final class MemberAdmission: Sendable {
             running().send(on: channel)
         } else if board.current.member.leader == nil {
             running(ServiceError.noLeader.membershipReason).send(on: channel)
-        } else if !inbox.offer(.request(request.report.candidate, channel)) {
+        } else if !inbox.offer(.request(request.report.candidate, hasCredentials: hasCredentials, channel)) {
             running(ServiceError.tooManyRequests.membershipReason).send(on: channel)
         }
     }
@@ -64,17 +72,22 @@ final class MemberAdmission: Sendable {
         while true {
             addresses.advance()
             inbox.take(into: &messages, until: addresses.nextAttempt)
+            network.keys.save()
             for message in messages {
-                guard case .request(let candidate, let channel) = message else { return }
+                if case .saveKeys = message { continue }
+                guard case .request(let candidate, let hasCredentials, let channel) = message else { return }
                 guard channel.isActive else { continue }
                 do {
-                    try admit(candidate, server, network).send(on: channel)
+                    try admit(candidate, hasCredentials: hasCredentials, server, network).send(on: channel)
                 } catch {
                     running(error.membershipReason).send(on: channel)
                 }
             }
         }
     }
+
+    /// Has this thread write the `DialbackKeys`, which would block the event loop.
+    func saveKeys() { _ = inbox.offer(.saveKeys) }
 
     func stop() { inbox.send(.stop) }
 
@@ -86,7 +99,7 @@ final class MemberAdmission: Sendable {
     }
 
     private func admit(
-        _ candidate: JoinCandidate, _ server: Server, _ network: PeerNetwork
+        _ candidate: JoinCandidate, hasCredentials: Bool, _ server: Server, _ network: PeerNetwork
     ) throws(ServiceError) -> JoinAnswer {
         // A stale member list could give the candidate the ID of a member that has been removed.
         try server.call(.linearizableRead, on: network.loop)
@@ -100,6 +113,17 @@ final class MemberAdmission: Sendable {
         case .add: break
         }
         guard status.leaderID == status.memberID else { return self.running() }
+        let wasDropped: Bool = droppedMembers.contains {
+            AddressChange.haveSameAddresses($0.peerURLs, candidate.peerURLs)
+        }
+        guard hasCredentials || wasDropped || network.authenticator?.isRestricted != true else {
+            let reason: String = """
+                the cluster is secured or has a fixed ensemble, and this server has no peer credentials. Run synod admin \
+                member add \(candidate.name) \(candidate.peerURLs.joined(separator: ",")) on a member and start the \
+                server again, or give all servers the same --peer-secret-file or Consul encrypt key
+                """
+            return refuse(candidate, reason, network)
+        }
         let ownURLs: [String] = roster.members.first { $0.id == identity.memberID }?.peerURLs ?? []
         if let reason = Self.objection(to: candidate.peerURLs, by: ownURLs) {
             return refuse(candidate, reason, network)

@@ -27,8 +27,7 @@ final class PeerConnectionHandler: ChannelInboundHandler, @unchecked Sendable {
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        let frame = PeerFrame.encoded(.greeting) { greeting.encode(into: &$0) }
-        context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)), promise: nil)
+        context.writeAndFlush(NIOAny(ByteBuffer(bytes: greeting.frames)), promise: nil)
         let channel = context.channel
         greetingTimer = context.eventLoop.scheduleTask(in: TimeAmount(connection.times.greeting)) {
             self.reason = "the peer handshake timed out"

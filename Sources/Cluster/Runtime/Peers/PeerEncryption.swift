@@ -12,6 +12,8 @@ public struct PeerEncryption: Sendable {
     package var ignoresScheme: Bool = false
     /// Takes the place of `dialling` while the cluster changes its protection. It needs `ignoresScheme`.
     package var negotiation: PeerNegotiation?
+    /// Whether `listening` applies to `http` listeners too. It must then let plaintext pass.
+    package var listensOnHTTP: Bool = false
 
     public init(
         listening: @escaping @Sendable (any Channel) throws -> Void,
@@ -23,6 +25,11 @@ public struct PeerEncryption: Sendable {
 }
 
 extension PeerURL {
+    /// Makes a connection ready that the listener at this URL has accepted.
+    func prepare(accepted channel: any Channel, by encryption: PeerEncryption?) throws {
+        if isSecure || encryption?.listensOnHTTP == true { try encryption?.listening(channel) }
+    }
+
     func mayUseTLS(with encryption: PeerEncryption?) -> Bool { isSecure || encryption?.ignoresScheme == true }
 
     /// Makes a new connection there ready for a handler, which hears what is said in the clear.

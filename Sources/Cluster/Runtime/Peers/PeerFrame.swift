@@ -21,7 +21,8 @@ enum PeerFrameKind: UInt8, Sendable {
     case checkpointRows = 7
     case checkpointEnd = 8
     case checkpointAnswer = 9
-    /// Says that its sender is there. The body is empty, except in `PeerFrame.aliveWithoutVote`.
+    /// Says that its sender is there. The body is empty, except in `PeerFrame.aliveWithoutVote` and
+    /// `PeerGreeting.frames`.
     case alive = 10
     /// Without a body: the sender has led and stops, and wants to know when nothing more comes to it to be
     /// proposed; and that this is so.

@@ -39,6 +39,16 @@ struct PeerGreeting: Hashable, Sendable {
         case administration = 9
         /// Asks whether another process is connected under the sender's ID; see `IdentityProbe`.
         case duplicateCheck = 10
+        /// Asks whether the receiver has presented a key to the sender; see `PeerAuthenticator`.
+        case dialback = 11
+
+        /// Whether only a member may open such a connection. Its greeting is followed by a key.
+        var isForMembers: Bool {
+            switch self {
+            case .messages, .checkpoint, .bulk, .callBack, .checkpointRequest, .administration: true
+            case .inquiry, .roster, .join, .duplicateCheck, .dialback: false
+            }
+        }
     }
 
     static let magic: UInt32 = 0x5045_5953
@@ -55,7 +65,9 @@ struct PeerGreeting: Hashable, Sendable {
     ///         a promise may say that its sender has lost votes to damage in its WAL
     ///     6   members exchange `VoteReport`s
     ///     7   a member answers duplicate checks
-    static let latestVersion: UInt16 = 7
+    ///     8   a member sends a key after its greeting, and answers dialbacks
+    static let latestVersion: UInt16 = 8
+    static let dialbackVersion: UInt16 = 8
 
     var version = PeerGreeting.baseVersion
     /// The sender's `latestVersion`. It stands where an inquiry has its disk, which members that speak nothing later
@@ -68,10 +80,20 @@ struct PeerGreeting: Hashable, Sendable {
     var sender: ProcessID
     var receiver: ProcessID
     /// The nonce by which the sender knows its cluster. An inquiry about the formation has a hash of Consul's
-    /// datacenter here, or 0, and an `IdentityProbe` has the nonce of a process.
+    /// datacenter here, or 0, an `IdentityProbe` has the nonce of a process, and a dialback has the key.
     var formation: UInt64
     /// In an inquiry about the formation: the disk that asks.
     var disk: DiskID?
+    /// The sender's key for the receiver; see `DialbackKeys`.
+    var key: UInt64?
+
+    /// What the dialing side sends first. Release 0.5 allows no further field in a greeting, so the key is the body of an
+    /// `alive` frame, which that release ignores.
+    var frames: [UInt8] {
+        let greeting: [UInt8] = PeerFrame.encoded(.greeting) { encode(into: &$0) }
+        guard let key else { return greeting }
+        return greeting + PeerFrame.encoded(.alive) { $0.appendLittleEndian(key) }
+    }
 
     func encode(into bytes: inout [UInt8]) {
         bytes.appendLittleEndian(PeerGreeting.magic)
@@ -87,8 +109,9 @@ struct PeerGreeting: Hashable, Sendable {
 
     init(
         purpose: Purpose, clusterID: UInt64, sender: ProcessID, receiver: ProcessID, formation: UInt64 = 0,
-        disk: DiskID? = nil
+        disk: DiskID? = nil, key: UInt64? = nil
     ) {
+        self.key = key
         self.formation = formation
         self.disk = disk
         latest = disk == nil ? PeerGreeting.latestVersion : PeerGreeting.baseVersion
@@ -150,6 +173,8 @@ struct PeerGreetingAnswer: Hashable, Sendable {
         /// The listening side is connected to another process with the sender's ID.
         case duplicateSender = 8
         case otherDatacenter = 9
+        /// The sender has not proved that it is the member that it names. Only version 8 and later get this verdict.
+        case unconfirmed = 10
     }
 
     var verdict: Verdict
@@ -242,6 +267,11 @@ struct PeerGreetingAnswer: Hashable, Sendable {
         case .sameProcess: "the address leads to this process"
         case .duplicateSender: "the peer is connected to another process with this member's ID"
         case .otherDatacenter: "the peer has a different Consul datacenter; set the same one on all servers"
+        case .unconfirmed:
+            """
+            the peer could not confirm this member's identity by connecting to its recorded peer URL. Make that URL \
+            lead to this server, correct it with synod admin member update, or give all members --peer-secret-file
+            """
         }
     }
 }

@@ -11,6 +11,9 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
 
     private enum Phase {
         case greeting
+        case key(after: PeerGreeting)
+        /// Frames wait in the reader until the sender is confirmed.
+        case dialback(waitingBytes: Int)
         case joinRequest(after: PeerGreeting)
         case adminRequest
         case messages(from: ProcessID)
@@ -22,6 +25,11 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     private static let greetingLimit = 256
     /// Of one connection, for the replica thread.
     private static let waitingBytesLimit = 8 << 20
+
+    private static let unconfirmedReason: String = """
+        it has no peer credentials, and that member's peer URL does not lead to it. If it is that member, make the URL \
+        reachable from here, or correct it with synod admin member update
+        """
 
     private let network: PeerNetwork
     private var reader = PeerFrameReader()
@@ -37,6 +45,8 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     /// Runs while the peer has not said who it is. A timer that went on would keep a dead connection.
     private var greetingTimer: Scheduled<Void>?
     private var readMeanwhile: [ByteBuffer] = []
+    /// Whether the sender is known to be the member that its greeting names; nil until that has been decided.
+    private var isConfirmed: Bool?
 
     /// With which this process has dialled, where it calls a member back.
     private let callBack: PeerGreeting?
@@ -52,8 +62,15 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         network.onOpened(channel)
         greetingTimer = context.eventLoop.scheduleTask(in: .seconds(10)) { channel.close(promise: nil) }
         guard let callBack else { return }
-        let frame = PeerFrame.encoded(.greeting) { callBack.encode(into: &$0) }
-        context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)), promise: nil)
+        context.writeAndFlush(NIOAny(ByteBuffer(bytes: callBack.frames)), promise: nil)
+    }
+
+    /// The end of a TLS handshake is such an event.
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if case .greeting = phase, callBack == nil {
+            network.authenticator?.noteCertificate(of: context.channel, in: network)
+        }
+        context.fireUserInboundEventTriggered(event)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -71,9 +88,19 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     private func take(_ bytes: ByteBuffer, _ context: ChannelHandlerContext) {
         if case .ended = phase { return }
         reader.receive(bytes)
+        if case .dialback(let waitingBytes) = phase {
+            phase = .dialback(waitingBytes: waitingBytes + bytes.readableBytes)
+            if waitingBytes > AdminRelay.requestBytesLimit {
+                end(context, "too much data before the handshake")
+            }
+            return
+        }
         do {
             while try reader.next(limit: limit, { kind, body in try onFrame(kind, body, context) }) {
-                if case .ended = phase { return }
+                switch phase {
+                case .ended, .dialback: return
+                default: break
+                }
             }
         } catch {
             // Bytes that are no TLS tell the other side what is wrong; a bare end would not.
@@ -100,8 +127,17 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     ) throws {
         batchBytes += PeerFrame.headerBytes + body.count
         switch (phase, kind) {
-        case (.messages, .alive), (.checkpoint, .alive): break
-        case (.greeting, .greeting): try onGreeting(PeerGreeting(decoding: body), context)
+        case (.messages, .alive), (.checkpoint, .alive), (.adminRequest, .alive): break
+        case (.greeting, .greeting):
+            let greeting: PeerGreeting = try PeerGreeting(decoding: body)
+            guard mustAuthenticate(greeting), greeting.latest >= PeerGreeting.dialbackVersion else {
+                return try onGreeting(greeting, context)
+            }
+            phase = .key(after: greeting)
+        case (.key(var greeting), .alive):
+            var key = PeerBodyReader(body)
+            greeting.key = try key.littleEndian(UInt64.self)
+            try onGreeting(greeting, context)
         case (.greeting, .greetingAnswer):
             guard let callBack else { throw PeerProtocolError("an unexpected frame") }
             throw PeerProtocolError(
@@ -110,7 +146,9 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             let request: JoinRequest = try JoinRequest(decoding: body)
             phase = .ended
             note(ClusterContact(greeting, request: request), context)
-            network.admission?.receive(request, on: context.channel, isFormed: network.formation.known != nil)
+            network.admission?.receive(
+                request, on: context.channel, isFormed: network.formation.known != nil,
+                hasCredentials: network.authenticator?.hasCredentials(context.channel, in: network) == true)
         case (.adminRequest, .adminRequest):
             greetingTimer?.cancel()
             phase = .ended
@@ -148,11 +186,18 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         if let callBack, callBack.receiver != greeting.sender {
             throw PeerProtocolError("a handshake from the wrong member on a reverse connection")
         }
-        if greeting.purpose == .callBack { return try handOver(greeting, context) }
+        if greeting.purpose == .dialback {
+            return finish(with: network.loop.makeSucceededFuture(network.answer(dialback: greeting)), context)
+        }
+        if greeting.purpose == .callBack {
+            if mayProceed(greeting, context) { try handOver(greeting, context) }
+            return
+        }
         if let answer = IdentityProbe(network: network).answer(to: greeting) {
             return finish(with: answer, context)
         }
         let answer = network.judge(greeting)
+        guard answer.verdict != .welcome || mayProceed(greeting, context) else { return }
         if greeting.purpose == .checkpointRequest, answer.verdict == .welcome {
             return sendCheckpoint(to: greeting.sender, context)
         }
@@ -198,7 +243,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
                 limit: PeerInboundHandler.waitingBytesLimit, channel: context.channel,
                 changed: { [self] in watch.isReading = $0 })
         case .administration: (phase, limit) = (.adminRequest, AdminRelay.requestBytesLimit)
-        case .inquiry, .roster, .callBack, .checkpointRequest, .join, .duplicateCheck:
+        case .inquiry, .roster, .callBack, .checkpointRequest, .join, .duplicateCheck, .dialback:
             phase = .ended
             let channel = context.channel
             written.whenComplete { _ in channel.close(promise: nil) }
@@ -208,6 +253,48 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
                     from: greeting.sender, channel: context.channel, importer: network.checkpoints,
                     readingChanged: { [self] in watch.isReading = $0 }))
         }
+    }
+
+    /// A connection that this process has dialed needs no proof, because it leads to the member's address.
+    private func mustAuthenticate(_ greeting: PeerGreeting) -> Bool {
+        network.authenticator != nil && callBack == nil && greeting.purpose.isForMembers
+    }
+
+    /// If not, the greeting is handled again once its sender is confirmed, or else refused. A port that is not restricted
+    /// does not wait for that, but confirms its members all the same, because it may become restricted.
+    private func mayProceed(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) -> Bool {
+        guard mustAuthenticate(greeting), isConfirmed != true, let authenticator = network.authenticator
+        else {
+            return true
+        }
+        let confirmation: EventLoopFuture<Bool> = authenticator.confirm(
+            greeting, on: context.channel, in: network)
+        confirmation.whenSuccess { self.isConfirmed = $0 }
+        guard isConfirmed != true, authenticator.isRestricted else { return true }
+        phase = .dialback(waitingBytes: 0)
+        // The reader is in the middle of a frame, so even an answer that is known must wait for the next turn.
+        let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
+        context.eventLoop.execute {
+            confirmation.whenSuccess { _ in self.afterDialback(greeting, bound.value) }
+        }
+        return false
+    }
+
+    private func afterDialback(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) {
+        guard case .dialback = phase else { return }
+        guard isConfirmed == true else {
+            let answer = PeerGreetingAnswer(
+                verdict: greeting.key == nil ? .strangeSender : .unconfirmed, clusterID: network.clusterID,
+                member: network.own)
+            network.complain(
+                "refused a peer at \(remote(context), as: "remote-addr") that claims to be "
+                    + "\(member: greeting.sender, as: "remote-member-id"): \(Self.unconfirmedReason, as: "error")"
+            )
+            return finish(with: network.loop.makeSucceededFuture(answer), context)
+        }
+        phase = .greeting
+        do { try onGreeting(greeting, context) } catch { return end(context, "\(error)") }
+        if case .adminRequest = phase { channelRead(context: context, data: NIOAny(ByteBuffer())) }
     }
 
     /// The contact may show that this member's cluster is a second one.
@@ -272,6 +359,9 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     private func onTick(_ channel: any Channel) {
         let verdict = watch.tick()
         switch (phase, verdict) {
+        case (.messages, _) where isConfirmed == false && network.authenticator?.isRestricted == true:
+            // The port has become restricted since the greeting. A member connects again.
+            fallthrough
         case (.messages, .silent):
             phase = .ended
             channel.close(promise: nil)
@@ -297,6 +387,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         switch answer.verdict {
         case .welcome: ""
         case .sameProcess, .duplicateSender, .otherDatacenter: answer.reason(for: greeting)
+        case .unconfirmed: Self.unconfirmedReason
         case .otherVersion: Release.advice(peerVersion: greeting.version)
         case .otherCluster: "cluster ID mismatch: this member belongs to cluster \(hex(network.clusterID))"
         case .otherMember:

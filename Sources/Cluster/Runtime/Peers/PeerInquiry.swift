@@ -118,8 +118,7 @@ private final class PeerInquiryHandler<Answer: Sendable>: ChannelInboundHandler,
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        let frame = PeerFrame.encoded(.greeting) { greeting.encode(into: &$0) }
-        context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame + request)), promise: nil)
+        context.writeAndFlush(NIOAny(ByteBuffer(bytes: greeting.frames + request)), promise: nil)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

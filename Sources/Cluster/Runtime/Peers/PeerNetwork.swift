@@ -18,6 +18,7 @@ final class PeerNetwork: @unchecked Sendable {
     let clusterID: UInt64
     let own: ProcessID
     let formation: OwnFormation
+    let keys: DialbackKeys
     let host: Mailbox<HostInput>
     let instruments: Instruments
     let report: Reporter
@@ -30,6 +31,8 @@ final class PeerNetwork: @unchecked Sendable {
     var exporter: CheckpointExporter?
     /// Answers join requests. It is set before `listen`.
     var admission: MemberAdmission?
+    /// It is set before `listen`. Without one, every greeting is believed.
+    var authenticator: PeerAuthenticator?
     /// Finds members that have moved. It is set before `listen`.
     var locator: PeerLocator?
     /// See `ServerOptions.datacenterHash`. It is set before `listen`.
@@ -72,12 +75,13 @@ final class PeerNetwork: @unchecked Sendable {
         clusterID: UInt64, own: ProcessID, formation: OwnFormation, loop: any EventLoop,
         frameLimit: Int, times: LinkTimes, encryption: PeerEncryption?, host: Mailbox<HostInput>,
         checkpoints: CheckpointImporter, instruments: Instruments, commands: CommandVersions = .init(),
-        hints: AddressHints = .init(), report: Reporter
+        hints: AddressHints = .init(), keys: DialbackKeys = DialbackKeys(), report: Reporter
     ) {
         self.commands = commands
         self.clusterID = clusterID
         self.own = own
         self.formation = formation
+        self.keys = keys
         self.loop = loop
         self.hints = hints
         callBacks = CallBackDesk(on: loop, patience: TimeAmount(times.connecting))
@@ -111,7 +115,7 @@ final class PeerNetwork: @unchecked Sendable {
                             peer: member.id, urls: urls,
                             greeting: PeerGreeting(
                                 purpose: .messages, clusterID: clusterID, sender: own, receiver: member.id,
-                                formation: formation.known?.nonce ?? 0),
+                                formation: formation.known?.nonce ?? 0, key: keys.own(for: member.id)),
                             in: self))
                 }
             }
@@ -138,6 +142,23 @@ final class PeerNetwork: @unchecked Sendable {
     private func urls(of member: Identity.Member) -> [PeerURL] {
         let known: [PeerURL] = hints.urls(of: member)
         return locator?.urls(of: member.id, known: known) ?? known
+    }
+
+    /// Every address at which this process would dial a member.
+    func dialbackURLs(of member: ProcessID) -> [PeerURL] {
+        members.withLock { members in
+            guard let entry: Identity.Member = members.entries.first(where: { $0.id == member }) else {
+                return []
+            }
+            // The locator has none while it checks whether this process is a duplicate.
+            let found: [PeerURL] = urls(of: entry)
+            return found.isEmpty ? hints.urls(of: entry) : found
+        }
+    }
+
+    /// The hosts in the member list, this member's included.
+    var memberHosts: [String] {
+        PeerURL.valid(in: members.withLock { $0.entries.flatMap(\.peerURLs) }).map(\.host)
     }
 
     /// Accepts handshakes from this member alone, for a process that has no member list yet.
@@ -279,7 +300,7 @@ final class PeerNetwork: @unchecked Sendable {
                         channel.eventLoop.makeCompletedFuture {
                             try admission.admit(channel) {
                                 try channel.pipeline.syncOperations.addHandler(PeerInboundHandler(self))
-                                if url.isSecure { try encryption?.listening(channel) }
+                                try url.prepare(accepted: channel, by: encryption)
                                 try sharing?.add(to: channel)
                             }
                         }
@@ -318,7 +339,9 @@ final class PeerNetwork: @unchecked Sendable {
                 and the network
                 """)
         }
-        let greeting = PeerGreeting(purpose: .callBack, clusterID: clusterID, sender: own, receiver: member)
+        let greeting = PeerGreeting(
+            purpose: .callBack, clusterID: clusterID, sender: own, receiver: member,
+            key: keys.own(for: member))
         _ = PeerRoute.dialling(url).connect(
             bootstrap.channelOption(ChannelOptions.recvAllocator, value: Self.receiveBuffers),
             for: PeerInboundHandler(self, callingBack: greeting), by: encryption)

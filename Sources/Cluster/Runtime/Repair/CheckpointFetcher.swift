@@ -15,6 +15,7 @@ struct CheckpointFetcher {
     let options: ServerOptions
     let identity: Identity
     let formation: OwnFormation
+    let keys: DialbackKeys
     let folders: StoreFolders
     let loop: any EventLoop
     let instruments: Instruments
@@ -65,7 +66,7 @@ struct CheckpointFetcher {
         let greeting = PeerGreeting(
             purpose: .checkpointRequest, clusterID: identity.clusterID, sender: identity.memberID,
             receiver: peer,
-            formation: formation.known?.nonce ?? 0)
+            formation: formation.known?.nonce ?? 0, key: keys.own(for: peer))
         do {
             let channel: any Channel = try PeerRoute.dialling(url).connect(
                 network.bootstrap, for: PeerInboundHandler(network, callingBack: greeting),

@@ -9,6 +9,7 @@ struct RunDirectory {
     static let server: String = "../\(GuestPrograms.server)"
     static let simulator: String = "../\(GuestPrograms.simulator)"
     static let library: String = "../\(GuestPrograms.library)"
+    static let peerSecret: String = "peer-secret"
 
     let path: String
 
@@ -17,7 +18,11 @@ struct RunDirectory {
         var template: [CChar] = Array("/dev/shm/synod-sim-XXXXXX".utf8CString)
         let isCreated: Bool = mkdtemp(&template) != nil
         path = String(decoding: template.dropLast().map { UInt8($0) }, as: UTF8.self)
-        guard isCreated, programs.paths.allSatisfy({ symlink($1, "\(path)/\($0)") == 0 }) else {
+        guard isCreated, programs.paths.allSatisfy({ symlink($1, "\(path)/\($0)") == 0 }),
+            (try? LocalFile.replace(
+                "\(path)/\(Self.peerSecret)", with: Array("the simulated peer secret".utf8), mode: 0o600))
+                != nil
+        else {
             throw OptionError("cannot create a directory in /dev/shm")
         }
     }

@@ -33,10 +33,10 @@ extension Site {
     func turnOnPeerTLS() async {
         guard servers[0].peerScheme == "http" else { return }
         updateJoinLists()
-        await restartInTurn {
-            ($0.peerScheme, $0.extraFlags) = ("https", ["--peer-auto-tls", "--peer-tls-transition"])
-        }
-        await restartInTurn { $0.extraFlags = ["--peer-auto-tls"] }
+        // The peer secret of a secured cluster replaces the certificates.
+        let flags: [String] = plan.hasConsulACLs ? [] : ["--peer-auto-tls"]
+        await restartInTurn { ($0.peerScheme, $0.extraFlags) = ("https", flags + ["--peer-tls-transition"]) }
+        await restartInTurn { $0.extraFlags = flags }
     }
 
     /// The other APIs are turned on while a server is down, so no running server has heard which release it has.

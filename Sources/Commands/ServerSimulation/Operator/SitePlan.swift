@@ -54,7 +54,11 @@ import Automata
         damagesDisks = !toleratesTornWrites || procedures.contains(.failedSync)
         archives = procedures.contains(.restore) && !procedures.contains(.keptRevisions) && !World.oneIn(4)
         if procedures.contains(.deadVoter) { flags.append("--cluster-size=\(size)") }
-        if hasConsulACLs { flags += ["--consul-acl=allow", "--consul-acl-token=\(Self.consulToken)"] }
+        if hasConsulACLs {
+            flags += ["--consul-acl=allow", "--consul-acl-token=\(Self.consulToken)"]
+            // A secured cluster lets no server join without credentials.
+            flags.append("--peer-secret-file=../\(RunDirectory.peerSecret)")
+        }
         if servedAPIs.contains(.etcd) { flags.append("--bcrypt-cost=4") }
         if servedAPIs.contains(.zookeeper) { flags.append("--zookeeper-4lw-whitelist=*") }
         // The clients' sessions are then much shorter than two ticks.

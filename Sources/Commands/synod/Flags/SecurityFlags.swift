@@ -42,6 +42,13 @@ let securityFlags: [ServerFlag] = [
             valid for one of them.
             """),
     ServerFlag(
+        name: "peer-secret-file", section: .security, kind: .text, standard: "",
+        help: """
+            Path to a file with a secret of at least 16 characters that all members share. Peer connections then \
+            use TLS without certificate files, and only servers that have the secret or were added by an \
+            administrator can join. With https peer URLs, every peer must have the secret.
+            """),
+    ServerFlag(
         name: "peer-auto-tls", section: .security, kind: .bool, standard: "false",
         help: """
             Use a self-signed certificate, generated at each start, for https peer URLs. This encrypts peer \

@@ -39,8 +39,8 @@ enum Personality: Sendable {
     var wayIn: String {
         self == .zooKeeper
             ? "to add a server, set reconfigEnabled=true on all servers and run this in zkCli.sh as the superuser: "
-                + "reconfig -add server.N=HOST:PORT:ELECTIONPORT;CLIENTPORT. After synod admin recover, and in a standby, "
-                + "instead start the other servers with --join=HOST:PORT of the first"
+                + "reconfig -add server.N=HOST:PORT:ELECTIONPORT;CLIENTPORT. Without reconfig, as in a standby, "
+                + "run synod admin member add N http://HOST:PORT on a member instead"
             : "to add a member, run: etcdctl member add NAME --peer-urls=URL"
     }
 

@@ -6,8 +6,16 @@ import TLS
 extension ServeSettings {
     private var transition: PeerTransition { membership?.transition ?? PeerTransition() }
 
-    /// Whether the `https` peer listeners accept plaintext too.
-    var acceptsPlaintextPeers: Bool { server.isInTLSTransition || transition.acceptsPlaintext }
+    /// With `http` peer URLs, members that lack the secret still connect in plaintext and prove their IDs by dialback. So
+    /// one rolling restart introduces or changes the secret.
+    private var hasOptionalPeerSecret: Bool {
+        hasPeerSecret && !server.listenPeerURLs.contains { $0.hasPrefix("https://") }
+    }
+
+    /// Whether the peer listeners that have TLS accept plaintext too.
+    var acceptsPlaintextPeers: Bool {
+        server.isInTLSTransition || transition.acceptsPlaintext || hasOptionalPeerSecret
+    }
 
     /// Loads the certificates for the connections between members. Nil if there are none.
     func makePeerEncryption(notice: @escaping @Sendable (String) -> Void) throws -> PeerEncryption? {
@@ -30,7 +38,9 @@ extension ServeSettings {
             dialling: { try dialer.encrypt($0, host: $1) })
         // Consul's files have no URLs with which an operator could ask for plaintext.
         encryption.ignoresScheme = membership != nil
-        let dialsPlaintext: Bool = server.isInTLSTransition || transition.dialsPlaintext
+        encryption.listensOnHTTP = hasOptionalPeerSecret
+        let dialsPlaintext: Bool =
+            server.isInTLSTransition || transition.dialsPlaintext || hasOptionalPeerSecret
         guard dialsPlaintext || !fallbacks.isEmpty else { return encryption }
         let timeout: TimeAmount = max(
             .seconds(3), .nanoseconds(3 * Int64(server.electionTimeout.nanoseconds)))

@@ -15,6 +15,8 @@ struct ServeSettings: Sendable {
     private(set) var frontends: [any Frontend] = []
     /// Of connections between members: those that others make, and those that this one makes.
     var peerEncryption: (listening: TLSSettings, dialling: TLSSettings)?
+    /// Whether `peerEncryption` comes from `--peer-secret-file`.
+    var hasPeerSecret: Bool = false
     /// Whether a new member first asks if the others have a cluster already, and joins that.
     var joinsWhatRuns = false
     /// Asked when the member has been removed: whether the process starts over and waits to be added again.

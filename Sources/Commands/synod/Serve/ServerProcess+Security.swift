@@ -40,41 +40,26 @@ extension ServerProcess {
         return line + " (\(entry.omitted, as: "omitted") similar entries were left out)"
     }
 
-    var peerListeners: [ListenerSummary] {
+    func peerListeners(of server: Server) -> [ListenerSummary] {
         let requiresCertificates =
             settings.peerEncryption?.listening.clientCertificates == .need && !settings.acceptsPlaintextPeers
         let sasl: [String] = settings.zooKeeperFrontend?.quorum?.security.requiresSASL == true ? ["sasl"] : []
         return settings.server.listenPeerURLs.map { url in
-            let isEncrypted = url.hasPrefix("https://")
+            let isEncrypted = url.hasPrefix("https://") || settings.hasPeerSecret
+            let required: [String] =
+                isEncrypted && requiresCertificates ? [ListenerSummary.certificate] + sasl : sasl
             return ListenerSummary(
                 name: "peers", address: String(url.split(separator: "://").last ?? ""),
                 encryption: !isEncrypted ? .off : settings.acceptsPlaintextPeers ? .optional : .on,
-                authentication: isEncrypted && requiresCertificates
-                    ? [ListenerSummary.certificate] + sasl : sasl,
+                authentication: required.isEmpty && server.restrictsPeers ? ["dialback"] : required,
                 servesData: false)
         }
     }
 
     /// Logs every open port with its encryption and authentication.
-    func logListeners(_ clients: [ListenerSummary]) {
-        let peers: [ListenerSummary] = peerListeners
-        let table = ListenerTable(rows: clients + peers)
+    func logListeners(_ listeners: [ListenerSummary]) {
+        let table = ListenerTable(rows: listeners)
         for line in table.lines { log(.info, line) }
         if let warning = table.warning { log(.warning, LogLine(warning)) }
-        let isSecured = clients.contains { !$0.authentication.isEmpty }
-        let exposed = peers.filter(\.isExposed)
-        // A transition has a warning of its own.
-        guard isSecured, !settings.acceptsPlaintextPeers, let peer = exposed.first else { return }
-        let remedy: String =
-            personality == .zooKeeper
-            ? "Set sslQuorum or quorum SASL in zoo.cfg."
-            : settings.membership == nil
-                ? "Use https peer URLs with --peer-trusted-ca-file and --peer-client-cert-auth."
-                : "Set encrypt, or cert_file, key_file and ca_file."
-        log(
-            .warning,
-            "client authentication is configured, but the peer listener on \(peer.address, as: "address") does not ask for "
-                + "a certificate. Any process that reaches it can pose as a member and copy all data. \(remedy)"
-        )
     }
 }

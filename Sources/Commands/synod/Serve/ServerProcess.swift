@@ -64,6 +64,7 @@ struct ServerProcess: Sendable {
         let archive: ArchiveQueue? = settings.backups?.archiveInterval ?? .zero > .zero ? ArchiveQueue() : nil
         options.archive = archive?.add
         let authorizer: ClusterAuthorizer = makeAuthorizer(auditFile: auditFile)
+        options.peerAccess = settings.makePeerAccessPolicy(personality, authorizer)
         let follower: MigrationFollower = MigrationFollower()
         options.processMetrics = { [frontends = options.processMetrics] in
             CertificateMetrics.current() + backups.metrics + follower.metrics + authorizer.traffic.metrics
@@ -172,7 +173,7 @@ struct ServerProcess: Sendable {
             zookeeper: settings.frontends.lazy.compactMap { ($0 as? ZooKeeperFrontend)?.server }.first
                 ?? .init()
         ) {
-            listeners() + peerListeners
+            listeners() + peerListeners(of: server)
         }
         var scheduler: BackupScheduler?
         var signal: Int32?
@@ -200,7 +201,7 @@ struct ServerProcess: Sendable {
         signal = signal ?? waitUntilPublished(server, signals, for: Self.doorPatience)
         if signal == nil {
             guard open(waitingForCluster: true) else { return 1 }
-            logListeners(listeners())
+            logListeners(listeners() + peerListeners(of: server))
             announce(
                 doors.welcomes + [console.welcome].compactMap(\.self),
                 onStandardOutput: auditFile?.usesStandardOutput != true)
