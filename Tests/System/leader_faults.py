@@ -28,7 +28,7 @@ from harness.servers import KINDS, Cluster
 DOWNTIME_LIMIT = 3.0
 
 
-def hash_of_all(cluster, timeout=60):
+def hash_of_all(cluster, timeout=60, flags=()):
     """The one HashKV of all processes, at the same revision."""
     ctl = next(iter(places.etcdctls().values()), None)
     if ctl is None:
@@ -36,7 +36,7 @@ def hash_of_all(cluster, timeout=60):
     deadline = time.monotonic() + timeout
     while True:
         done = subprocess.run(
-            [ctl, f"--endpoints={cluster.endpoints}", "endpoint", "hashkv", "-w", "json"],
+            [ctl, f"--endpoints={cluster.endpoints}", *flags, "endpoint", "hashkv", "-w", "json"],
             capture_output=True, text=True, timeout=60, env={**os.environ, "ETCDCTL_API": "3"})
         hashes = json.loads(done.stdout) if done.returncode == 0 else []
         states = {(h["HashKV"]["header"]["revision"], h["HashKV"]["hash"]) for h in hashes}

@@ -72,7 +72,8 @@ def startup_table():
             expect(re.search(r"listener +address +TLS +authentication$", log, re.MULTILINE), "the table has no heading")
             expect(set(ports.values()) == listening_ports(server.members[0].process.pid), "other ports are open")
             for name, port in ports.items():
-                authentication = {"consul": consul, "admin": "administrators" if warns else "none"}.get(name, "none")
+                secured = {"admin": "administrators", "peers": "dialback"} if warns else {}
+                authentication = {"consul": consul, **secured}.get(name, "none")
                 row = rf" {name} +127\.0\.0\.1:{port} +no +{authentication}$"
                 expect(re.search(row, log, re.MULTILINE), f"no row {row!r}")
             warning = f"but these do not: etcd on 127.0.0.1:{ports['etcd']}, zookeeper on"

@@ -88,6 +88,7 @@ def test_chart_passes_lint_and_names_this_release(helm):
     ({"tls": {"peers": {"enabled": True}}}, "needs tls.peers.secretName"),
     ({"tls": {"clients": {"secretName": "s"}}}, "needs tls.clients.enabled"),
     ({"tls": {"certManager": {"issuerRef": {"name": "ca"}}}}, "needs tls.peers.enabled or"),
+    ({"peerSecretName": "s", "tls": {"peers": {"enabled": True, "secretName": "t"}}}, "peerSecretName and tls.peers.enabled"),
     ({"consulDNS": True}, "needs consul in apis"),
     ({"backup": {"claimName": "c", "s3": {"url": "s3://b", "secretName": "s"}}}, "cannot be used together"),
     ({"backup": {"s3": {"secretName": "s"}}}, "need backup.s3.url"),
@@ -146,6 +147,8 @@ def test_every_group_of_values_refuses_unknown_keys():
 def test_scaling_a_wiped_volume_and_a_rolling_upgrade_lose_no_acknowledged_write(release):
     release.change()
     founders, first_pods = release.members(), release.pods
+    secret = release.get("secret/synod-peers")["data"]
+    release.wait(lambda: "dialback" in release.pods["synod-0"].log.read_text(), "the peer port is not restricted")
     with Writer(release) as writer:
         release.change(replicas=5)
         five = release.members()
@@ -154,6 +157,7 @@ def test_scaling_a_wiped_volume_and_a_rolling_upgrade_lose_no_acknowledged_write
         release.change(replicas=3)
         assert release.members() == founders
         assert release.pods == first_pods, "scaling has restarted a pod"
+        assert release.get("secret/synod-peers")["data"] == secret
         writer.verify()
 
         # One pod comes back with the volume of a member that has left, and the other without.

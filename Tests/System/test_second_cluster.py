@@ -82,7 +82,7 @@ def test_a_wiped_first_member_rejoins_from_its_configuration_file(personality, t
     data, port = tmp_path / "data", free_port()
     if personality == "zookeeper":
         (tmp_path / "zoo.cfg").write_text(
-            f"dataDir={data}\nstandaloneEnabled=false\nadmin.enableServer=false\n"
+            f"dataDir={data}\nstandaloneEnabled=false\nreconfigEnabled=true\nadmin.enableServer=false\n"
             f"server.1=127.0.0.1:{port}:{free_port()};127.0.0.1:{free_port()}\n"
         )
         words = ["zookeeper", str(tmp_path / "zoo.cfg")]

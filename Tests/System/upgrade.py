@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """A cluster of three under load is upgraded process by process, and loses nothing.
 
-    upgrade.py --from BINARY [--writers 8] [--seed N] [--secured-only]
+    upgrade.py --from BINARY [--writers 8] [--seed N] [--only load|secured-load|apis]
 
 All three start as the earlier program. One after the other is stopped with SIGTERM, and started as the new one on the
 data that it left; puts go on at all of them, a lease is kept alive, and the history is compacted meanwhile. While both
 run, one of each is kept away for longer than the log reaches, and comes back by a checkpoint of the other program.
 Every acknowledged put must be there at its revision, the lease as well, and all processes must have the same HashKV.
+
+The same upgrade follows with etcd's authentication, Consul's default deny and ZooKeeper's superuser all turned on, once with
+peer mTLS and once without. Afterward a server without peer credentials must be refused.
 
 The upgrade is then repeated with each API secured in turn. After each step, every member must take writes to all four APIs
 and compact etcd's history, and an open API must keep the space that it had.
@@ -23,12 +26,13 @@ import threading
 from harness.api_writes import MIXES, QUOTA_BYTES, APIWrites, make_authority
 from harness.gateway import GatewayError
 from harness.report import Report, expect
-from harness.secured import Secured
-from harness.servers import Cluster, until
+from harness.secured import CONSUL_TOKEN, ETCD_PASSWORD, Mix, Secured
+from harness.servers import Cluster, Member, until
 from leader_faults import Load, hash_of_all, verify
 
 LEASE, SECONDS = 4711, 5
 SNAPSHOT_COUNT = 1000
+LOG_FLAGS = [f"--snapshot-count={SNAPSHOT_COUNT}", "--snapshot-catchup-entries=200"]
 
 
 class Renewals(threading.Thread):
@@ -59,7 +63,7 @@ def keep_away(cluster, load, member):
         expect("checkpoint" in log.read(), f"{member.name} came back without a checkpoint")
 
 
-def upgrade(cluster, options):
+def upgrade(cluster, options, etcdctl_flags=()):
     gateway = cluster.members[0].gateway
     gateway.call("/v3/lease/grant", {"ID": LEASE, "TTL": SECONDS})
     gateway.put("leased", "kept", lease=LEASE)
@@ -89,7 +93,28 @@ def upgrade(cluster, options):
         expect(len(found) == 1, f"{member.name} has lost the key of a lease that was renewed")
     revision = int(cluster.members[0].gateway.range("leased")["header"]["revision"])
     cluster.members[1].gateway.call("/v3/kv/compaction", {"revision": revision, "physical": True})
-    return f"{count} acknowledged puts all there; led after each step: {', '.join(led)}; {hash_of_all(cluster)}"
+    state = hash_of_all(cluster, flags=etcdctl_flags)
+    return f"{count} acknowledged puts all there; led after each step: {', '.join(led)}; {state}"
+
+
+def upgrade_secured_under_load(cluster, options):
+    cluster.enable_etcd_users(lambda path, body: cluster.ask("etcd", "POST", path, body, CONSUL_TOKEN))
+    for member in cluster.members:
+        member.gateway.token = cluster.etcd_token
+    outcome = upgrade(cluster, options, [f"--user=root:{ETCD_PASSWORD}"])
+    stranger = Member(cluster, len(cluster.members))
+    stranger.told = [f"--join={cluster.members[0].peer_url}"]
+    stranger.flags = ["--apis=etcd"]
+    if cluster.peer_scheme == "https":
+        certificate, key = cluster.authority.sign("application", names="subjectAltName=DNS:application.example.com")
+        stranger.flags += [f"--peer-client-cert-file={certificate}", f"--peer-client-key-file={key}"]
+    stranger.start()
+    try:
+        until(60, lambda: not stranger.running, "a server without peer credentials is not refused")
+    finally:
+        stranger.kill()
+    expect("no peer credentials" in stranger.log_tail(), stranger.log_tail())
+    return outcome
 
 
 def upgrade_secured(mix, authority, earlier):
@@ -120,13 +145,11 @@ def upgrade_secured(mix, authority, earlier):
         return f"{len(writes.written)} writes to each API; the open {writes.open_api} API holds {writes.filled_bytes} bytes"
 
 
-def check_under_load(report, options):
-    flags = [f"--snapshot-count={SNAPSHOT_COUNT}", "--snapshot-catchup-entries=200"]
-    cluster = Cluster("synod", 3, flags)
+def check_under_load(report, name, steps, cluster, options):
     for member in cluster.members:
         member.binary = options.earlier
     with cluster:
-        report.check("process by process, under load", upgrade, cluster, options)
+        report.check(name, steps, cluster, options)
         if report.failed:
             for member in cluster.members:
                 print(f"--- the end of the log of {member.name} ---\n{member.log_tail()}")
@@ -137,15 +160,20 @@ def main():
     parser.add_argument("--from", dest="earlier", required=True, metavar="BINARY")
     parser.add_argument("--writers", type=int, default=8)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
-    parser.add_argument("--secured-only", action="store_true", help="skip the upgrade under load")
+    parser.add_argument("--only", choices=["load", "secured-load", "apis"], help="run one of the three parts")
     options = parser.parse_args()
     print(f"upgrade from {options.earlier}, seed {options.seed}")
     report = Report("upgrade")
-    if not options.secured_only:
-        check_under_load(report, options)
+    if options.only in (None, "load"):
+        check_under_load(report, "process by process, under load", upgrade, Cluster("synod", 3, LOG_FLAGS), options)
     with tempfile.TemporaryDirectory() as folder:
         authority = make_authority(folder)
-        for mix in MIXES:
+        authority.sign("member")
+        for scheme, flags in [("http", []), ("https", authority.peer_flags)] if options.only in (None, "secured-load") else []:
+            cluster = Secured(Mix(etcd="users", zookeeper="superuser", consul="deny"), authority, 3, LOG_FLAGS + flags)
+            cluster.peer_scheme = scheme
+            check_under_load(report, f"secured, with {scheme} peers, under load", upgrade_secured_under_load, cluster, options)
+        for mix in MIXES if options.only in (None, "apis") else []:
             report.check(f"with {mix.secured[0]} secured", upgrade_secured, mix, authority, options.earlier)
     return report.close()
 

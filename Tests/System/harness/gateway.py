@@ -34,10 +34,16 @@ def successor(prefix):
 
 
 class Gateway:
-    def __init__(self, host, port, timeout=10.0, context=None):
+    def __init__(self, host, port, timeout=10.0, context=None, token=""):
         self.host, self.port, self.timeout, self.connection = host, port, timeout, None
         # Of the encryption, where there is one.
         self.context = context
+        # Of an etcd user, where authentication is on.
+        self.token = token
+
+    @property
+    def headers(self):
+        return {"Authorization": self.token} if self.token else {}
 
     def _connect(self, timeout):
         if self.context is None:
@@ -52,7 +58,7 @@ class Gateway:
                 self.connection.connect()
                 self.connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.connection.sock.settimeout(timeout or self.timeout)
-            self.connection.request("POST", path, json.dumps(body))
+            self.connection.request("POST", path, json.dumps(body), self.headers)
             response = self.connection.getresponse()
             text = response.read()
         except (OSError, http.client.HTTPException) as error:

@@ -51,7 +51,7 @@ class Load:
         while not self.stopping.is_set():
             if gateway is None:
                 target = (target + 1) % len(members)
-                gateway = Gateway("127.0.0.1", members[target].client_port, timeout=1.0)
+                gateway = Gateway("127.0.0.1", members[target].client_port, timeout=1.0, token=members[target].gateway.token)
             put = Put(f"{PREFIX}{index}/{chance.randrange(40)}", f"{index}-{len(puts)}-{chance.getrandbits(64):x}")
             puts.append(put)
             try:
@@ -112,7 +112,7 @@ def history(member, until, timeout=120):
     connection = http.client.HTTPConnection("127.0.0.1", member.client_port, timeout=timeout)
     try:
         create = {"key": encode(PREFIX), "range_end": encode(PREFIX[:-1] + "0"), "start_revision": 1}
-        connection.request("POST", "/v3/watch", json.dumps({"create_request": create}))
+        connection.request("POST", "/v3/watch", json.dumps({"create_request": create}), member.gateway.headers)
         stream = connection.getresponse()
         last = 0
         while last < until:
