@@ -54,7 +54,8 @@ package struct ProxyCommand: ParsableCommand {
         signal(SIGHUP, SIG_IGN)
         StandardStreams.useQueues()
         try CellOptions.interruptible("proxy") { [self] in
-            try await RelayLimits.install(limitValues, descriptorsPerConnection: 1) {
+            try await RelayLimits.install(limitValues, descriptorsPerConnection: 1, hostNames: [listen.host])
+            {
                 writeAll("synod proxy: \($0)\n", to: 2)
             }
             let desk = CellDesk(

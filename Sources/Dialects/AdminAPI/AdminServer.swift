@@ -69,10 +69,6 @@ package final class AdminServer: Sendable {
     func serve(_ head: HTTPRequestHead, body: [UInt8] = [], from client: AdminClient) async throws
         -> AdminJSON?
     {
-        // Browsers send this header, and let any web page send a POST to a port on loopback.
-        guard !head.headers.contains(name: "origin") else {
-            throw AdminFailure(status: 403, "the admin API does not accept requests from web pages")
-        }
         let route: AdminRoute = try AdminRoute.find(head)
         var arguments = try AdminArguments(uri: head.uri, allowing: route.parameters)
         arguments.body = body

@@ -24,6 +24,7 @@ final class CellRequests: HTTPRequests {
         self.isEncrypted = isEncrypted
         (self.connection, self.certified, self.desk) = (connection, certified, desk)
         largeResponses = LargeResponseQueue(at: desk)
+        connection.browserCheck?.isEncrypted = isEncrypted
     }
 
     func onHead(_ head: HTTPRequestHead) {
@@ -36,10 +37,6 @@ final class CellRequests: HTTPRequests {
         // This holds for reads too, because a browser sends a GET without an Origin header.
         guard head.method == .POST else {
             return refuse(CellRefusal(.invalid, "only the POST method is allowed"), as: .methodNotAllowed)
-        }
-        // A page in a browser can send plain text to any address without asking.
-        guard !head.headers.contains(name: "Origin") else {
-            return refuse(CellRefusal(.denied, "requests from browsers (Origin header) are not allowed"))
         }
         if let route {
             call = UnaryCall(

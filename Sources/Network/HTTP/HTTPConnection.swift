@@ -33,6 +33,8 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     /// A response that is produced piece by piece goes on below so many bytes that the kernel has not taken.
     package static let lowWaterBytes = 65_536
 
+    /// Every listener has the check unless it replaces it. Nil is only for a port that no browser can reach.
+    package var browserCheck: BrowserCheck? = BrowserCheck()
     private let rules: Rules
     /// Nil when the connection is over: it has kept this one, and is kept by it.
     private var requests: (any HTTPRequests)?
@@ -115,6 +117,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     }
 
     package func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        browserCheck?.note(event)
         if let draining = event as? ClientListener.Draining, !isDraining {
             isDraining = true
             requests?.onDraining()
@@ -164,6 +167,12 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
             self.head = head
             responseHasBegun = false
             if let refusal = HTTPRefusal(head) { return refuse(refusal.status, refusal.reason) }
+            if let channel,
+                let refusal = browserCheck?.refusal(
+                    of: head, on: channel, isForPage: requests?.isForPage(head) == true)
+            {
+                return refuse(refusal.status, refusal.reason)
+            }
             requests?.onHead(head)
         case .body(let bytes): if head != nil { requests?.onBody(bytes) }
         case .end:

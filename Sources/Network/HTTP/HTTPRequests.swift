@@ -21,6 +21,8 @@ package protocol HTTPRequests: AnyObject {
     func onAbandon()
     /// For every response to the request, in front of its other headers.
     func headers(for request: HTTPRequestHead) -> HTTPHeaders
+    /// Whether the request is for the web console, to which other sites may link. See `BrowserPolicy`.
+    func isForPage(_ request: HTTPRequestHead) -> Bool
 }
 
 extension HTTPRequests {
@@ -31,6 +33,7 @@ extension HTTPRequests {
     package func onDraining() {}
     package func onAbandon() {}
     package func headers(for request: HTTPRequestHead) -> HTTPHeaders { HTTPHeaders() }
+    package func isForPage(_ request: HTTPRequestHead) -> Bool { false }
 }
 
 extension HTTPRequestHead {

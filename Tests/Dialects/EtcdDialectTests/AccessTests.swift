@@ -22,20 +22,13 @@ import Testing
         #expect(PasswordHash.make("se\0cret", cost: 4) == nil && !PasswordHash.matches([], ""))
     }
 
-    @Test("a browser's page reads answers where its origin may, and reaches the server by a name that it has")
+    @Test("a browser's page reads answers where its origin may")
     func browsers() {
         var settings = AccessSettings()
-        #expect(settings.allowedOrigin(for: nil) == "*" && settings.takes(host: nil))
+        #expect(settings.allowedOrigin(for: "http://a:1") == nil)
         settings.origins = ["http://a:1"]
-        settings.hosts = ["db", "::1"]
         #expect(settings.allowedOrigin(for: "http://a:1") == "http://a:1")
         #expect(settings.allowedOrigin(for: "http://b:1") == nil && settings.allowedOrigin(for: nil) == nil)
-        for (host, isTaken) in [
-            ("db", true), ("db:1", true), ("[::1]:2", true), ("dbs", false), (":1", false),
-        ] {
-            #expect(settings.takes(host: host) == isTaken, "\(host)")
-        }
-        #expect(!settings.takes(host: nil))
     }
 
     private let rules = {

@@ -8,7 +8,7 @@ import Testing
 /// The page from which `synod backup` reads.
 @Suite("Backups over HTTP") struct BackupDownloadTests {
     private func request(_ method: String = "GET", version: String = "1.0") -> String {
-        "\(method) /synod/backup HTTP/\(version)\r\nHost: x\r\n\r\n"
+        "\(method) /synod/backup HTTP/\(version)\r\nHost: localhost\r\n\r\n"
     }
 
     /// Keys with values of 5 kB, several pieces of a checkpoint.

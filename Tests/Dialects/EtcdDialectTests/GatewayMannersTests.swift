@@ -8,7 +8,7 @@ import Testing
 
     private func post(_ path: String, _ body: String, version: String = "1.1", headers: String = "") -> String
     {
-        "POST \(path) HTTP/\(version)\r\nHost: x\r\n\(headers)Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
+        "POST \(path) HTTP/\(version)\r\nHost: localhost\r\n\(headers)Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
     }
 
     @Test(
@@ -104,8 +104,8 @@ import Testing
         "what Go's server refuses at once is refused",
         arguments: [
             ("GET /health HTTP/1.1\r\n\r\n", 400, "missing required Host header"),
-            ("GET /health HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n", 400, "too many Host headers"),
-            ("GET /health HTTP/1.1\r\nHost: a\r\nExpect: wonders\r\n\r\n", 417, ""),
+            ("GET /health HTTP/1.1\r\nHost: localhost\r\nHost: b\r\n\r\n", 400, "too many Host headers"),
+            ("GET /health HTTP/1.1\r\nHost: localhost\r\nExpect: wonders\r\n\r\n", 417, ""),
         ])
     func refusals(request: String, status: Int, reason: String) async throws {
         try await withServer { server in

@@ -19,7 +19,7 @@ import Testing
                     #expect(response.status == 200)
                     #expect(response.body.contains("\"revision\":\"\(revision)\""))
                     #expect(response.headers["grpc-metadata-content-type"] == "application/grpc")
-                    #expect(response.headers["access-control-allow-origin"] == "*")
+                    #expect(response.headers["access-control-allow-origin"] == nil)
                 }
             }
         }
@@ -51,7 +51,7 @@ import Testing
                 ("watch", #"{"create_request":{"key":"YQ=="}}"#), ("kv/range", "}"), ("kv/put", put),
             ]
             let bytes = requests.map { path, body in
-                "POST /v3/\(path) HTTP/1.1\r\nHost: x\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)"
+                "POST /v3/\(path) HTTP/1.1\r\nHost: localhost\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)"
             }.joined()
             // Which it mostly is by the time that the server writes.
             for _ in 0..<200 { try await HTTPTestClient.abandon(port: server.port, after: bytes) }
@@ -94,7 +94,7 @@ import Testing
                 let preflight = try await client.response()
                 #expect(preflight.status == 200)
                 #expect(
-                    preflight.headers["access-control-allow-methods"] == "POST, GET, OPTIONS, PUT, DELETE")
+                    preflight.headers["access-control-allow-methods"] == nil)
             }
         }
     }
@@ -143,13 +143,13 @@ import Testing
         try await withServer { server in
             try await HTTPTestClient.with(port: server.port) { client in
                 try await client.write(
-                    "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: \(put.utf8.count)\r\n\r\n"
+                    "POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: \(put.utf8.count)\r\n\r\n"
                 )
                 #expect(try await client.head().status == 100)
                 try await client.write(put)
                 #expect(try await client.response().status == 200)
                 try await client.write(
-                    "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 100000000\r\n\r\n")
+                    "POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100000000\r\n\r\n")
                 #expect(try await client.response().status == 413)
                 #expect(try await client.isClosed())
             }

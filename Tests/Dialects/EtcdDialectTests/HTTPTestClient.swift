@@ -58,7 +58,7 @@ final class HTTPTestClient: Sendable {
         func request(_ method: String, _ path: String, _ body: String = "", headers: String = "") async throws
         {
             try await write(
-                "\(method) \(path) HTTP/1.1\r\nHost: x\r\n\(headers)Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
+                "\(method) \(path) HTTP/1.1\r\nHost: localhost\r\n\(headers)Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
             )
         }
 

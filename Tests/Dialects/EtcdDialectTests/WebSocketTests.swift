@@ -6,7 +6,7 @@ import Testing
 @Suite("Calls over a WebSocket") struct WebSocketTests {
     /// The key and the answer to it are those of RFC 6455, section 1.3.
     private static let opening =
-        "GET /v3/watch HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: keep-alive, Upgrade\r\n"
+        "GET /v3/watch HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: keep-alive, Upgrade\r\n"
         + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
 
     private func frame(_ opcode: UInt8, _ text: String, isLast: Bool = true) -> [UInt8] {

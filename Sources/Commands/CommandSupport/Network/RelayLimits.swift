@@ -1,3 +1,4 @@
+import Glibc
 import HTTP
 import Listening
 import NIOCore
@@ -17,14 +18,18 @@ package enum RelayLimits {
             .option(metricsFlag, .text, metricsHelp)
         ]
 
-    /// Installs the limits, and serves the metrics until the process exits if an address is given.
+    /// Installs the limits and the host names in `SYNOD_HOST_WHITELIST`, and serves the metrics until the process exits if an address is given.
     ///
     /// - Parameter flags: the given values by the name of their flag.
+    /// - Parameter hostNames: the names in the addresses on which the process listens.
     package static func install(
-        _ flags: [String: String], descriptorsPerConnection: Int, log: @escaping @Sendable (String) -> Void
+        _ flags: [String: String], descriptorsPerConnection: Int, hostNames: [String] = [],
+        log: @escaping @Sendable (String) -> Void
     ) async throws(UsageError) {
         try ResourceLimits.Settings(flags: { flags[$0] })
             .install(descriptorsPerConnection: descriptorsPerConnection, log: log)
+        let listed: String = getenv("SYNOD_HOST_WHITELIST").map { String(cString: $0) } ?? ""
+        BrowserCheck.allow(hostNames: hostNames + SettingList.items(listed))
         guard let address = flags[metricsFlag], !address.isEmpty else { return }
         let url = try ServerURL("http://" + address)
         guard url.canBeBound else {

@@ -25,8 +25,9 @@ final class LocalRequestHandler: ChannelInboundHandler, @unchecked Sendable {
     private var body: [UInt8] = []
     /// Ends a blocking query.
     private var wait: EventLoopPromise<Void>?
+    private var browserCheck: BrowserCheck
 
-    init(_ agent: ClientAgent) { self.agent = agent }
+    init(_ agent: ClientAgent) { (self.agent, browserCheck) = (agent, agent.plan.restrictions.browserCheck) }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
@@ -40,6 +41,7 @@ final class LocalRequestHandler: ChannelInboundHandler, @unchecked Sendable {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        browserCheck.note(event)
         if event is ClientListener.Draining { wait.take()?.succeed() }
         context.fireUserInboundEventTriggered(event)
     }
@@ -72,6 +74,13 @@ final class LocalRequestHandler: ChannelInboundHandler, @unchecked Sendable {
     }
 
     private func begin(_ head: HTTPRequestHead, _ context: ChannelHandlerContext) {
+        if let refusal = browserCheck.refusal(of: head, on: context.channel, isForPage: head.isForConsulUI) {
+            phase = .responding
+            return respond(
+                refusal.status, ["Content-Type": "text/plain; charset=utf-8"], Array(refusal.reason.utf8),
+                to: head,
+                keepsConnection: false)
+        }
         let request: ClientAgentAPI.Request? = agent.api.request(for: head) { agent.directory.view.hasServer }
         phase = request.map { .reading($0, head) } ?? .forwarding
         let length: Int = head.headers.first(name: "content-length").map { Int($0) ?? .max } ?? 0

@@ -1,5 +1,6 @@
 import AdminAPI
 import CommandSupport
+import HTTP
 import Listening
 import NIOCore
 import Runtime
@@ -19,13 +20,14 @@ final class ConsoleListener: Sendable {
         notice: @escaping @Sendable (String) -> Void
     ) async throws {
         var options = WebConsole.Settings()
-        (options.isReadOnly, options.hostNames) = (settings.isReadOnly, settings.hostNames)
+        options.isReadOnly = settings.isReadOnly
         options.accountProviders = frontends.compactMap(\.accounts)
         let consul: ConsulFrontend? = frontends.compactMap { $0 as? ConsulFrontend }.first
         let zookeeper: ZooKeeperFrontend? = frontends.compactMap { $0 as? ZooKeeperFrontend }.first
         options.maxConsulValueBytes = consul?.server.maxBodyBytes ?? 0
         options.maxZooKeeperFrameBytes = zookeeper?.server.maxFrameBytes ?? 0
         isOnConsulPort = consul?.servesConsole == true
+        if isOnConsulPort || !settings.addresses.isEmpty { BrowserCheck.allow(hostNames: settings.hostNames) }
         (console, self.settings, self.notice) = (WebConsole(options), settings, notice)
         if !settings.isDefault { try await bind(on: loops) }
     }

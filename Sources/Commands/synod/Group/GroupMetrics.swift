@@ -10,6 +10,7 @@ import NIOPosix
 enum GroupMetrics {
     /// Returns the address, with a real port.
     static func serve(_ server: GroupServer, at address: HostAddress) throws -> HostAddress {
+        BrowserCheck.allow(hostNames: [address.host])
         let listener = try ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelInitializer { channel in

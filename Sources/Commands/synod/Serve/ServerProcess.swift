@@ -109,6 +109,7 @@ struct ServerProcess: Sendable {
             log(.fatal, LogLine(error.message))
             return 1
         }
+        settings.allowHostNames()
         let loops = MultiThreadedEventLoopGroup(numberOfThreads: clientLoops)
         func wait<R: Sendable>(for body: @escaping @Sendable () async throws -> R) throws -> R {
             try loops.any().makeFutureWithTask(body).wait()

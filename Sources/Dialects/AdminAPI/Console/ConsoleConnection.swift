@@ -15,6 +15,8 @@ final class ConsoleConnection: HTTPRequests {
         (self.console, self.connection, self.client) = (console, connection, client)
     }
 
+    func isForPage(_ request: HTTPRequestHead) -> Bool { true }
+
     func onHead(_ head: HTTPRequestHead) {
         body = []
         maxBodyBytes =

@@ -1,6 +1,7 @@
 import ChubbyProtocol
 import Coordination
 import Endpoints
+import HTTP
 import Listening
 import NIOCore
 import NIOHTTP1
@@ -16,8 +17,6 @@ import TextForms
 package final class WebConsole: WebApplication {
     package struct Settings: Sendable {
         package var isReadOnly: Bool = false
-        /// The DNS names under which it may be opened without a login, in lowercase.
-        package var hostNames: [String] = []
         package var accountProviders: [any AccountProvider] = []
         package var maxConsulValueBytes: Int = 0
         package var maxZooKeeperFrameBytes: Int = 0
@@ -153,18 +152,12 @@ package final class WebConsole: WebApplication {
             hasTrustedCertificate: request.hasTrustedCertificate)
     }
 
-    /// Without a login, a web page whose DNS name is rebound to this address could otherwise use the console.
-    private func checkHost(_ header: String) throws(AdminFailure) {
-        let name: Substring =
-            header.hasPrefix("[") ? header.dropFirst().prefix { $0 != "]" } : header.prefix { $0 != ":" }
-        let host: String = name.lowercased()
-        guard
-            host == "localhost" || settings.hostNames.contains(host)
-                || (try? SocketAddress(ipAddress: host, port: 0)) != nil
-        else {
+    /// The listeners check the name only on loopback. A console without a login needs the check on every address.
+    private func checkHost(_ host: String) throws(AdminFailure) {
+        guard BrowserCheck.isOwn(host: host) else {
             throw AdminFailure(
                 status: 421,
-                "no API is secured, so the console answers only under an IP address, localhost or a name in --console-hosts; add \(AuditEvent.quoted(host)) there"
+                "no API is secured, so the console answers only under an IP address or a name of this server; add the name in \(AuditEvent.quoted(host)) to --console-hosts"
             )
         }
     }

@@ -20,6 +20,8 @@ final class ConsulRequests: HTTPRequests {
         body = RequestBody(endpoint.server)
     }
 
+    func isForPage(_ request: HTTPRequestHead) -> Bool { request.isForConsulUI }
+
     func onHead(_ head: HTTPRequestHead) {
         body.reset()
         consoleBodyBytes = 0

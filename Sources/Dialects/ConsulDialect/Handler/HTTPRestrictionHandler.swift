@@ -77,6 +77,7 @@ extension ConsulServer {
         let connection: HTTPConnection = try channel.pipeline.syncOperations.handler(
             type: HTTPConnection.self)
         guard !restrictions.isEmpty else { return try connection.serveDirectly() }
+        connection.browserCheck = restrictions.browserCheck
         try restrictions.apply(to: channel, before: connection, exemption: (Self.markHeader, ownMark))
     }
 }

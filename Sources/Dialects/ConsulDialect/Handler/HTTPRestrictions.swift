@@ -1,4 +1,6 @@
+import HTTP
 import NIOCore
+import NIOHTTP1
 
 /// The settings of Consul's `http_config` block, which servers and client agents apply to every HTTP request.
 package struct HTTPRestrictions: Sendable {
@@ -46,6 +48,13 @@ package struct HTTPRestrictions: Sendable {
 
     package init() {}
 
+    /// Admits the web pages that the operator has named in `Access-Control-Allow-Origin`.
+    package var browserCheck: BrowserCheck {
+        BrowserCheck(
+            origins: responseHeaders.filter { $0.name.lowercased() == "access-control-allow-origin" }.map(
+                \.value))
+    }
+
     var isEmpty: Bool { blockedPrefixes.isEmpty && writeNetworks.isEmpty && responseHeaders.isEmpty }
 
     /// Inserts the restrictions in front of the handler that serves the requests, if there are any.
@@ -58,4 +67,9 @@ package struct HTTPRestrictions: Sendable {
         try channel.pipeline.syncOperations.addHandler(
             HTTPRestrictionHandler(self, exemption: exemption), position: .before(handler))
     }
+}
+
+extension HTTPRequestHead {
+    /// Whether a request to Consul's HTTP port is for the web console, or is redirected to it.
+    package var isForConsulUI: Bool { uri == "/" || uri == "/ui" || uri.hasPrefix("/ui/") }
 }

@@ -19,28 +19,17 @@ public struct AccessSettings: Sendable {
     public var takesCertificates = false
     /// Whether every TCP listener of the API demands a client certificate, which secures it without users.
     public var requiresCertificates: Bool = false
-    /// Of pages in browsers that may read answers; `*` for all.
-    public var origins: Set<String> = ["*"]
-    /// Host names that a request over HTTP/1.1 in the clear may be for; `*` for all. A page in a browser that has its own
-    /// name point to this server comes with that name (CVE-2018-5702).
-    public var hosts: Set<String> = ["*"]
+    /// The origins whose web pages may use the API; `*` for all.
+    public var origins: Set<String> = []
+    /// The names that a plaintext HTTP request may be for, besides the server's own; `*` for all. If there are none, only
+    /// requests to a loopback address are checked.
+    public var hosts: Set<String> = []
 
     public init() {}
 
     /// What a browser is to be told; nil where its page may not read the answer.
     func allowedOrigin(for origin: String?) -> String? {
-        if origins.isEmpty || origins.contains("*") { return "*" }
+        if origins.contains("*") { return "*" }
         return origin.flatMap { origins.contains($0) ? $0 : nil }
-    }
-
-    /// - Parameter header: that named Host, with a port or without.
-    func takes(host header: String?) -> Bool {
-        if hosts.isEmpty || hosts.contains("*") { return true }
-        guard let header else { return false }
-        if hosts.contains(header) { return true }
-        guard let colon = header.lastIndex(of: ":") else { return false }
-        var host = header[..<colon]
-        if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
-        return hosts.contains(String(host))
     }
 }

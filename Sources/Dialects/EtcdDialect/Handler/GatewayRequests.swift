@@ -13,7 +13,7 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         case all
         /// Everything but the JSON gateway.
         case pages
-        /// The pages that hold no data.
+        /// Only metrics and health checks.
         case operators
     }
 
@@ -32,6 +32,9 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         self.endpoint = endpoint
         self.offer = offer
         client = origin
+        let access: AccessSettings = endpoint.server.access
+        connection.browserCheck = BrowserCheck(
+            origins: Array(access.origins), hostNames: Array(access.hosts), isEncrypted: origin.isEncrypted)
     }
 
     /// A body of JSON, where bytes take four thirds of their room, for the largest message that gRPC takes.
@@ -92,12 +95,6 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
     func onHead(_ head: HTTPRequestHead) {
         bodyBytes = 0
         pageBody = []
-        let host = head.headers.first(name: "host")
-        guard client.isEncrypted || endpoint.server.access.takes(host: host) else {
-            return connection.refuse(
-                .misdirectedRequest,
-                "host \(host ?? "") is not allowed; add it to --host-whitelist or use TLS")
-        }
         let path: String
         switch RequestTarget(head.method, head.uri) {
         case .path(let text): path = text
@@ -145,7 +142,7 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         }
         switch GatewayRoute(head.method, path: path) {
         case .preflight: connection.respond(.ok, [])
-        case .page(.backup) where offer == .operators:
+        case .page(let page) where offer == .operators && !page.isForMonitoring:
             connection.respondText(.notFound, "404 page not found\n")
         case .page(.backup) where head.method == .GET:
             let metadata = GRPCMetadata(gatewayHeaders: head.headers)
@@ -183,12 +180,8 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
         connection.refuse(.payloadTooLarge, GatewayError.unary(status), type: "application/json")
     }
 
-    /// The connection is a WebSocket's from here on, unless a page asks for that which may not read answers.
+    /// The connection is a WebSocket's from here on.
     private func goOn(_ opening: WebSocketOpening, _ method: EtcdMethod, _ head: HTTPRequestHead) {
-        let origin = head.headers.first(name: "origin")
-        guard origin == nil || endpoint.server.access.allowedOrigin(for: origin) != nil else {
-            return connection.respondText(.forbidden, "\(origin!) is not an allowed origin (--cors)\n")
-        }
         let (endpoint, limit, client) = (endpoint, bodyLimit, client)
         let socket = WebSocketHandler(endpoint: endpoint, maxMessageBytes: maxMessageBytes, bodyLimit: limit)
         connection.upgrade(opening.answer) {
@@ -218,4 +211,13 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
 
     func writeStream(_ bytes: [UInt8]) { connection.writeStream(bytes) }
     func endResponse() { connection.endResponse() }
+}
+
+extension OperatorPage {
+    fileprivate var isForMonitoring: Bool {
+        switch self {
+        case .health, .live, .ready, .metrics: true
+        case .version, .backup, .logLevel: false
+        }
+    }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import TextForms
 
 /// One request over HTTP/1.1 and its answer, after which the connection is closed.
 struct PageConnection: Sendable {
@@ -17,7 +18,7 @@ struct PageConnection: Sendable {
         }
     }
 
-    func serve(_ pages: (PageRequest) -> PageAnswer) {
+    func serve(under policy: BrowserPolicy, _ pages: (PageRequest) -> PageAnswer) {
         defer { close(socket) }
         guard let head = readHead() else { return }
         let line = String(decoding: head.prefix { $0 != 10 && $0 != 13 }, as: UTF8.self)
@@ -28,6 +29,10 @@ struct PageConnection: Sendable {
             send(PageAnswer(plain: "That is no request of HTTP/1.", status: 400))
         } else if !["GET", "HEAD"].contains(words[0]) || !words[1].hasPrefix("/") {
             send(PageAnswer(plain: "Only GET of an address of the lab is answered.", status: 405))
+        } else if let refusal = policy.refusal(
+            of: Self.headers(in: head), checksHost: isToLoopback, isForPage: true)
+        {
+            send(PageAnswer(plain: "The request is refused: \(refusal.reason).", status: refusal.status))
         } else {
             return send(pages(PageRequest(target: words[1]) { isGone }), withBody: words[0] == "GET")
         }
@@ -57,6 +62,30 @@ struct PageConnection: Sendable {
         return head
     }
 
+    private static func headers(in head: [UInt8]) -> BrowserPolicy.Headers {
+        var headers = BrowserPolicy.Headers()
+        for line: Substring in String(decoding: head, as: UTF8.self).split(separator: "\n").dropFirst() {
+            let parts: [Substring] = line.split(separator: ":", maxSplits: 1)
+            if parts.count == 2 {
+                headers.add(name: String(parts[0]), value: parts[1].filter { !$0.isWhitespace })
+            }
+        }
+        return headers
+    }
+
+    private var isToLoopback: Bool {
+        var (address, length) = (sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size))
+        var text = [CChar](repeating: 0, count: 64)
+        withUnsafeMutableBytes(of: &address) { (bytes: UnsafeMutableRawBufferPointer) in
+            let pointer: UnsafeMutablePointer<sockaddr>? = bytes.baseAddress?.assumingMemoryBound(
+                to: sockaddr.self)
+            guard getsockname(socket, pointer, &length) == 0 else { return }
+            getnameinfo(pointer, length, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST)
+        }
+        return BrowserPolicy.isLoopback(
+            String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self))
+    }
+
     /// A browser closes the connection of a request that it has given up.
     private var isGone: Bool {
         var byte: UInt8 = 0
@@ -72,7 +101,8 @@ struct PageConnection: Sendable {
     }
 
     private static let reasons = [
-        200: "OK", 400: "Bad Request", 404: "Not Found", 405: "Method Not Allowed",
+        200: "OK", 400: "Bad Request", 403: "Forbidden", 404: "Not Found", 405: "Method Not Allowed",
+        421: "Misdirected Request",
         431: "Request Header Fields Too Large", 503: "Service Unavailable",
     ]
 

@@ -1,5 +1,7 @@
+import FileAccess
 import Glibc
 import Synchronization
+import TextForms
 
 /// Serves pages to the browsers of a person or a class, with nothing but the C library, so that who explores
 /// a model needs no package of others.
@@ -15,6 +17,7 @@ package final class PageServer: Sendable {
     /// `HOST:PORT`, with the port that the system has chosen.
     package let address: String
     private let listener: Int32
+    private let policy: BrowserPolicy
     private let connections = Atomic<Int>(0)
     /// Each search may hold many states, so only a few run at a time.
     private let searches = Turnstile(places: 8)
@@ -44,6 +47,7 @@ package final class PageServer: Sendable {
         // Addresses of both families have their port in the same place.
         let chosen = UnsafeRawPointer(found.pointee.ai_addr).loadUnaligned(as: sockaddr_in.self).sin_port
         self.listener = listener
+        policy = BrowserPolicy { [host] + MachineNames.all }
         self.address = "\(host):\(UInt16(bigEndian: chosen))"
     }
 
@@ -71,7 +75,7 @@ package final class PageServer: Sendable {
             let isStarted =
                 isWelcome
                 && Self.detach { [self] in
-                    connection.serve { request in
+                    connection.serve(under: policy) { request in
                         request.isSearch ? searches.pass { pages(request) } : pages(request)
                     }
                     connections.subtract(1, ordering: .relaxed)

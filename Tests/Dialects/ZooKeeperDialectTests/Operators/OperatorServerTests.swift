@@ -77,7 +77,7 @@ private struct OperatorServer {
 
     /// The status and the body.
     func get(_ path: String) async throws -> (status: Substring, body: Substring) {
-        let answer = try await ask(admin, "GET \(path) HTTP/1.1\r\nHost: a\r\n\r\n")
+        let answer = try await ask(admin, "GET \(path) HTTP/1.1\r\nHost: localhost\r\n\r\n")
         let end = try #require(answer.firstRange(of: "\r\n\r\n"))
         return (answer.split(separator: " ")[1], answer[end.upperBound...])
     }

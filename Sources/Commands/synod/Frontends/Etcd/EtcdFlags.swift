@@ -103,16 +103,17 @@ let etcdFlags: [ServerFlag] = [
             kept in DATA-DIR/fixtures/client.
             """),
     ServerFlag(
-        name: "cors", section: .security, kind: .text, standard: "*",
+        name: "cors", section: .security, kind: .text, standard: "",
         help: """
-            Origins that may read the etcd API's responses in a browser (CORS), separated by commas. * \
-            allows all origins.
+            Origins whose web pages may use the etcd API (CORS), separated by commas. * allows all origins. \
+            Requests from other web pages are refused.
             """),
     ServerFlag(
-        name: "host-whitelist", section: .security, kind: .text, standard: "*",
+        name: "host-whitelist", section: .security, kind: .text, standard: "",
         help: """
-            Allowed values of the Host header in HTTP requests to the etcd API without TLS, separated by \
-            commas. * allows all hosts.
+            Further DNS names, separated by commas, that plaintext HTTP requests to a loopback address may have \
+            in their Host header, on every port. IP addresses, localhost and the server's own names always \
+            work. If set, etcd's ports check the header on all addresses, and * allows all names there.
             """),
     ServerFlag(
         name: "auth-token", section: .auth, kind: .text, standard: "simple",

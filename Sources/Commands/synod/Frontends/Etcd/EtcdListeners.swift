@@ -54,7 +54,7 @@ final class EtcdListeners: FrontDoor {
                 }
                 try await listen(settings.listenURLs, "clients", settings.httpURLs.isEmpty ? http : nil)
                 try await listen(settings.httpURLs, "HTTP clients", servesGRPC: false, http)
-                try await listen(settings.metricsURLs, "metrics") {
+                try await listen(settings.metricsURLs, "metrics", servesGRPC: false) {
                     try $0.configureMetrics($1, isEncrypted: isEncrypted)
                 }
             }

@@ -1,6 +1,6 @@
 import GRPC
 
-/// Refuses the gRPC calls that arrive on one of `--listen-client-http-urls`.
+/// Refuses the gRPC calls that arrive on one of `--listen-client-http-urls` or `--listen-metrics-urls`.
 final class HTTPOnlyService: GRPCService {
     func open(_ call: any GRPCCall, path: String, metadata: GRPCMetadata) -> (any GRPCReceiver)? {
         call.finish(

@@ -87,8 +87,8 @@ let zooKeeperFlags: [ServerFlag] = [
         name: "zookeeper-admin-address", section: .zooKeeper, kind: .text, standard: "",
         help: """
             Addresses to listen on for ZooKeeper's AdminServer, as IP:PORT separated by commas. It serves \
-            /commands and /metrics over HTTP, or over HTTPS if a zoo.cfg asks for it. Only the command \
-            snapshot requires authentication.
+            /commands and /metrics over HTTP, or over HTTPS if a zoo.cfg asks for it. Once an API is \
+            secured, the commands that change the server or name znodes require an administrator.
             """,
         emptyMeansNone: true),
     ServerFlag(

@@ -54,8 +54,11 @@ extension ConsulServer {
     {
         try configure(channel)
         let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
+        let connection: HTTPConnection = try pipeline.handler(type: HTTPConnection.self)
+        // A browser cannot make this port's handshake, and the client agent has checked its clients by its own settings.
+        connection.browserCheck = nil
         try pipeline.addHandler(
             AgentConnectionGate(keyProofs: keyProofs, requiresToken: requiresToken),
-            position: .before(try pipeline.handler(type: HTTPConnection.self)))
+            position: .before(connection))
     }
 }

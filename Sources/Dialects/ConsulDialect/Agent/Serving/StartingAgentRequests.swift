@@ -30,8 +30,12 @@ package final class StartingAgentRequests: HTTPRequests {
         let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
         try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
         try pipeline.addHandler(AgentConnectionGate(keyProofs: keyProofs, requiresToken: false))
-        try pipeline.addHandler(
-            HTTPConnection(.init(servesOne: true)) { StartingAgentRequests($0, introduce: introduce) })
+        let connection = HTTPConnection(.init(servesOne: true)) {
+            StartingAgentRequests($0, introduce: introduce)
+        }
+        // As on the server port of a running server, the client agent has made this check.
+        connection.browserCheck = nil
+        try pipeline.addHandler(connection)
     }
 
     package func onHead(_ head: HTTPRequestHead) {}

@@ -23,6 +23,7 @@ package final class StartingServerRequests: HTTPRequests {
         let connection = HTTPConnection(.init(servesOne: true)) {
             StartingServerRequests($0, settings.access, join: settings.actions.join)
         }
+        connection.browserCheck = restrictions.browserCheck
         try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
         try channel.pipeline.syncOperations.addHandler(connection)
         try restrictions.apply(to: channel, before: connection, exemption: nil)

@@ -26,7 +26,7 @@ extension ZooKeeperServer {
             HTTPConnection(.init(patience: Self.patience, servesOne: true, background: reads)) {
                 Pages(on: $0) { head in
                     (offer == .all ? self.backupPage(for: head, from: origin, on: eventLoop) : nil)
-                        ?? self.page(for: head, offer, on: eventLoop)
+                        ?? self.page(for: head, offer, from: origin, on: eventLoop)
                 }
             })
     }
@@ -34,7 +34,7 @@ extension ZooKeeperServer {
     private static let commands = "/commands"
 
     private func page(
-        for head: HTTPRequestHead, _ offer: AdminOffer, on eventLoop: any EventLoop
+        for head: HTTPRequestHead, _ offer: AdminOffer, from origin: ClientOrigin, on eventLoop: any EventLoop
     ) -> EventLoopFuture<Page> {
         func succeed(_ page: Page) -> EventLoopFuture<Page> {
             eventLoop.makeSucceededFuture(page)
@@ -65,6 +65,7 @@ extension ZooKeeperServer {
         guard let command = AdminCommand(name: String(name)) else {
             return succeed(Self.json(AdminAnswer.unknown(String(name))))
         }
+        if let page: Page = refusal(of: command, head, from: origin) { return succeed(page) }
         let arguments = query.split(separator: "&").map {
             $0.split(separator: "=", maxSplits: 1).map(String.init)
         }

@@ -107,12 +107,10 @@ extension ZooKeeperServer {
     private func authorizeSnapshot(
         _ authorization: String?, from origin: ClientOrigin, _ event: inout AuditEvent
     ) throws {
-        let words: [Substring] = (authorization ?? "").split(separator: " ", maxSplits: 1)
-        guard words.count == 2, ["digest", "Bearer"].contains(words[0]) else {
+        guard let secret: String = Self.secret(in: authorization) else {
             throw SnapshotRefusal(
                 status: .unauthorized, reason: "send the header Authorization: digest NAME:PASSWORD")
         }
-        let secret = String(words[1])
         let superuser: String? = try service.read {
             ZooKeeperAdministrators(settings).administrator(with: secret, in: $0)
         }
