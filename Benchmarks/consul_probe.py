@@ -158,7 +158,7 @@ class Probe:
     def watch(self, path: str, watchers: int, change: Callable[[], object], headers: str = "") -> tuple[Cost, Cost]:
         """What it costs to begin that many blocking queries, and to answer them after the change."""
         self.ask("GET", path)
-        request = f"GET /v1/{path}?index={self.index}&wait=10m HTTP/1.1\r\nHost: x\r\n{headers}Connection: close\r\n\r\n"
+        request = f"GET /v1/{path}?index={self.index}&wait=10m HTTP/1.1\r\nHost: localhost\r\n{headers}Connection: close\r\n\r\n"
         with contextlib.ExitStack() as stack:
             clients = [stack.enter_context(socket.create_connection(("127.0.0.1", self.port))) for _ in range(watchers)]
 

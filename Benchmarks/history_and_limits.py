@@ -83,7 +83,7 @@ def neighbor(port: int, rate: int, counts: Any) -> None:
     """Counts the admitted and the refused puts. Its connections take turns, so that a put does not delay the next request."""
     links = [socket.create_connection(("127.0.0.1", port), source_address=(NEIGHBOR_ADDRESS, 0)) for _ in range(16)]
     body = json.dumps({"key": encode("flood"), "value": encode("x" * VALUE_BYTES)})
-    request = f"POST /v3/kv/put HTTP/1.1\r\nHost: synod\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
+    request = f"POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
     start = time.monotonic()
     for sent in itertools.count():
         link = links[sent % len(links)]

@@ -26,7 +26,8 @@ VENV = os.path.join(ROOT, ".build-python", "venv-differential")
 def compare(server, script, what, least):
     if not peers.ensure() or not peers.ensure(["grpcio", "grpcio-tools"], VENV):
         raise Skip("PyPI cannot be reached")
-    with Cluster("etcd-3.5") as reference, Cluster(server) as subject:
+    # The CORS headers are compared too, and only etcd allows all origins by default.
+    with Cluster("etcd-3.5") as reference, Cluster(server, flags=["--cors=*"]) as subject:
         done = subprocess.run(
             [os.path.join(VENV, "bin", "python3"), os.path.join(HERE, script),
              reference.members[0].endpoint, subject.members[0].endpoint],

@@ -273,7 +273,7 @@ def slow_client(folder, options):
         size = large_store(cluster)
         before, most, slowest, revisions = anonymous(member), 0, 0.0, []
         with socket.create_connection(("127.0.0.1", member.client_port)) as client:
-            client.sendall(b"GET /synod/backup HTTP/1.0\r\nHost: x\r\n\r\n")
+            client.sendall(b"GET /synod/backup HTTP/1.0\r\nHost: localhost\r\n\r\n")
             taken = 0
             while True:
                 began = time.monotonic()

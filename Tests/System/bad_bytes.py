@@ -57,7 +57,7 @@ def valid_client_streams():
     yield settings + b"".join(grpc_call(b"/etcdserverpb.KV/Range", b"\x0a\x01k", 2 * n + 1) for n in range(20))
     yield settings + http2_frame(6, 0, 0, b"12345678") + http2_frame(8, 0, 0, struct.pack(">I", 1 << 20))
     calls = [
-        b"POST %b HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%b" % (path, len(body), body)
+        b"POST %b HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%b" % (path, len(body), body)
         for path, body in (
             (b"/v3/kv/put", b'{"key":"Zm9v","value":"YmFy"}'), (b"/v3/kv/range", b'{"key":"Zm9v"}'),
             (b"/v3/watch", b'{"create_request":{"key":"Zm9v"}}'),
@@ -67,13 +67,13 @@ def valid_client_streams():
     yield from calls
     # One behind the other, and behind a stream, where they wait for as long as the connection is there.
     yield b"".join(calls)
-    pages = [b"%b HTTP/1.1\r\nHost: x\r\nAccept-Encoding: gzip\r\n\r\n" % page for page in (
+    pages = [b"%b HTTP/1.1\r\nHost: localhost\r\nAccept-Encoding: gzip\r\n\r\n" % page for page in (
         b"GET /metrics", b"HEAD /health", b"GET /version", b"OPTIONS /v3/kv/range", b"GET /v3//kv%2Frange")]
     yield from pages
     yield b"".join(pages * 20)
-    chunked = b"POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n"
+    chunked = b"POST /v3/kv/range HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n"
     yield (chunked + b"8\r\n{\"key\":\"\r\n6\r\nZm9v\"}\r\n0\r\n\r\n") * 3
-    upgrade = b"GET /v3/watch?method=POST HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" \
+    upgrade = b"GET /v3/watch?method=POST HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" \
         b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
     said = b'{"create_request":{"key":"Zm9v"}}'
     yield upgrade + bytes([0x81, 0x80 | len(said)]) + bytes(4) + said + b"\x89\x80\0\0\0\0\x88\x80\0\0\0\0"
@@ -180,7 +180,7 @@ def expect_running(member: Member, after: str) -> None:
 
 def abandoned_pipelines(member: Member) -> None:
     """The client leaves after the first 100 Continue, so the server's second one finds the connection reset."""
-    request = b'POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 14\r\n\r\n{"key":"Zm9v"}'
+    request = b'POST /v3/kv/range HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 14\r\n\r\n{"key":"Zm9v"}'
     for _ in range(500):
         with socket.create_connection(("127.0.0.1", member.client_port), 5) as stream:
             stream.sendall((request * 3)[:-1])
@@ -274,7 +274,7 @@ def too_large(member):
     except (GatewayError, OSError):
         pass
     with socket.create_connection(("127.0.0.1", member.client_port), 5) as stream:
-        stream.sendall(b"POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999\r\n\r\n" + b"[" * 200_000)
+        stream.sendall(b"POST /v3/kv/range HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\n" + b"[" * 200_000)
     with socket.create_connection(("127.0.0.1", member.client_port), 5) as stream:
         try:
             stream.sendall(b"GET / HTTP/1.1\r\n" + b"x: y\r\n" * 200_000)

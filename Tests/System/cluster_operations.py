@@ -39,7 +39,6 @@ OPERATIONS = [
     ("etcd", "POST", "/v3/kv/compaction", {"revision": 1}),
     ("etcd", "POST", "/v3/maintenance/defragment", {}),
     ("etcd", "PUT", "/config/local/log", {"Level": "INFO"}),
-    ("metrics", "PUT", "/config/local/log", {"Level": "INFO"}),
     ("consul", "GET", "/v1/snapshot", None),
     ("consul", "PUT", "/v1/snapshot", "not an archive"),
     ("consul", "DELETE", "/v1/operator/raft/peer?address=192.0.2.1:8300", None),
@@ -229,7 +228,7 @@ def reconfiguration():
 
 
 def no_cors_for_backups():
-    with Secured(Mix()) as server:
+    with Secured(Mix(), flags=["--cors=*"]) as server:
         for method, path, has_header in [("GET", "/synod/backup", False), ("OPTIONS", "/synod/backup", False),
                                          ("GET", "/synod/%62ackup", False), ("GET", "/version", True)]:
             headers = server.ask("etcd", method, path)[2]

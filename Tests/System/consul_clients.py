@@ -95,7 +95,7 @@ def broken(chance: random.Random) -> bytes:
     """A request of which some bytes are others, missing, doubled or very many."""
     method, target, body = chance.choice(WHOLE)
     length = chance.choice([len(body)] * 8 + [len(body) + 1, 0, -1, 1 << 40])
-    head = f"{method} {target} HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n".encode()
+    head = f"{method} {target} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {length}\r\n\r\n".encode()
     parts = [bytearray(head), bytearray(body)]
     for _ in range(chance.randrange(1, 4)):
         part = parts[chance.random() < 0.7 and bool(body)]

@@ -33,7 +33,7 @@ def wait(count: int) -> str:
         links = []
         for number in range(count):
             link = socket.create_connection(("127.0.0.1", client.port))
-            link.sendall(f"GET /v1/kv/w/{number}?index={index}&wait=10m HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+            link.sendall(f"GET /v1/kv/w/{number}?index={index}&wait=10m HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
             links.append(link)
         # The last is served once all before it are.
         client.get("kv/w/0")

@@ -243,11 +243,11 @@ def pages(authority, member):
 
 
 def browsers(kind):
-    """Pages may read answers where their origin is named, and no name but the server's own is taken in the clear."""
+    """Pages may use the API where their origin is named, and no name but the server's own is taken in the clear."""
     page, other = "http://page.example:81", "http://other.example:81"
     with Cluster(kind, flags=[f"--cors={page}", "--host-whitelist=127.0.0.1,db.example"]) as cluster:
         for host, origin, status, allowed in (
-                (None, page, 200, page), (None, other, 200, None), (None, None, 200, None),
+                (None, page, 200, page), (None, other, 403, None), (None, None, 200, None),
                 ("db.example", page, 200, page), ("db.example:2379", page, 200, page), ("evil.example", page, 421, None)):
             connection = http.client.HTTPConnection("127.0.0.1", cluster.members[0].client_port, timeout=5)
             headers = {name: value for name, value in (("Host", host), ("Origin", origin)) if value}

@@ -43,7 +43,7 @@ LIMITS = ("max-connections", "max-connections-per-address", "max-peer-connection
 
 
 def http_request(method: str, path: str, body: bytes = b"", missing: int = 0) -> bytes:
-    return f"{method} {path} HTTP/1.1\r\nHost: x\r\nContent-Length: {len(body) + missing}\r\n\r\n".encode() + body
+    return f"{method} {path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body) + missing}\r\n\r\n".encode() + body
 
 
 def grpc_calls(path: str, message: bytes, count: int, missing: int = 0) -> bytes:

@@ -18,7 +18,7 @@ from harness.servers import free_port, until
 from harness.zookeeper import HANDSHAKE
 
 LARGE = b"x" * 400_000
-GET_LARGE = b"GET /v1/kv/large?raw HTTP/1.1\r\nHost: x\r\n\r\n"
+GET_LARGE = b"GET /v1/kv/large?raw HTTP/1.1\r\nHost: localhost\r\n\r\n"
 HTTP2_START = http2.PREFACE + http2.frame(http2.SETTINGS, 0, 0)
 
 
@@ -189,14 +189,14 @@ def slow_senders(cluster: LimitedCluster) -> None:
     index = json.loads(request(ports.consul, "GET", "/v1/kv/watched")[1])[0]["ModifyIndex"]
     with contextlib.ExitStack() as stack:
         relay, _ = stack.enter_context(agent(cluster, "--request-read-timeout=1s"))
-        blocking = f"GET /v1/kv/watched?raw&index={index} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n".encode()
+        blocking = f"GET /v1/kv/watched?raw&index={index} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".encode()
         queries = [opened(stack, port, "127.0.0.1", blocking) for port in (ports.consul, relay)]
         watcher = http2.Connection("127.0.0.1", ports.etcd)
         stack.callback(watcher.close)
         watch = watcher.begin("/etcdserverpb.Watch/Watch", http2.field(1, http2.field(1, b"watched")), ends=False)
         watcher.next_message(watch)
         create = b'{"create_request":{"key":"d2F0Y2hlZA=="}}\n'
-        open_body = opened(stack, ports.etcd, "127.0.0.1", b"POST /v3/watch HTTP/1.1\r\nHost: x\r\n"
+        open_body = opened(stack, ports.etcd, "127.0.0.1", b"POST /v3/watch HTTP/1.1\r\nHost: localhost\r\n"
                            b"Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n" % (len(create), create))
         kept = http.client.HTTPConnection("127.0.0.1", ports.consul, timeout=30)
         stack.callback(kept.close)
@@ -205,7 +205,7 @@ def slow_senders(cluster: LimitedCluster) -> None:
         session = ZooKeeperSession(ports.zookeeper)
         stack.callback(session.socket.close)
 
-        head = b"PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\n"
+        head = b"PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\n"
         stalled = [(port, b"", b"") for port in (ports.etcd, ports.consul, ports.zookeeper, ports.dns, ports.cell, relay)]
         for port in ports.etcd, ports.consul, ports.admin, relay:
             stalled.append((port, head, b"HTTP/1.1 408"))
@@ -246,7 +246,7 @@ def refusals(cluster: LimitedCluster) -> None:
         ):
             with contextlib.ExitStack() as stack:
                 for _ in range(60):
-                    opened(stack, port, "127.0.0.3", data if data == HTTP2_START else b"GET / HTTP/1.1\r\nHost: x\r\n\r\n").recv(1)
+                    opened(stack, port, "127.0.0.3", data if data == HTTP2_START else b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").recv(1)
                 response = receive_all(opened(stack, port, "127.0.0.3", data))
                 expect(text in response and flag.encode() in response, f"port {port} refused with {response[:200]}")
                 expect(exceeded(metrics, flag[2:]) > 0, f"the refusal of port {port} is not counted")
@@ -257,7 +257,7 @@ def buffered_bytes(cluster: LimitedCluster) -> None:
     request(ports.consul, "PUT", "/v1/kv/large", LARGE)
     cluster.members[0].gateway.put("large", LARGE.decode())
     ZooKeeperSession(ports.zookeeper).call(limited.CREATE, "/large", LARGE)
-    body = b"PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 400001\r\n\r\n" + LARGE
+    body = b"PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 400001\r\n\r\n" + LARGE
     fields = [(b":method", b"POST"), (b":scheme", b"http"), (b":path", b"/etcdserverpb.KV/Range"), (b":authority", b"x"),
               (b"content-type", b"application/grpc")]
     head, message = b"".join(http2.literal(*field) for field in fields), http2.field(1, b"large")
@@ -288,13 +288,13 @@ def concurrent_large_reads(cluster: LimitedCluster) -> None:
     for number in range(4):
         expect(request(ports.consul, "PUT", f"/v1/kv/many/{number}", LARGE)[0] == 200, "a write failed")
         member.gateway.put(f"m{number}", LARGE.decode())
-    recurse = b"GET /v1/kv/many?recurse HTTP/1.1\r\nHost: x\r\n"
+    recurse = b"GET /v1/kv/many?recurse HTTP/1.1\r\nHost: localhost\r\n"
     body = b'{"key":"bQ==","range_end":"bg=="}'
     before = resident_megabytes(member.process.pid, "VmHWM")
     for name, port, data in (
         ("compressed Consul reads", ports.consul, recurse + b"Accept-Encoding: gzip\r\n\r\n"),
         ("JSON ranges", ports.etcd,
-         b"POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body)),
+         b"POST /v3/kv/range HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body)),
     ):
         with contextlib.ExitStack() as stack:
             served = 0

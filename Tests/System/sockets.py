@@ -95,7 +95,7 @@ def over(path, request):
 
 
 def in_the_file_system():
-    health = b"GET /health HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
+    health = b"GET /health HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
     with tempfile.TemporaryDirectory() as folder:
         path = os.path.join(folder, "etcd.sock")
         client, peer = free_port(), free_port()

@@ -227,7 +227,7 @@ def test_requests_that_could_be_misunderstood_are_refused():
         assert request(port, "POST", "/admin/v1/compact", {"revision": 1})[0] == 400
         assert request(port, "GET", "/admin/v1/compact")[0] == 405
         with socket.create_connection(("127.0.0.1", port), 20) as browser:
-            browser.sendall(b"POST /admin/v1/compact HTTP/1.1\r\nHost: a\r\nOrigin: http://a\r\n\r\n")
+            browser.sendall(b"POST /admin/v1/compact HTTP/1.1\r\nHost: localhost\r\nOrigin: http://a\r\n\r\n")
             assert b" 403 " in browser.recv(100)
         assert admin(server.members[0], "status")["compactRevision"] == 0
         assert "does not take --yes" in refusal(server.members[0], "status", "--yes", code=2)

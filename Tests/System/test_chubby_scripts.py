@@ -179,7 +179,7 @@ def test_a_client_that_disconnects_leaves_no_session(cell):
     cell.run("put", "/ls/local/left", "old")
     cacher = Cacher(cell.cell_endpoints, "/ls/local/left")
     host, port = cell.cell_endpoints.split(":")
-    request = b"POST /v1/write/ls/local/left?principal=leaver HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nnew"
+    request = b"POST /v1/write/ls/local/left?principal=leaver HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\nnew"
     with socket.create_connection((host, int(port))) as connection:
         connection.sendall(request)
         cacher.await_invalidation()

@@ -13,7 +13,7 @@ from harness.consul_site import Site
 STREAMS = int(os.environ.get("SYNOD_TEST_STREAMS", "2000"))
 # A client agent answers the requests under /v1/agent itself, and forwards the others.
 REQUESTS = [
-    b"%b HTTP/1.1\r\nHost: x\r\n%b%b" % (line, expectation, body)
+    b"%b HTTP/1.1\r\nHost: localhost\r\n%b%b" % (line, expectation, body)
     for line in (b"GET /v1/kv/a", b"HEAD /v1/kv/a", b"PUT /v1/kv/a", b"GET /v1/agent/services", b"PUT /v1/agent/service/register")
     for expectation in (b"", b"Expect: 100-continue\r\n")
     for body in (b"\r\n", b"Content-Length: 2\r\n\r\n{}", b"Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n")

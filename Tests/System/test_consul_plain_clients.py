@@ -18,7 +18,7 @@ def api():
 
 
 def request(method, target, body=b""):
-    return b"%s /v1/%s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s" % (method, target, len(body), body)
+    return b"%s /v1/%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s" % (method, target, len(body), body)
 
 
 def half_closed(api, data):

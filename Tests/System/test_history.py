@@ -314,7 +314,7 @@ def test_an_undo_ends_with_its_client_and_warns_of_mistakes():
         )
         # The request and the end of its connection arrive together.
         with socket.create_connection(("127.0.0.1", member.ports["admin"])) as link:
-            link.sendall(b"POST /admin/v1/undo?api=consul&prefix=a/&revision=1 HTTP/1.1\r\nHost: a\r\n\r\n")
+            link.sendall(b"POST /admin/v1/undo?api=consul&prefix=a/&revision=1 HTTP/1.1\r\nHost: localhost\r\n\r\n")
         until(30, lambda: "the client has disconnected" in server.log(), "the undo goes on")
         assert len(consul.read("a")) > count / 2
 

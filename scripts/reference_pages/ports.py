@@ -54,7 +54,7 @@ SERVER = [
         "zookeeper-admin-address",
         "ZooKeeper AdminServer",
         "HTTP",
-        "HTTPS needs a `zoo.cfg`, and only `snapshot` needs a user. Keep it on loopback or a trusted network.",
+        "HTTPS needs a `zoo.cfg`, and statistics and settings need no user.",
     ),
     Listener("zookeeper-metrics-address", "ZooKeeper metrics", "HTTP", UNSECURED),
     Listener("listen-consul", "Consul", "HTTP", "ACLs: `--consul-acl`"),

@@ -16,7 +16,7 @@ SCREENS = {"desktop": (1500, 760), "phone, upright": (390, 844), "phone, lying":
 class Browser:
     """One page of a headless Chromium."""
 
-    def __init__(self, path):
+    def __init__(self, path, flags=()):
         self.profile = tempfile.TemporaryDirectory(prefix="synod-chromium-", ignore_cleanup_errors=True)
         to_child, self.output = os.pipe()
         self.input, from_child = os.pipe()
@@ -29,7 +29,8 @@ class Browser:
 
         self.process = subprocess.Popen(
             [path, "--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking",
-             "--window-size=1500,760", f"--user-data-dir={self.profile.name}", "--remote-debugging-pipe", "about:blank"],
+             "--window-size=1500,760", f"--user-data-dir={self.profile.name}", "--remote-debugging-pipe", *flags,
+             "about:blank"],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, close_fds=False,
             preexec_fn=place)
         os.close(to_child)

@@ -110,6 +110,7 @@ extension ConsulCall {
     }
 
     private func showServices(ofGateway gateway: String) throws(ConsulFault) {
+        try rights().demand(.read, .service, gateway)
         let node = nodeName
         try find { reader, _ in
             var found: [JSONValue] = []
@@ -122,7 +123,11 @@ extension ConsulCall {
                 if case .list(let listeners)? = setting["Listeners"] { places = listeners }
                 for place in places {
                     guard case .list(let services)? = place["Services"] else { continue }
-                    found += services.map { service in
+                    let visible: [JSONValue] = services.filter { service in
+                        guard case .text(let name)? = service["Name"] else { return true }
+                        return reader.rights.allows(.read, .service, name)
+                    }
+                    found += visible.map { service in
                         .object([
                             "Gateway": .object(["Name": .text(gateway)]),
                             "Service": .object(["Name": service["Name"] ?? .null]),

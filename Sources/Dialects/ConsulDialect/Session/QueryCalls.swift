@@ -147,6 +147,9 @@ extension ConsulCall {
             let prepared = try PreparedQuery(kept, askedAs: name, within: reader.budget)
             var members: [JSONValue.Member] = []
             if explains {
+                // This shows the definition, so it needs the permission that reading the query needs.
+                try kept.name.isEmpty
+                    ? reader.rights.demand(.write, .acl) : reader.rights.demand(.read, .query, kept.name)
                 members.append(.init(name: "Query", value: Self.json(kept, prepared, for: reader.rights)))
             } else {
                 let found = try prepared.instances(

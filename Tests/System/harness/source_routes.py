@@ -1,0 +1,69 @@
+"""The routes of every listener, read from the tables and enumerations in the sources."""
+
+import re
+from pathlib import Path
+
+from . import places
+
+SOURCES = Path(places.ROOT) / "Sources"
+#: The enumerations into which Consul's paths are parsed.
+CONSUL_ENUMERATIONS = ("ConsulRoute", "AgentRoute", "OperatorRoute", "AccessRoute", "AgentProtocolRoute")
+
+
+def source(module, name):
+    """The text of a file without its comment lines."""
+    (file,) = SOURCES.glob(f"*/{module}/**/{name}")
+    return re.sub(r"(?m)^ *//.*\n", "", file.read_text())
+
+
+def enumeration(module, name):
+    """The body of an enumeration."""
+    pattern = re.compile(rf"(?ms)^( *)(?:\w+ )?enum {name}\b[^\n]*\n(.*?)^\1}}")
+    (body,) = (found[2] for file in SOURCES.glob(f"*/{module}/**/*.swift") if (found := pattern.search(file.read_text())))
+    return re.sub(r"(?m)^ *//.*\n", "", body)
+
+
+def cases(module, name):
+    """The raw value of each case of an enumeration, or else its name."""
+    body = enumeration(module, name)
+    indent = re.search(r"(?m)^ *(?=case )", body)[0]
+    declarations = re.findall(rf"(?m)^{indent}case ((?:.*,\n)*.*)", body)
+    each = re.sub(r"\(.*?\)", "", ",".join(declarations)).split(",")
+    return {(re.search(r'"(.*)"', case) or re.search(r"(\w+)", case))[1] for case in each}
+
+
+def etcd_calls():
+    """{gRPC path: paths of the JSON gateway}"""
+    rows = re.findall(r'\.init\(\s*\.\w+,\s*"([\w.]+)",\s*"(\w+)",\s*\[(.*?)\]', source("EtcdDialect", "EtcdMethod.swift"), re.S)
+    assert len(rows) == len(cases("EtcdDialect", "EtcdMethod"))
+    return {f"/{service}/{name}": re.findall(r'"(.*?)"', paths) for service, name, paths in rows}
+
+
+def admin_routes(name):
+    """`METHOD path` of each row in the table of `AdminRoute` or `ConsoleRoute`."""
+    text = source("AdminAPI", f"{name}.swift")
+    rows = re.findall(rf'\b{name}\(\s*\.(\w+),\s*"(.*?)"', text)
+    assert len(rows) == len(re.findall(rf"\b{name}\(", text))
+    return {" ".join(row) for row in rows}
+
+
+def consul_cases():
+    """`Enumeration.case` of each route, without the cases that only hold another enumeration."""
+    found = {f"{name.removesuffix('Route')}.{case}" for name in CONSUL_ENUMERATIONS for case in cases("ConsulDialect", name)}
+    return found - {"Consul.agent", "Consul.operators", "Consul.access", "Consul.agentProtocol"}
+
+
+def consul_path_parts():
+    """The literals that Consul's paths are compared with. Several paths can lead to one case."""
+    text = "".join(enumeration("ConsulDialect", name) for name in CONSUL_ENUMERATIONS)
+    text += source("ConsulDialect", "FencedPath.swift")
+    return {part.strip("/") for part in re.findall(r'(?<!\.tell\()"([a-z0-9/-]+)"', text)} - {""}
+
+
+def chubby_calls():
+    return set(re.findall(r"rpc (\w+)", source("ChubbyProtocol", "chubby.proto"))) | cases("ChubbyProtocol", "CellMethod")
+
+
+def admin_server_commands():
+    backups = re.findall(r'case "/commands/(\w+)"', source("ZooKeeperDialect", "SnapshotCommand.swift"))
+    return cases("ZooKeeperDialect", "AdminCommand") | set(backups)
