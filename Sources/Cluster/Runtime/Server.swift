@@ -296,7 +296,10 @@ public final class Server: CoordinationService, @unchecked Sendable {
         hostThread = DedicatedThread(name: "synod-replica") { host.value.run() }
         scrubThread = DedicatedThread(name: "synod-scrub") { [scrubber] in scrubber.run() }
         backups = LocalBackups(directory: directory.path).map { [store, families = options.families] socket in
-            (socket, DedicatedThread(name: "synod-backup") { socket.run(store, families, report) })
+            let thread: DedicatedThread = DedicatedThread(name: "synod-backup") { [self] in
+                socket.run(store, families, report) { try call(.linearizableRead, on: network.loop) }
+            }
+            return (socket, thread)
         }
         joinThread = DedicatedThread(name: "synod-join") { [self] in network.admission?.run(self, network) }
         leaving = LeaveSocket(directory: directory.path).map { socket in
@@ -369,12 +372,12 @@ public final class Server: CoordinationService, @unchecked Sendable {
         guard isFirst else { return }
         network.locator?.stop()
         backups?.socket.stop()
-        backups?.thread.join()
         inbox.send(.stop)
         hostThread?.join()
-        // These two may wait for a request, which the replica thread has answered by now.
+        // These three may wait for a request, which the replica thread has answered by now.
         network.admission?.stop()
         leaving?.socket.stop()
+        backups.take()?.thread.join()
         joinThread?.join()
         leaving?.thread.join()
         leaving = nil

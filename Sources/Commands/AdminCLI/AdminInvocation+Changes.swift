@@ -131,7 +131,9 @@ extension AdminInvocation {
         }
         let file = try BackupFile(operands[0], keys: try BackupKeys(path: flags[BackupKeys.flagName]))
         do {
-            try client.stream(.GET, "backup", patienceSeconds: 60, into: file.write)
+            try client.stream(
+                .GET, "backup", ["stale": isSet("stale") ? "true" : nil], patienceSeconds: 60,
+                into: file.write)
             try file.finish()
         } catch {
             file.discard()

@@ -171,7 +171,13 @@ struct AdminSubcommand: Sendable {
         ) { try $0.defragment() },
         AdminSubcommand(
             name: "backup", operands: ["FILE"], abstract: "Save the data of all APIs to a backup file.",
-            flags: [BackupKeys.writingFlag], printsJSON: false
+            flags: [
+                .option(
+                    "stale", .bool,
+                    "Save the member's data without asking a quorum. The backup may lack acknowledged writes."
+                ),
+                BackupKeys.writingFlag,
+            ], printsJSON: false
         ) {
             try $0.backup()
         },

@@ -2,7 +2,7 @@ import Coordination
 import Synchronization
 
 /// The scheduled backups and archive segments of one member on one timeline. Members, clusters and timelines can share a
-/// destination, because each deletes only its own files.
+/// destination, because a member deletes only its own files and those of its timeline's former members.
 package final class BackupSeries: Sendable {
     /// A time that is further ahead of the clock than this is taken for an error of the clock at that time.
     private static let maxClockStepSeconds: Int = 86_400
@@ -13,18 +13,30 @@ package final class BackupSeries: Sendable {
     let prefix: String
     /// This member's prefixes, also the one from before an upgrade.
     let ownPrefixes: [String]
-    private let keep: Int
+    let keep: Int
+    /// The names of backups whose time was found to be ahead of the clock. Once the clock has passed it, such a backup would
+    /// look like a fall of the revision.
+    let backupsAhead: Mutex<Set<String>> = Mutex([])
     private let latestTime: Mutex<Int> = Mutex(0)
 
     package init(_ destination: any BackupDestination, member: String, timeline: Timeline, keep: Int) {
-        let safe: [Character] = member.prefix(100).map {
-            $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) ? $0 : "_"
-        }
         (self.destination, self.timeline, self.keep) = (destination, timeline, keep)
         ownPrefixes = [timeline, timeline.beforeUpgrade].compactMap {
-            $0.map { "\(String(safe))-\($0.inFileName)-" }
+            $0.map { Self.prefix(ofMember: member, on: $0) }
         }
         prefix = ownPrefixes[0]
+    }
+
+    static func prefix(ofMember name: String, on timeline: Timeline) -> String {
+        let safe: [Character] = name.prefix(100).map {
+            $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) ? $0 : "_"
+        }
+        return "\(String(safe))-\(timeline.inFileName)-"
+    }
+
+    /// The backup from which the schedule continues. One that a fast clock has named does not count.
+    package func latestBackup(at unixSeconds: Int) throws -> StoredBackup? {
+        try backups().last { $0.file.unixSeconds <= unixSeconds + BackupCatalog.slackSeconds }
     }
 
     /// Oldest first.
@@ -41,12 +53,17 @@ package final class BackupSeries: Sendable {
     }
 
     func backups(withPrefixes prefixes: [String]) throws -> [StoredBackup] {
-        let found: [StoredBackup] = try prefixes.flatMap(destination.names(startingWith:)).compactMap(
-            StoredBackup.init
-        )
-        .filter { prefixes.contains($0.file.series) }.sorted(by: StoredBackup.byTime)
+        let found: [StoredBackup] = try prefixes.flatMap(backups(ofSeries:)).sorted(by: StoredBackup.byTime)
         if let last: StoredBackup = found.last { noteFile(at: last.file.unixSeconds) }
         return found
+    }
+
+    /// Of any member, oldest first.
+    func backups(ofSeries series: String) throws -> [StoredBackup] {
+        try destination.names(startingWith: series).compactMap(StoredBackup.init).filter {
+            $0.file.series == series
+        }
+        .sorted(by: StoredBackup.byTime)
     }
 
     func noteFile(at unixSeconds: Int) { latestTime.withLock { $0 = max($0, unixSeconds) } }
@@ -65,10 +82,7 @@ package final class BackupSeries: Sendable {
     package func add(_ view: any OrderedReader, at unixSeconds: Int, checkCancellation: () throws -> Void)
         throws -> StoredBackup
     {
-        // A crash leaves the draft of an unfinished backup behind.
-        for name in try destination.names(startingWith: prefix) where name.hasSuffix(".tmp") {
-            try destination.remove(name)
-        }
+        try removeDrafts(startingWith: prefix)
         let revision: Int64 = try LedgerReader(view).revision()
         // Backups of one second sort by revision. After a loss of data, the new one must still sort after the old ones.
         let higher: Set<Int> = Set(try backups().filter { $0.revision > revision }.map(\.file.unixSeconds))
@@ -91,22 +105,11 @@ package final class BackupSeries: Sendable {
         return backup
     }
 
-    /// Deletes the oldest backups beyond the number to keep.
-    ///
-    /// If the revision falls from one backup to the next, the cluster has lost data, and the earlier backups may be its
-    /// only copies. They stay, and so does the next one, so that the fall is still visible when the revision has caught up.
-    ///
-    /// - Returns: the last backup before such a fall.
-    @discardableResult package func prune(after latest: StoredBackup) throws -> StoredBackup? {
-        let all: [StoredBackup] = try backups(withPrefixes: ownPrefixes)
-        // The clock may have gone back, so the latest backup need not have the highest time.
-        let past: [StoredBackup] = all.filter { $0.file.unixSeconds <= latest.file.unixSeconds }
-        let fall: Int? = past.indices.dropFirst().last { past[$0].revision < past[$0 - 1].revision }
-        let older: [StoredBackup] = all.dropFirst(fall.map { $0 + 1 } ?? 0).filter {
-            $0 != latest && $0.revision <= latest.revision
+    /// A crash leaves the draft of an unfinished file behind.
+    func removeDrafts(startingWith prefix: String) throws {
+        for name in try destination.names(startingWith: prefix) where name.hasSuffix(".tmp") {
+            try destination.remove(name)
         }
-        for backup in older.dropLast(keep - 1) { try destination.remove(backup.name) }
-        return fall.map { past[$0 - 1] }
     }
 
     /// This member's backup with the highest revision on another timeline of the same cluster ID, if that is above `revision`.

@@ -21,6 +21,8 @@ package struct StoredFile: Equatable, Sendable {
         )
     }
 
+    var member: Substring { series.dropLast(timeline.inFileName.count + 2) }
+
     fileprivate var stem: String { "\(series)\(UTCTime(unixSeconds: unixSeconds).compact)-" }
 }
 
@@ -79,5 +81,39 @@ package struct StoredSegment: Equatable, Sendable {
     init(series: String, timeline: Timeline, unixSeconds: Int, slots: ClosedRange<UInt64>) {
         (file, self.slots) = (StoredFile(series: series, timeline: timeline, unixSeconds: unixSeconds), slots)
         name = "\(Self.prefix)\(file.stem)s\(slots.lowerBound)_\(slots.upperBound)\(Self.suffix)"
+    }
+}
+
+/// The record of how far a member's archive reaches: `archive-MEMBER-TIMELINE-TIME-sLAST.end`.
+///
+/// It is stored after the segment that it names, so it is never ahead of an intact archive, whenever the member crashes. The
+/// name says everything, so that it can be read without a key. It sorts before the segments, so that a copy which goes by
+/// name and is interrupted has the record.
+struct StoredEnd: Equatable, Sendable {
+    static let prefix: String = "archive-"
+    private static let suffix: String = ".end"
+
+    let name: String
+    let file: StoredFile
+    let slot: UInt64
+
+    /// Nil for any other file.
+    init?(name: String) {
+        guard name.hasPrefix(Self.prefix), name.hasSuffix(Self.suffix),
+            let (file, position) = StoredFile.parse(
+                name.dropFirst(Self.prefix.count).dropLast(Self.suffix.count)),
+            position.first == "s", let slot = UInt64(position.dropFirst())
+        else { return nil }
+        (self.name, self.file, self.slot) = (name, file, slot)
+    }
+
+    init(series: String, timeline: Timeline, unixSeconds: Int, slot: UInt64) {
+        (file, self.slot) = (StoredFile(series: series, timeline: timeline, unixSeconds: unixSeconds), slot)
+        name = "\(Self.prefix)\(file.stem)s\(slot)\(Self.suffix)"
+    }
+
+    /// The problem of an archive that ends at an earlier slot.
+    func shortfall(after lastSlot: UInt64) -> String {
+        "the last segments of the archive are missing: \(name) records that it reached slot \(slot), but it ends at slot \(lastSlot)"
     }
 }

@@ -25,8 +25,16 @@ package struct Timeline: Hashable, Sendable, CustomStringConvertible {
         String(clusterID, radix: 16) + (nonce.map { "." + String($0, radix: 16) } ?? "")
     }
 
+    /// How release 0.4 names the files of this cluster.
+    var withoutNonce: Timeline { Timeline(clusterID: clusterID, nonce: nil) }
+
+    /// When the timeline began. It is `Int.min` for a cluster that is older than release 0.5.
+    var formationUnixSeconds: Int {
+        nonce.flatMap { FormationStamp(nonce: $0) }.map { Int($0.unixMilliseconds / 1000) } ?? .min
+    }
+
     /// Where the files are that this cluster wrote before its upgrade to release 0.5, if it is that old.
     var beforeUpgrade: Timeline? {
-        nonce.flatMap { FormationStamp(nonce: $0) == nil ? Timeline(clusterID: clusterID, nonce: nil) : nil }
+        nonce.flatMap { FormationStamp(nonce: $0) == nil ? withoutNonce : nil }
     }
 }

@@ -180,25 +180,117 @@ import TextForms
         #expect(restore(files, to: .revision(99)).contains("no timeline that reaches"))
     }
 
+    /// Stores a segment as release 0.4 does.
+    private func addWithoutTimeline(
+        _ items: ArraySlice<AppliedCommands.Item>, to files: MemoryDestination, at unixSeconds: Int
+    ) throws {
+        let (first, last) = (items[items.startIndex].slot, items[items.endIndex - 1].slot)
+        var bytes = Array("SYNODARC".utf8) + [1]
+        for number in [0xFF, first, last] { bytes.appendBigEndian(number) }
+        for item in items {
+            for number in [
+                item.slot - first, UInt64(item.revision), UInt64(item.unixMilliseconds),
+                UInt64(item.payload.count),
+            ] {
+                bytes.appendNumber(number)
+            }
+            bytes += item.payload.bytes
+        }
+        bytes.appendBigEndian(CRC32C.check(bytes))
+        try files.store(
+            "changes-a-ff-\(UTCTime(unixSeconds: unixSeconds).compact)-s\(first)_\(last).archive", bytes)
+    }
+
+    @Test(
+        "the files of a downgrade to release 0.4 fill the gaps of their timeline",
+        arguments: [0xA, timeline.nonce])
+    func downgrade(nonce: UInt64?) throws {
+        let (files, items, timeline) = (
+            MemoryDestination(), try items(), Timeline(clusterID: 0xFF, nonce: nonce)
+        )
+        let new = BackupSeries(files, member: "a", timeline: timeline, keep: 9)
+        let old = BackupSeries(files, member: "a", timeline: timeline.withoutNonce, keep: 9)
+        _ = try MemoryStore().read { try new.add($0, at: Self.start) {} }
+        _ = try MemoryStore().read { try old.add($0, at: Self.start + 1) {} }
+        var writer = try ArchiveWriter(new)
+        for first in [1, 9] {
+            try writer.add(segment(first...first + 3, of: items), at: Self.start + 13 + first)
+            try writer.recordEnd()
+            try addWithoutTimeline(items[(first + 3)..<(first + 7)], to: files, at: Self.start + 17 + first)
+        }
+        try new.pruneSegments()
+        let catalog = try BackupCatalog(files)
+        #expect(catalog.timelines == [timeline])
+        #expect(try ArchiveVerification(of: timeline, in: catalog).problems == [])
+        for revision in Int64(2)...16 {
+            #expect(restore(files, to: .revision(revision)).hasPrefix("r\(revision) "))
+        }
+        for name in ["", "ff.none"] { #expect(restore(files, to: nil, from: name).hasPrefix("r16 ")) }
+    }
+
+    @Test("files of release 0.4 from before a timeline's formation do not continue it")
+    func earlierHistory() throws {
+        let files = try archive()
+        files.remove(try files.names(startingWith: "changes-")[2])
+        try addWithoutTimeline(try items(variant: 1)[8..<12], to: files, at: Self.start - 5)
+        #expect(restore(files, to: nil).contains("nothing for slots 9 to 12"))
+    }
+
+    /// Members a and b archive the same slots, and b is one segment behind.
+    private func archiveWithEnds(backupTime: Int = start) throws -> MemoryDestination {
+        let (files, items) = (MemoryDestination(), try items())
+        for (member, last) in [("a", 16), ("b", 12)] {
+            var writer = try ArchiveWriter(series(files, member))
+            for first in stride(from: 1, to: last, by: 4) {
+                try writer.add(segment(first...first + 3, of: items), at: Self.start + 13 + first)
+                try writer.recordEnd()
+            }
+            _ = try MemoryStore().read { try series(files, member).add($0, at: backupTime) {} }
+        }
+        return files
+    }
+
+    @Test("missing last segments are reported, and what is left can be restored by its revision")
+    func missingTail() throws {
+        let files = try archiveWithEnds()
+        #expect(try files.names(startingWith: "archive-").count == 2)
+        files.remove(try files.names(startingWith: "changes-b")[2])
+        #expect(try restore(files, to: nil).hasPrefix("r16 ") && problems(of: files).isEmpty)
+        files.remove(try files.names(startingWith: "changes-a")[3])
+        #expect(restore(files, to: nil).hasPrefix("the last segments of the archive are missing"))
+        #expect(
+            restore(files, to: nil).hasSuffix("--to=12")
+                && restore(files, to: .revision(12)).hasPrefix("r12 "))
+        #expect(try problems(of: files).first?.hasSuffix("reached slot 16, but it ends at slot 12") == true)
+        for name in try files.names(startingWith: "changes-") { files.remove(name) }
+        #expect(try restore(files, to: nil).hasSuffix("--to=1") && problems(of: files).count == 1)
+    }
+
+    @Test("segments after the recorded end, as a crash or an older release leaves them, are restored")
+    func segmentsAfterEnd() throws {
+        let (files, items) = (MemoryDestination(), try items())
+        _ = try MemoryStore().read { try series(files).add($0, at: Self.start) {} }
+        var writer = try ArchiveWriter(series(files))
+        try writer.add(segment(1...4, of: items), at: Self.start + 20)
+        try writer.recordEnd()
+        try writer.add(segment(5...8, of: items), at: Self.start + 21)
+        #expect(try restore(files, to: nil).hasPrefix("r8 ") && problems(of: files).isEmpty)
+        writer = try ArchiveWriter(series(files))
+        try writer.add(segment(9...16, of: items), at: Self.start + 22)
+        try writer.recordEnd()
+        #expect(try files.names(startingWith: "archive-").map { StoredEnd(name: $0)?.slot } == [16])
+    }
+
+    @Test("a backup that a fast clock has named does not hide the segments after it")
+    func fastClock() throws {
+        #expect(restore(try archiveWithEnds(backupTime: Self.start + 9_000_000), to: nil).hasPrefix("r16 "))
+    }
+
     @Test("the files of release 0.4 restore, unless two histories overlap in them")
     func earlierFormat() throws {
-        let time = UTCTime(unixSeconds: Self.start).compact
-        let files = MemoryDestination(["a-ff-\(time)-r1.backup"])
+        let files = MemoryDestination(["a-ff-\(UTCTime(unixSeconds: Self.start).compact)-r1.backup"])
         func add(_ items: ArraySlice<AppliedCommands.Item>) throws {
-            let (first, last) = (items[items.startIndex].slot, items[items.endIndex - 1].slot)
-            var bytes = Array("SYNODARC".utf8) + [1]
-            for number in [0xFF, first, last] { bytes.appendBigEndian(number) }
-            for item in items {
-                for number in [
-                    item.slot - first, UInt64(item.revision), UInt64(item.unixMilliseconds),
-                    UInt64(item.payload.count),
-                ] {
-                    bytes.appendNumber(number)
-                }
-                bytes += item.payload.bytes
-            }
-            bytes.appendBigEndian(CRC32C.check(bytes))
-            try files.store("changes-a-ff-\(time)-s\(first)_\(last).archive", bytes)
+            try addWithoutTimeline(items, to: files, at: Self.start)
         }
         for part in [0..<6, 6..<16] { try add(try items()[part]) }
         #expect(restore(files, to: nil) == "r16 \(Array(4...12))")

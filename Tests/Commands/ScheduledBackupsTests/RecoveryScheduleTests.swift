@@ -115,6 +115,7 @@ import Testing
                 try cluster.writers[member].add(segment, at: seconds)
                 cluster.queues[member].remove(segment)
             }
+            try cluster.writers[member].recordEnd()
             cluster.writers[member].deleteSomeMergedSegments()
         }
 
@@ -180,6 +181,7 @@ import Testing
             case .revision(let revision)?: #expect(result.revision == revision)
             case .time(let time)?: #expect(result.revision == states.last { $0.time <= time }?.revision)
             case nil:
+                #expect(catalog.ends(of: timeline).allSatisfy { $0.slot <= result.slot })
                 #expect(!named.isEmpty || catalog.timelines.count { !catalog.backups(of: $0).isEmpty } == 1)
             }
             counts[result.replayedCommands > 0 ? "replayed" : "restored", default: 0] += 1

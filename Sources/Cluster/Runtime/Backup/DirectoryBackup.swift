@@ -10,7 +10,8 @@ import WriteAheadLog
 /// had accepted counts, also entries that it did not know to be chosen: a client may have been told of them. The store stays
 /// as it is.
 public enum DirectoryBackup {
-    /// Calls `write` with the bytes of the backup, in order. Throws what that throws, and `ServerError`.
+    /// Calls `write` with the bytes of the backup, in order. Throws what that throws, and `ServerError`. The backup is
+    /// the state of that one member, and no quorum is asked.
     ///
     /// - Parameter logDirectory: where the member's log lies; nil where it lies below the data directory.
     /// - Parameter endSlot: leaves out the WAL entry at this slot and all later ones, of a stopped member.
@@ -19,18 +20,25 @@ public enum DirectoryBackup {
         to write: ([UInt8]) throws -> Void
     ) throws {
         try self.write(
-            of: path, logDirectory: logDirectory, before: endSlot, ignoringChecksums: false, to: write)
+            of: path, logDirectory: logDirectory, before: endSlot, ignoringChecksums: false,
+            allowingStale: true, to: write)
     }
 
     /// - Parameter ignoringChecksums: salvages a damaged store of a stopped member, with whatever is wrong in it.
+    /// - Parameter allowingStale: unless it is set, a running member asks a quorum, and a stopped one must be the only voter.
     package static func write(
         of path: String, logDirectory: String?, before endSlot: UInt64?, ignoringChecksums: Bool,
+        allowingStale: Bool,
         to write: ([UInt8]) throws -> Void
     ) throws {
         guard DataDirectory.isClaimed(path) else {
             throw ServerError(.foreignDirectory, "\(path) is not a member's data directory")
         }
-        if endSlot == nil, !ignoringChecksums, try LocalBackups.read(from: path, to: write) { return }
+        if endSlot == nil, !ignoringChecksums,
+            try LocalBackups.read(from: path, allowingStale: allowingStale, to: write)
+        {
+            return
+        }
         let directory = try DataDirectory.open(path)
         defer { directory.close() }
         var options = ServerOptions(dataDirectory: path)
@@ -39,8 +47,22 @@ public enum DirectoryBackup {
         let view = try store.openView()
         defer { view.close() }
         if let endSlot { try expect(view, toEndBefore: endSlot, in: path) }
+        if !allowingStale { try expectOnlyVoter(view, in: directory) }
         var writer = try CheckpointWriter(of: view)
         while let piece = try writer.next() { try write(piece.enveloped) }
+    }
+
+    /// Any other cluster can have acknowledged writes that a stopped member has never received.
+    private static func expectOnlyVoter(_ view: any OrderedView, in directory: DataDirectory) throws {
+        let stored: [UInt8] = try AppliedState(from: view).configuration
+        guard !stored.isEmpty else { return }
+        let configuration: Configuration = try ConfigurationCodec.decode(stored)
+        guard configuration.voters.map(\.rawValue) != [directory.identity?.memberID] else { return }
+        throw ServerError(
+            .failed,
+            "cannot take a backup from the member in \(directory.path): it is stopped, so no quorum can confirm that it has every "
+                + "acknowledged write. Use a running member, or add --stale to save the data that this one has"
+        )
     }
 
     private static func expect(_ view: any OrderedView, toEndBefore endSlot: UInt64, in path: String) throws {

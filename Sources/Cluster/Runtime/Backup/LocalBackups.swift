@@ -7,12 +7,19 @@ import Synchronization
 /// The socket has a name and no file (unix(7), abstract), so that the data directory can be copied and nothing is left behind.
 /// Such a socket has no permissions: each side asks the system who the other is, and speaks only with the directory's owner,
 /// its own user and root. One backup is made at a time.
+///
+/// The client sends one byte, which says whether the backup may be stale. The member sends the backup, or `refusalPrefix` and
+/// a reason.
 final class LocalBackups: Sendable {
     /// A client that takes nothing for so long is given up: while its view is open the store cannot use freed room again.
     private static let patience = timeval(tv_sec: 600, tv_usec: 0)
 
     /// How long `read` waits for a silent member. A backup over the network has the same limit.
     private static let silenceLimitSeconds: Int = 60
+
+    private static let staleRequest: UInt8 = UInt8(ascii: "s")
+    private static let confirmedRequest: UInt8 = UInt8(ascii: "c")
+    private static let refusalPrefix: String = "refused: "
 
     private let place: Place
     private let listener: Int32
@@ -27,7 +34,11 @@ final class LocalBackups: Sendable {
     }
 
     /// Until `stop`.
-    func run(_ store: CurrentStore, _ families: [any Space.Type], _ report: Reporter) {
+    ///
+    /// - Parameter confirm: makes a linearizable read.
+    func run(
+        _ store: CurrentStore, _ families: [any Space.Type], _ report: Reporter, confirm: () throws -> Void
+    ) {
         while true {
             let client = accept(listener, nil, nil)
             let isStopping = state.withLock { state in
@@ -40,9 +51,14 @@ final class LocalBackups: Sendable {
                         report(
                             .info,
                             "audit: begin a backup by a local administrator over the local socket: succeeded")
+                        if !Self.allowsStale(client) { try confirm() }
                         try send(store, families, to: client)
                     }
                 } catch {
+                    if let cause = error as? ServiceError {
+                        let refusal: String = "\(Self.refusalPrefix)\(UnconfirmedBackup(cause))"
+                        _ = Glibc.send(client, refusal, refusal.utf8.count, Int32(MSG_NOSIGNAL))
+                    }
                     report(.warning, "a backup over the local socket failed: \(error, as: "error")")
                 }
                 state.withLock { $0.client = nil }
@@ -60,6 +76,14 @@ final class LocalBackups: Sendable {
             state.isStopping = true
             for socket in [listener, state.client].compactMap(\.self) { shutdown(socket, Int32(SHUT_RDWR)) }
         }
+    }
+
+    /// A client that says nothing within a second has not asked for a stale backup.
+    private static func allowsStale(_ client: Int32) -> Bool {
+        var limit = timeval(tv_sec: 1, tv_usec: 0)
+        setsockopt(client, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
+        var request: UInt8 = 0
+        return recv(client, &request, 1, 0) == 1 && request == staleRequest
     }
 
     private func send(_ store: CurrentStore, _ families: [any Space.Type], to client: Int32) throws {
@@ -84,7 +108,9 @@ final class LocalBackups: Sendable {
 
     /// Calls `write` with what the member in that directory sends; a backup says by itself whether it is whole. False where no
     /// member answers.
-    static func read(from directory: String, to write: ([UInt8]) throws -> Void) throws -> Bool {
+    static func read(from directory: String, allowingStale: Bool, to write: ([UInt8]) throws -> Void) throws
+        -> Bool
+    {
         guard let place = Place(directory) else { return false }
         let silence: ServerError = ServerError(
             .failed,
@@ -107,9 +133,16 @@ final class LocalBackups: Sendable {
         if hasTimedOut { throw silence }
         guard let member: Int32 = connected else { return false }
         defer { close(member) }
+        _ = Glibc.send(member, [allowingStale ? staleRequest : confirmedRequest], 1, Int32(MSG_NOSIGNAL))
+        var hasBegun: Bool = false
         var piece = [UInt8](repeating: 0, count: 1 << 18)
         while case let count = recv(member, &piece, 1 << 18, 0), count != 0 {
             if count > 0 {
+                if !exchange(&hasBegun, with: true), piece[..<count].starts(with: refusalPrefix.utf8) {
+                    let reason = String(decoding: piece[refusalPrefix.utf8.count..<count], as: UTF8.self)
+                    throw ServerError(
+                        .failed, "cannot take a backup from the member in \(directory): \(reason)")
+                }
                 try write(Array(piece[..<count]))
             } else if errno == EAGAIN {
                 throw silence

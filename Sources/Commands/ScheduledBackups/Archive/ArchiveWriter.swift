@@ -15,10 +15,15 @@ package struct ArchiveWriter: Sendable {
     package let hasFoundOpenGap: Bool
     private var unmerged: (contents: ArchiveSegment, names: [String])?
     private var redundant: [String] = []
+    /// The names of this member's end records at the destination.
+    private var ends: [String]
+    /// When the latest segment was ended, if no end record names it yet.
+    private var unrecordedTime: Int?
 
     package init(_ series: BackupSeries) throws {
         self.series = series
         (lastSlot, hasFoundOpenGap) = try series.archiveAtStartup()
+        ends = try series.ends(of: series.prefix).map(\.name)
     }
 
     /// If it throws, nothing has changed.
@@ -27,6 +32,7 @@ package struct ArchiveWriter: Sendable {
         guard isSmall, let (earlier, names) = unmerged, earlier.isContinued(by: segment) else {
             let stored: StoredSegment = try series.add(segment, at: unixSeconds)
             (lastSlot, unmerged) = (segment.slots.upperBound, isSmall ? (segment, [stored.name]) : nil)
+            unrecordedTime = unixSeconds
             return
         }
         let merged: ArchiveSegment = earlier.followed(by: segment)
@@ -36,7 +42,16 @@ package struct ArchiveWriter: Sendable {
             try series.add(merged, at: unixSeconds)
             (unmerged, redundant) = (nil, redundant + names)
         }
-        lastSlot = segment.slots.upperBound
+        (lastSlot, unrecordedTime) = (segment.slots.upperBound, unixSeconds)
+    }
+
+    /// Records the end of the segments that have been added, and then deletes the earlier record.
+    package mutating func recordEnd() throws {
+        guard let unixSeconds: Int = unrecordedTime else { return }
+        let name: String = try series.addEnd(slot: lastSlot, at: unixSeconds).name
+        // A record that cannot be deleted is still true, and the next process tries again.
+        for earlier in ends where earlier != name { try? series.destination.remove(earlier) }
+        (ends, unrecordedTime) = ([name], nil)
     }
 
     /// A file that cannot be deleted now is left to `pruneSegments`, which reports the error.

@@ -8,8 +8,9 @@ extension BackupSeries {
     /// It also removes the drafts that a crash has left behind, so no segment may be on its way.
     func archiveAtStartup() throws -> (lastSlot: UInt64, hasOpenGap: Bool) {
         let own: String = StoredSegment.prefix + prefix
-        let times: [Int] = try backups().map(\.file.unixSeconds)
-        let since: Int = times.dropLast().last ?? 0
+        let times: [Int] = try backups().sorted { $0.revision < $1.revision }.map(\.file.unixSeconds)
+        let since: Int = times.count < 2 ? 0 : times.suffix(2).min() ?? 0
+        try removeDrafts(startingWith: StoredEnd.prefix + prefix)
         var segments: [StoredSegment] = []
         try destination.scan(prefix: own, after: own + UTCTime(unixSeconds: since).compact) {
             (name: String) in
@@ -40,24 +41,16 @@ extension BackupSeries {
         return stored
     }
 
-    /// Deletes the segments that no remaining backup of this member needs.
-    package func pruneSegments() throws {
-        let all: [StoredBackup] = try backups(withPrefixes: ownPrefixes)
-        guard let oldest: StoredBackup = all.first else { return }
-        for series in ownPrefixes {
-            let isOver: Bool = series != prefix && !all.contains { $0.file.series == series }
-            try destination.scan(prefix: StoredSegment.prefix + series) { (name: String) in
-                guard let segment = StoredSegment(name: name), segment.file.series == series else {
-                    return true
-                }
-                guard
-                    isOver || segment.file.unixSeconds < oldest.file.unixSeconds - BackupCatalog.slackSeconds
-                else {
-                    return false
-                }
-                try destination.remove(name)
-                return true
-            }
-        }
+    /// Records that the archive reaches a slot. The segment with that slot must have been stored.
+    func addEnd(slot: UInt64, at unixSeconds: Int) throws -> StoredEnd {
+        let end = StoredEnd(series: prefix, timeline: timeline, unixSeconds: unixSeconds, slot: slot)
+        try destination.store(
+            end.name, Array("This member has archived its changes up to slot \(slot).\n".utf8))
+        return end
+    }
+
+    func ends(of series: String) throws -> [StoredEnd] {
+        try destination.names(startingWith: StoredEnd.prefix + series).compactMap(StoredEnd.init)
+            .filter { $0.file.series == series }
     }
 }

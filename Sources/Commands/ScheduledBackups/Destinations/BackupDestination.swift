@@ -6,6 +6,7 @@ package protocol BackupDestination: Sendable, CustomStringConvertible {
     func store(_ name: String, from next: () throws -> [UInt8]?) throws
     /// Throws `UnreadableFile` if the fault lies with this file alone.
     func read(_ name: String, into receive: ([UInt8]) throws -> Void) throws
+    /// A file that does not exist is no error, because several members delete those of a former member.
     func remove(_ name: String) throws
 }
 

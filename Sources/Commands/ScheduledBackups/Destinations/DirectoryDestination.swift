@@ -36,5 +36,9 @@ package struct DirectoryDestination: BackupDestination {
         while case let chunk = try source.read(), !chunk.isEmpty { try receive(chunk) }
     }
 
-    package func remove(_ name: String) throws { try SystemFiles.shared.remove("\(path)/\(name)") }
+    package func remove(_ name: String) throws {
+        do { try SystemFiles.shared.remove("\(path)/\(name)") } catch {
+            guard access("\(path)/\(name)", F_OK) != 0, errno == ENOENT else { throw error }
+        }
+    }
 }

@@ -6,9 +6,12 @@ import CommandSupport
 /// A file shows by its contents whether it is encrypted, so a destination can hold files from before a key was set.
 package struct EncryptedDestination: BackupDestination {
     private let base: any BackupDestination
-    private let keys: BackupKeys
+    private let currentKeys: @Sendable () throws -> BackupKeys
 
-    package init(_ base: any BackupDestination, keys: BackupKeys) { (self.base, self.keys) = (base, keys) }
+    /// - Parameter keys: is called for each file that is stored or read.
+    package init(_ base: any BackupDestination, keys: @escaping @Sendable () throws -> BackupKeys) {
+        (self.base, currentKeys) = (base, keys)
+    }
 
     package var description: String { base.description }
 
@@ -17,7 +20,7 @@ package struct EncryptedDestination: BackupDestination {
     }
 
     package func store(_ name: String, from next: () throws -> [UInt8]?) throws {
-        guard var encryptor: AgeEncryptor = keys.keys.map(AgeEncryptor.init) else {
+        guard var encryptor: AgeEncryptor = try currentKeys().keys.map(AgeEncryptor.init) else {
             return try base.store(name, from: next)
         }
         var hasEnded: Bool = false
@@ -30,6 +33,7 @@ package struct EncryptedDestination: BackupDestination {
     }
 
     package func read(_ name: String, into receive: ([UInt8]) throws -> Void) throws {
+        let keys: BackupKeys = try currentKeys()
         var decryptor = AgeDecryptor(with: keys.keys)
         do {
             try base.read(name) { try receive(try decryptor.decrypt($0)) }

@@ -50,7 +50,8 @@ package struct ArchiveRecovery {
         while true {
             let stop: Stop = try follow(segments, in: &replay, checkCancellation)
             let isComplete: Bool =
-                replay.hasReachedTarget || stop.isEndOfArchive && !target.isPoint
+                replay.hasReachedTarget
+                || stop.isEndOfArchive && !target.isPoint && missedEnd(after: replay.slot) == nil
                 || replay.isAtTargetRevision && (stop.isEndOfArchive || slotAtLastListing == replay.slot)
             if isComplete {
                 for file in stop.unreadable where file.error.isDamaged {
@@ -63,6 +64,14 @@ package struct ArchiveRecovery {
             slotAtLastListing = replay.slot
             segments = try catalog.segments(after: backup, isExhaustive: true)
         }
+    }
+
+    /// The record that shows that a replay which stops at this slot has not reached the latest state.
+    private func missedEnd(after slot: UInt64) -> StoredEnd? {
+        guard target == .latest, let end: StoredEnd = catalog.end(after: backup), end.slot > slot else {
+            return nil
+        }
+        return end
     }
 
     /// Why a pass over the segments has ended.
@@ -123,6 +132,8 @@ package struct ArchiveRecovery {
                 needed.joined(separator: "; ")
             } else if let next: UInt64 = stop.nextArchivedSlot {
                 "an archive segment is missing: \(catalog.destination) has nothing for slots \(reached.slot + 1) to \(next - 1)"
+            } else if let end: StoredEnd = missedEnd(after: reached.slot) {
+                end.shortfall(after: reached.slot)
             } else {
                 "the archive in \(catalog.destination) ends before --to, or its last segments are missing"
             }

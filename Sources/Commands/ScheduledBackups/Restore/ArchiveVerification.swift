@@ -1,7 +1,8 @@
 import CommandSupport
 import Coordination
 
-/// Reads every file of one timeline, and checks that the segments connect its backups without a gap or a fork.
+/// Reads every file of one timeline, and checks that the segments connect its backups without a gap or a fork, and reach
+/// the recorded end.
 package struct ArchiveVerification {
     private struct Checked {
         let backup: StoredBackup
@@ -86,14 +87,20 @@ package struct ArchiveVerification {
         var backups: ArraySlice<Checked> = all
         var (chain, end): (ArchiveChain?, UInt64?) = (nil, nil)
         var (hasMissedSegment, hasGap): (Bool, Bool) = (false, false)
+        var lastSlot: UInt64 = 0
         while let segment: StoredSegment = downloads.next {
             let commands: AppliedCommands
             do { commands = try downloads.read() } catch let file as UnreadableFile {
-                if file.cause == .missing { hasMissedSegment = true }
+                if file.cause == .missing {
+                    hasMissedSegment = true
+                } else {
+                    lastSlot = max(lastSlot, segment.slots.upperBound)
+                }
                 try note(file)
                 continue
             }
             intactSegments += 1
+            lastSlot = max(lastSlot, segment.slots.upperBound)
             let first: UInt64 = segment.slots.lowerBound
             if chain.map({ first > $0.slot + 1 }) != false, chain?.skipEmptySlots(before: commands) != true {
                 // Backups from before the archive was turned on are no fault, as long as a later one begins it.
@@ -125,6 +132,14 @@ package struct ArchiveVerification {
             else { continue }
             coverage.append(range.lowerBound...max(range.upperBound, last.revision))
             lastUnixMilliseconds = max(lastUnixMilliseconds ?? 0, last.unixMilliseconds)
+        }
+        for record in catalog.ends(of: timeline).reversed() {
+            // The segments before a member's oldest backup have expired.
+            let base: Checked? = all.first { $0.backup.file.series == record.file.series } ?? all.last
+            let reached: UInt64 = max(lastSlot, base?.slot ?? 0)
+            guard record.slot > reached else { continue }
+            problems.append(record.shortfall(after: reached))
+            return !hasMissedSegment
         }
         return !(hasMissedSegment && hasGap)
     }

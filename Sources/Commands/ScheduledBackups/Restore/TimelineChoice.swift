@@ -31,9 +31,11 @@ package struct TimelineChoice {
         guard !all.isEmpty else {
             throw UsageError(message: "\(catalog.destination) has no scheduled backup")
         }
-        let matching: [Timeline] = all.filter {
-            named == nil || $0 == named || !wanted.contains(".") && $0.clusterID == named?.clusterID
-        }
+        // A timeline of release 0.4 can be named also if a later one has adopted its files.
+        let matching: [Timeline] =
+            wanted.contains(".")
+            ? [named].compactMap(\.self).filter { !catalog.backups(of: $0).isEmpty }
+            : all.filter { named == nil || $0.clusterID == named?.clusterID }
         guard !matching.isEmpty else {
             throw try refusal("has no scheduled backup of that cluster", all)
         }
@@ -99,9 +101,16 @@ package struct TimelineChoice {
             return End(revision: 0, unixSeconds: 0)
         }
         var end = End(revision: last.revision, unixSeconds: last.file.unixSeconds)
-        for segment in try catalog.segments(after: last).sorted(by: {
-            $0.slots.upperBound > $1.slots.upperBound
-        }) {
+        var segments: [StoredSegment] = try catalog.segments(after: last)
+        if let recorded: StoredEnd = catalog.end(after: last),
+            recorded.file.unixSeconds > last.file.unixSeconds,
+            segments.allSatisfy({ $0.slots.upperBound < recorded.slot })
+        {
+            // The last segments are missing, so the timeline may reach any revision.
+            return End(revision: .max, unixSeconds: recorded.file.unixSeconds)
+        }
+        segments.sort { $0.slots.upperBound > $1.slots.upperBound }
+        for segment in segments {
             end.unixSeconds = max(end.unixSeconds, segment.file.unixSeconds)
             let item: AppliedCommands.Item?
             do { item = try catalog.destination.read(segment).items.last } catch is UnreadableFile {

@@ -182,7 +182,9 @@ extension Site {
     private func takeBackup() async {
         let (server, path): (ServerUnit, String) = (anyServer(), "../\(backups.count).backup")
         let earliest: [ListChecker.Knowledge] = await knowledge(at: server)
-        await server.run((World.random.coin() ? ["admin"] : []) + ["backup", path, "--data-dir=data"])
+        let command: [String] = (World.random.coin() ? ["admin"] : []) + ["backup", path, "--data-dir=data"]
+        // A fault can keep the quorum away. The member has what `earliest` says in any case.
+        if await !server.attempt(command).succeeded { await server.run(command + ["--stale"]) }
         backups.append(Backup(path: path, earliest: earliest, latest: workload.knowledge))
         await World.wait(World.span(milliseconds: 0...2000))
     }

@@ -29,10 +29,11 @@ struct BackupConnection {
     }
 
     /// Calls `write` with what the member sends, in order. Throws what that throws, and `UsageError`.
-    func read(into write: @escaping ([UInt8]) throws -> Void) throws {
+    func read(allowingStale: Bool, into write: @escaping ([UInt8]) throws -> Void) throws {
         do {
             let headers = try token().map { [("Authorization", $0)] } ?? []
-            try call.send(.GET, Self.path, headers: headers, into: write)
+            try call.send(
+                .GET, Self.path + (allowingStale ? "?stale=true" : ""), headers: headers, into: write)
         } catch let failure as MemberCall.Failure {
             throw UsageError(message: "cannot take a backup from \(call.url.text): \(Self.explain(failure))")
         }

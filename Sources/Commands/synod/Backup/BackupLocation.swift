@@ -54,7 +54,12 @@ struct BackupLocation {
 
     /// - Parameter attempts: for each request to S3.
     func open(keys: BackupKeys, attempts: Int) throws(UsageError) -> any BackupDestination {
-        guard isBucket else { return EncryptedDestination(DirectoryDestination(location), keys: keys) }
+        EncryptedDestination(try openUnencrypted(attempts: attempts)) { keys }
+    }
+
+    /// - Parameter attempts: for each request to S3.
+    func openUnencrypted(attempts: Int) throws(UsageError) -> any BackupDestination {
+        guard isBucket else { return DirectoryDestination(location) }
         guard !location.hasSuffix(".backup"), !location.hasSuffix(".archive") else {
             throw UsageError(
                 message:
@@ -77,10 +82,9 @@ struct BackupLocation {
         }
         let credentials: any S3Credentials =
             hasKeys ? try fixedKeys() : try webIdentity(beside: endpoint, caFile: caFile, attempts: attempts)
-        let bucket = try S3Destination(
+        return try S3Destination(
             location, client: RetryingClient(endpoint, caFile: caFile, attempts: attempts),
             credentials: credentials)
-        return EncryptedDestination(bucket, keys: keys)
     }
 
     private func fixedKeys() throws(UsageError) -> any S3Credentials {

@@ -21,7 +21,8 @@ let backupScheduleFlags: [ServerFlag] =
         ServerFlag(
             name: "backup-keep", section: .backups, kind: .unsigned, standard: "24",
             help:
-                "Number of this member's scheduled backups to keep, from 1 to 10000. Older ones are deleted."),
+                "Number of this member's scheduled backups to keep, from 1 to 10000. Older ones are deleted, also those of removed members."
+        ),
         ServerFlag(
             name: "archive-interval", section: .backups, kind: .duration, standard: "0s",
             help: """
@@ -38,7 +39,7 @@ let backupScheduleFlags: [ServerFlag] =
             name: BackupKeys.flagName, section: .backups, kind: .text, standard: "",
             help: """
                 Path to a file with keys in the format of age-keygen, with which scheduled backups and the archive are \
-                encrypted. It is read at startup.
+                encrypted. The member reads it for each backup and segment, and takes a backup when it changes.
                 """),
     ] + BackupLocation.s3Flags
 
@@ -53,6 +54,8 @@ struct BackupSchedule: Sendable {
     let trialInterval: Duration
     /// Nil for S3.
     let directory: String?
+    /// Empty if the member encrypts nothing.
+    let keyFile: String
 
     /// Nil if the member takes no backups.
     init?(_ values: FlagValues, environment: [String: String] = ProcessInput.environment) throws(UsageError) {
@@ -78,7 +81,8 @@ struct BackupSchedule: Sendable {
         guard location.isBucket || !text.contains("://") else {
             throw UsageError(message: "--backup-to must be a directory or s3://BUCKET/PREFIX")
         }
-        let keys = try BackupKeys(path: values[BackupKeys.flagName])
+        keyFile = values[BackupKeys.flagName]
+        let keys = try BackupKeys(path: keyFile)
         guard keys.canReadOwnFiles || trialInterval == .zero else {
             throw UsageError(
                 message:
@@ -86,7 +90,12 @@ struct BackupSchedule: Sendable {
                     + "Add a secret key, or set --backup-verify-interval=0")
         }
         directory = location.isBucket ? nil : text
-        destination = try location.open(keys: keys, attempts: BackupLocation.serverAttempts)
+        // The keys are never kept, so that nothing is stored or tested with a key that the file no longer has.
+        destination = EncryptedDestination(
+            try location.openUnencrypted(attempts: BackupLocation.serverAttempts)
+        ) { [keyFile] in
+            try BackupKeys(path: keyFile)
+        }
     }
 
     private static func period(_ flag: String, _ values: FlagValues) throws(UsageError) -> Duration {

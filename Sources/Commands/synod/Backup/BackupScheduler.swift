@@ -1,5 +1,6 @@
 import CommandSupport
 import Coordination
+import FileAccess
 import Glibc
 import NIOCore
 import NIOPosix
@@ -25,6 +26,8 @@ final class BackupScheduler: Sendable {
     /// Applies while the archive has a gap, and doubles with each failure.
     private let gapRetrySeconds: Mutex<Int> = Mutex(1)
     private let archiver: Mutex<ChangeArchiver?> = Mutex(nil)
+    /// The contents of the key file when it was last checked.
+    private let keyFileContents: Mutex<[UInt8]?> = Mutex(nil)
     /// Nil if the member makes no trial restores.
     private let trials: BackupTrials?
 
@@ -52,6 +55,7 @@ final class BackupScheduler: Sendable {
             started.start()
         }
         Task {
+            _ = try? await thread.runIfActive(hasNewKeys)
             var seconds: Int = await attempt(secondsUntilDue)
             while true {
                 try await waitForNextBackup(at: .now + .seconds(seconds))
@@ -68,6 +72,7 @@ final class BackupScheduler: Sendable {
             try await Task.sleep(for: .seconds(1))
             second += 1
             if isBackupWanted.exchange(false, ordering: .relaxed) { return }
+            if !schedule.keyFile.isEmpty, (try? await thread.runIfActive(hasNewKeys)) == true { return }
             if second.isMultiple(of: checkSeconds), (try? await thread.runIfActive(hasLostItsBackups)) == true
             {
                 return
@@ -127,8 +132,22 @@ final class BackupScheduler: Sendable {
         return true
     }
 
+    /// New segments are useless without a backup that the same key decrypts.
+    @Sendable private func hasNewKeys() throws -> Bool {
+        guard !schedule.keyFile.isEmpty else { return false }
+        let contents: [UInt8] = try LocalFile.read(schedule.keyFile, maxBytes: 1 << 20)
+        guard let earlier: [UInt8] = keyFileContents.withLock({ exchange(&$0, with: contents) }),
+            earlier != contents
+        else { return false }
+        log(
+            .warning,
+            "the key file \(schedule.keyFile, as: "file") has changed; taking a backup. Keep the earlier key until its backups have expired"
+        )
+        return true
+    }
+
     @Sendable private func secondsUntilDue() throws -> Int {
-        guard let newest: StoredBackup = try series.backups().last else {
+        guard let newest: StoredBackup = try series.latestBackup(at: time(nil)) else {
             if let other: StoredBackup = try series.higherBackupOfOtherTimeline(than: try currentRevision()) {
                 warnOfLoss(after: other)
             }
@@ -182,6 +201,7 @@ final class BackupScheduler: Sendable {
         do {
             if let last: StoredBackup = try series.prune(after: backup) { warnOfLoss(after: last) }
             try series.pruneSegments()
+            try series.pruneFormerMembers(of: server.status.members.map(\.name))
         } catch {
             log(
                 .warning,

@@ -116,6 +116,7 @@ final class ChangeArchiver: Sendable {
                 onGap()
             }
         }
+        try writer.recordEnd()
         state.onArchiveSuccess(at: now)
         writer.deleteSomeMergedSegments()
     }

@@ -66,7 +66,8 @@ extension FileCommand {
         discussion: HelpText.wrapped(
             """
             The backup contains the state of one member at one moment, including leases, sessions and the \
-            history that has not been compacted. The cluster keeps serving meanwhile.
+            history that has not been compacted. The cluster keeps serving meanwhile. Unless you pass --stale, \
+            the backup has every write that was acknowledged before it began, and fails without a quorum.
 
             FILE is created or replaced only when the backup is complete and on disk. Use - to write to \
             standard output. The command fails if a running member sends nothing for 60 seconds.
@@ -93,15 +94,17 @@ extension FileCommand {
             throw UsageError(
                 message: "--ignore-checksums requires the --data-dir of a stopped member", exitCode: 2)
         }
+        // The other two flags ask for an incomplete state by themselves.
+        let allowsStale: Bool = values.isTrue("stale") || endSlot != nil || ignoresChecksums
         let connection = values.isGiven("data-dir") ? nil : try BackupConnection(values)
         let sink = try BackupFile(file, keys: try BackupKeys(path: values[BackupKeys.flagName]))
         do {
             if let connection {
-                try connection.read(into: sink.write)
+                try connection.read(allowingStale: allowsStale, into: sink.write)
             } else {
                 try DirectoryBackup.write(
                     of: values.given["data-dir"]!, logDirectory: values.given["wal-dir"], before: endSlot,
-                    ignoringChecksums: ignoresChecksums, to: sink.write)
+                    ignoringChecksums: ignoresChecksums, allowingStale: allowsStale, to: sink.write)
             }
             try sink.finish()
         } catch let error as CheckpointError {

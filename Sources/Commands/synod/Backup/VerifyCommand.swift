@@ -14,7 +14,7 @@ extension FileCommand {
             FILE may also be a segment of the change archive, or - for standard input.
 
             If FILE is a directory or s3://BUCKET/PREFIX, the command checks every backup and segment there, and that the \
-            segments of each timeline connect its backups without a gap. It exits with 1 if it finds a problem.
+            segments of each timeline connect its backups without a gap and reach the recorded end. It exits with 1 if it finds a problem.
 
             """),
         flags: [.option("json", .bool, "Print the result as JSON."), BackupKeys.readingFlag]

@@ -45,6 +45,12 @@ let backupFlags: [ServerFlag] = [
         name: "wal-dir", section: .member, kind: .text, standard: "",
         help: "WAL directory of the member named by --data-dir, if the WAL is outside the data directory."),
     ServerFlag(
+        name: "stale", section: .member, kind: .bool, standard: "false",
+        help: """
+            Save the member's data without asking a quorum. The backup may lack acknowledged writes. A stopped \
+            member needs this flag, unless it is the only voter.
+            """),
+    ServerFlag(
         name: "ignore-checksums", section: .member, kind: .bool, standard: "false",
         help: """
             Back up the stopped member named by --data-dir even if its store does not match its checksum. The \

@@ -46,7 +46,7 @@ final class AdminConnection: HTTPRequests {
             .assumeIsolated().whenComplete { [self] (result: Result<AdminJSON?, any Error>) in
                 switch result {
                 case .success(let response?): respond(200, response)
-                case .success(nil): beginBackup()
+                case .success(nil): beginBackup(uri: head.uri)
                 case .failure(let error):
                     let failure = AdminFailure(error)
                     respond(failure.status, failure.response)
@@ -61,11 +61,11 @@ final class AdminConnection: HTTPRequests {
         undo?.cancel()
     }
 
-    private func beginBackup() {
+    private func beginBackup(uri: String) {
         guard connection.channel?.isActive == true else { return }
         download = BackupDownload(
             to: connection, on: eventLoop, from: server.service, readingIn: server.downloads)
-        download?.begin()
+        download?.begin(uri: uri)
     }
 
     private func respond(_ status: Int, _ response: AdminJSON) {

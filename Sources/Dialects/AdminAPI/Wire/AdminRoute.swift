@@ -54,7 +54,7 @@ struct AdminRoute: Sendable {
         AdminRoute(.POST, "undo", .undo, AdminServer.undoParameters + ["previewed"]) {
             try await $0.undo(UndoCall($1))
         },
-        AdminRoute(.GET, "backup", .backup, [], nil),
+        AdminRoute(.GET, "backup", .backup, ["stale"], nil),
         AdminRoute(.POST, "members/add", .membership, ["peer-urls", "learner"]) {
             try await $0.addMember($1)
         },

@@ -529,7 +529,10 @@ final class ConsulCall: ServiceCaller, TurnReader {
     func fail(_ fault: ConsulFault) {
         if attempt == nil, auditEvent == nil, fault.text == ConsulFault.noToken.text { auditUnknownToken() }
         if attempt == nil { auditIfDenied(fault) }
-        let more = fault.reason.isEmpty || !query.contains("explain") ? "" : ": " + fault.reason
+        var more = fault.reason.isEmpty || !query.contains("explain") ? "" : ": " + fault.reason
+        if fault.text == ConsulFault.noLeader.text, path == "/v1/snapshot", options?.isStale == false {
+            more += ". Use another server, or save the data that this one has with -stale (?stale over HTTP)"
+        }
         var answer = ConsulAnswer(status: fault.status, body: .text(fault.text + more))
         answer.tellsNoPolicy = fault.tellsNoPolicy
         if fault.isOfRead { answer.headers = Self.headersOfFailedRead }

@@ -33,7 +33,21 @@ package final class BackupDownload {
         (self.eventLoop, self.service, self.pool) = (eventLoop, service, pool)
     }
 
-    package func begin() {
+    /// Asks a quorum first, unless the request has the parameter `stale=true`.
+    package func begin(uri: String) {
+        switch QueryParameters(uri: uri).values("stale") {
+        case ["true"]: openSource()
+        case [], ["false"]:
+            service.confirmBackup(on: eventLoop).assumeIsolated().whenComplete {
+                [self] (result: Result<Void, any Error>) in
+                guard case .failure(let refusal) = result else { return openSource() }
+                connection?.respondText(.serviceUnavailable, "\(refusal)\n")
+            }
+        default: connection?.respondText(.badRequest, "the parameter stale must be true or false\n")
+        }
+    }
+
+    private func openSource() {
         let service = service
         inBackground {
             try BackupSource(service.openView())

@@ -157,7 +157,7 @@ final class GatewayRequests: HTTPRequests, GatewayConnection {
             download = BackupDownload(
                 to: connection, on: endpoint.eventLoop, from: endpoint.service,
                 readingIn: endpoint.server.reads)
-            download?.begin()
+            download?.begin(uri: head.uri)
         case .page(.logLevel):
             let credential = Credential(GRPCMetadata(gatewayHeaders: head.headers), certificateName: nil)
             OperatorPages.logLevel(

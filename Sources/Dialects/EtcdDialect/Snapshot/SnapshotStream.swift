@@ -1,7 +1,7 @@
 import Coordination
 import NIOCore
 
-/// A call of Snapshot: the whole store, as it was when the call began.
+/// A call of Snapshot: the whole store, with every write that was acknowledged before the call began.
 ///
 /// Reading the store would keep the event loop too long, so pieces are produced by another thread, one at a
 /// time, and the next only when the client has taken most of what was sent.
@@ -19,6 +19,15 @@ final class SnapshotStream: EtcdCall {
     override func onMessage(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {
         guard !isStarted else { return }
         isStarted = true
+        endpoint.submit(.linearizableRead, for: self)
+    }
+
+    override func onAnswer(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) throws(EtcdFault) {
+        guard !isOver else { return }
+        if case .failure(let error) = answer {
+            // etcd's client would repeat the call after `unavailable` for ever, and never show the reason.
+            throw EtcdFault(.failedPrecondition, "cannot save a snapshot: \(UnconfirmedBackup(error))")
+        }
         let service = endpoint.service
         let warn: @Sendable (String) -> Void = endpoint.server.warn
         inBackground {

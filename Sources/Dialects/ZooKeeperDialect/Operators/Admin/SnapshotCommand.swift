@@ -27,8 +27,13 @@ extension ZooKeeperServer {
         case "/commands/snapshot", "/commands/snap":
             let query: [Substring] = parts.dropFirst().flatMap { $0.split(separator: "&") }
             guard let page: Page = refusalOfSnapshot(head, query) else {
-                return snapshot(
-                    authorization: head.headers.first(name: "authorization"), from: origin, on: eventLoop)
+                let authorization: String? = head.headers.first(name: "authorization")
+                return service.confirmBackup(on: eventLoop).flatMap { [self] in
+                    snapshot(authorization: authorization, from: origin, on: eventLoop)
+                }.flatMapErrorThrowing { (error: any Error) in
+                    guard error is UnconfirmedBackup else { throw error }
+                    return Self.failure(.serviceUnavailable, "\(error)")
+                }
             }
             refusal = page
         default: return nil
@@ -45,9 +50,6 @@ extension ZooKeeperServer {
         guard !query.contains(where: { $0.hasPrefix("streaming=") && $0.lowercased() != "streaming=true" })
         else {
             return Self.failure(.badRequest, "Synod keeps no snapshot files; use streaming=true")
-        }
-        guard service.status.leaderID != 0 else {
-            return Self.failure(.serviceUnavailable, "this server has no leader, so its data may be stale")
         }
         return nil
     }
