@@ -239,7 +239,7 @@ def killed_directory(folder: str, _: object) -> str:
         refused = run("backup", path, f"--data-dir={member.directory}")
         expect(refused.returncode == 1 and "--wal-dir" in refused.stderr, f"without its log: {refused.stderr}")
         expect(not os.path.exists(path), "there is a backup without the log")
-        flags = f"--data-dir={member.directory}", f"--wal-dir={log}-{member.name}"
+        flags = f"--data-dir={member.directory}", f"--wal-dir={log}-{member.name}", "--stale"
         expect(backup(path, member, *flags) == revision, "it lacks what was acknowledged")
         expect(backup(path, member, *flags) == revision, "it has changed by being read")
         # What the member had accepted is not in its store by that: others may choose something else.

@@ -76,7 +76,7 @@ def never_joined(cluster: Cluster, path: Path) -> None:
 
     def expect_refusal(source: str) -> None:
         for target in (path, "-"):
-            done = synod("backup", target, source)
+            done = synod("backup", target, source, "--stale")
             expect(done.returncode == 1 and b"has not joined a cluster" in done.stderr and not done.stdout, f"{done}")
         expect(path.read_bytes() == good, "the good backup was overwritten")
         expect(list(path.parent.glob("nightly*")) == [path], "a temporary file remains")

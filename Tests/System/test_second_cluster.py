@@ -151,8 +151,8 @@ def test_a_second_cluster_stops_for_good_and_keeps_its_writes(tmp_path):
         with hidden(*others):
             first.start()
             assert_stops(first)
-            assert f"synod backup FILE --data-dir={first.directory}" in first.log_tail(1)
-        synod("backup", str(tmp_path / "saved"), f"--data-dir={first.directory}")
+            assert f"synod backup FILE --stale --data-dir={first.directory}" in first.log_tail(1)
+        synod("backup", str(tmp_path / "saved"), "--stale", f"--data-dir={first.directory}")
         synod("restore", str(tmp_path / "saved"), f"--data-dir={tmp_path / 'restored'}")
         with Unstarted("synod", 1) as saved:
             saved.members[0].directory = str(tmp_path / "restored")

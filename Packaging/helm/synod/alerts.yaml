@@ -91,7 +91,7 @@ groups:
         annotations:
           summary: "The files of {{ $labels.instance }} were deleted or moved"
           description: >-
-            The member runs on its open files and loses its data when it stops. Run synod backup --endpoint against it
+            The member runs on its open files and loses its data when it stops. Run synod backup --stale --endpoint against it
             before you restart it.
       - alert: SynodMemberIsBehind
         expr: etcd_server_proposals_applied_total < on (job) group_left max by (job) (etcd_server_proposals_committed_total offset 2m)

@@ -85,7 +85,7 @@ def state_hash(member: Member) -> str:
     """The hash of a backup, which holds the applied slot and every row of all four APIs."""
     connection = http.client.HTTPConnection(member.host.address, ETCD_PORT, timeout=30)
     try:
-        connection.request("GET", "/synod/backup")
+        connection.request("GET", "/synod/backup?stale=true")
         response = connection.getresponse()
         if response.status != 200:
             raise OSError(f"{member.name}: /synod/backup returns {response.status}")

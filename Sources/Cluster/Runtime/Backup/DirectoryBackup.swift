@@ -1,5 +1,6 @@
 import Coordination
 import LMDBStore
+import Member
 import Paxos
 import Replica
 import WriteAheadLog

@@ -76,7 +76,7 @@ final class SecondClusterStop: Sendable {
         """
         this member belongs to a second cluster, which was bootstrapped on empty data directories although the \
         cluster already existed: \(cause). The writes that the second cluster acknowledged are still in \
-        \(directory.path); save them with synod backup FILE --data-dir=\(directory.path). To rejoin the older \
+        \(directory.path); save them with synod backup FILE --stale --data-dir=\(directory.path). To rejoin the older \
         cluster, move that directory and any --wal-dir aside, and start the server again. To keep this cluster \
         instead, stop the older one for good and delete \(directory.path(of: Self.markName)). See \
         docs/operations/joining.md

@@ -30,7 +30,7 @@ struct DeletionMonitor {
             .error,
             """
             the data in \(missing, as: "file") was deleted or moved, and this member loses it when it stops. \
-            Run synod backup --endpoint against this member before you restart it; see \
+            Run synod backup --stale --endpoint against this member before you restart it; see \
             docs/operations/damage.md
             """)
         return true

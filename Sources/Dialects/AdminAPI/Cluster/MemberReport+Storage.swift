@@ -8,7 +8,7 @@ extension MemberReport {
                     .error, "files-missing",
                     "The files of \(name) were deleted or moved, and it loses its data when it stops.",
                     remedy:
-                        "Run synod backup --endpoint against it before you restart it. See docs/operations/damage.md."
+                        "Run synod backup --stale --endpoint against it before you restart it. See docs/operations/damage.md."
                 ))
         }
         let full: [String] = readings("disk_full").filter { $0.value > 0 }.map {
