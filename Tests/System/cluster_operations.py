@@ -53,6 +53,8 @@ OPERATIONS = [
 #: The same over gRPC, each with an empty request, but for an alarm to raise.
 CALLS = [("KV/Compact", b""), ("Maintenance/Alarm", b"\x08\x01"), ("Maintenance/Defragment", b""), ("Maintenance/MoveLeader", b""),
          *((f"Cluster/Member{change}", b"") for change in ("Add", "Remove", "Update", "Promote"))]
+#: Parts of the paths that lead to the data of all APIs, for which one API's certificate is not enough.
+EXPOSING = ("/backup", "/maintenance/snapshot", "/member/", "/raft/peer")
 LEAVE = ("consul", "PUT", "/v1/agent/leave", None)
 REFUSALS = (b"ermission denied", b"user name is empty", b"invalid auth token", b"ACL not found")
 
@@ -147,7 +149,8 @@ def one_mix(mix, authority):
                     answer = ask(operation, token=token, certificate="client")
                     expect(not is_refused(answer), f"{operation} as the administrator of {api}: {answer[:2]}")
             if getattr(mix, port, "") == "certificates":
-                expect(not is_refused(ask(operation, certificate="client")), f"{operation} with a certificate")
+                exposes_others = len(mix.secured) > 1 and any(part in operation[2] for part in EXPOSING)
+                expect(is_refused(ask(operation, certificate="client")) == exposes_others, f"{operation} with a certificate")
             if port == "etcd":
                 expect(not is_refused(locally(local, *operation[1:])), f"{operation} on the local socket")
         token = next(filter(None, tokens(server).values()), "")

@@ -131,8 +131,8 @@ def reasons():
         for member in cluster.members[:-1]:
             member.told = [f"--initial-advertise-peer-urls={told[member]}", f"--initial-cluster={listed}"]
             scheme = "http" if member is plain else "https"
-            # A member does not start with flags for client certificates that its listener cannot enforce.
-            certificates = authority.peer_flags[:2] if member is plain else authority.peer_flags
+            # A member does not start with certificates that its listener cannot use.
+            certificates = [] if member is plain else authority.peer_flags
             member.flags = [f"--listen-peer-urls={scheme}://127.0.0.1:{member.peer_port}", *certificates]
             if member in own:
                 member.flags += [f"--peer-cert-file={own[member][0]}", f"--peer-key-file={own[member][1]}"]

@@ -126,9 +126,9 @@ def zookeeper_passwords(folder: str) -> None:
         expect(SECRET not in log and DIGEST not in log, f"a secret is logged: {log}")
 
 
-def serve_command(scheme: str = "http") -> list[str]:
+def serve_command() -> list[str]:
     """The command of a server with etcd's and ZooKeeper's APIs on free ports."""
-    client = f"{scheme}://127.0.0.1:{free_port()}"
+    client = f"http://127.0.0.1:{free_port()}"
     return [places.synod(), "serve", "--apis=etcd,zookeeper", f"--data-dir=data{free_port()}",
             f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
             f"--listen-peer-urls=http://127.0.0.1:{free_port()}", f"--listen-zookeeper=127.0.0.1:{free_port()}"]
@@ -153,23 +153,17 @@ def malformed_digests(folder: str) -> None:
 def stores_without_tls(folder: str) -> None:
     lines = "ssl.keyStore.location=key.pem\nssl.trustStore.location=trust.pem\n"
     for flag in ("--zookeeper-key-store", "--zookeeper-trust-store"):
-        for command in (serve_command(), zookeeper_command(folder, lines)):
+        for command in (serve_command(), zookeeper_command(folder)):
             expect_refusal([*command, f"{flag}=store.pem"], folder, f"{flag} is not enforced")
-    with Terminal(folder, *zookeeper_command(folder, lines)) as process:
-        process.wait("ssl.keyStore.location has no effect")
-        process.wait("ssl.trustStore.location has no effect")
-        process.wait("ready to serve")
-
-
-def system_authorities(folder: str) -> None:
-    with Terminal(folder, *serve_command("https"), "--auto-tls", "--client-cert-auth") as process:
-        process.wait("--client-cert-auth without --trusted-ca-file trusts the system's CAs")
-        process.wait("ready to serve")
+    for line in lines.split():
+        expect_refusal(zookeeper_command(folder, line), folder, f"{line.split('=')[0]} is not enforced")
 
 
 def etcd_variables(folder: str) -> None:
+    for name, value in ("ETCD_CLIENT_CERT_AUTH", "true"), ("ETCD_AUTH_TOKEN", SECRET):
+        expect_refusal(serve_command(), folder, name, **{name: value})
     with Terminal(folder, "env", "ETCD_CLIENT_CERT_AUTH=true", f"ETCD_AUTH_TOKEN={SECRET}", "ETCD_NAME=other",
-                  "ETCD_AUTO_TLS=0", *serve_command()) as process:
+                  "ETCD_AUTO_TLS=0", *serve_command(), "--client-cert-auth=false", "--auth-token=simple") as process:
         process.wait("ready to serve")
         log = "".join(process.lines)
         for name in ("CLIENT_CERT_AUTH", "AUTH_TOKEN"):
@@ -278,9 +272,8 @@ def main() -> int:
         report.check("a configuration file overrides no security setting", configuration_file, folder)
         report.check("ZooKeeper's AdminServer shows no password", zookeeper_passwords, folder)
         report.check("a malformed super digest stops the start", malformed_digests, folder)
-        report.check("ZooKeeper's stores without a TLS port are refused, or logged for a zoo.cfg", stores_without_tls, folder)
-        report.check("client certificates without a CA file get a warning", system_authorities, folder)
-        report.check("etcd's security variables get a warning under the name synod", etcd_variables, folder)
+        report.check("ZooKeeper's stores without a TLS port are refused", stores_without_tls, folder)
+        report.check("etcd's security variables are refused under the name synod, unless it has its own values", etcd_variables, folder)
         report.check("a server enforces http_config", server_http_config, folder)
         report.check("addresses and limits apply; a client agent enforces http_config and survives SIGHUP",
                      addresses_and_client, folder)

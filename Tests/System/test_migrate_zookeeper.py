@@ -2,7 +2,9 @@
 
 SYNOD_TEST_ZNODES sets the size of the tree."""
 
+import base64
 import contextlib
+import hashlib
 import os
 import pathlib
 import shutil
@@ -12,6 +14,7 @@ import urllib.request
 
 from harness import migration, zookeeper
 from harness.migration import PATIENCE, migrate
+from harness.secured import SUPERUSER
 from harness.servers import until
 from zookeeper_ensemble import find_kazoo
 
@@ -83,7 +86,10 @@ def stop_followers(source, new):
 
 def test_an_ensemble_is_replaced_under_load_without_the_loss_of_a_session_and_moves_back():
     find_kazoo()
-    with zookeeper.start("apache", 3) as source, zookeeper.start("synod-cfg", 3) as target, contextlib.ExitStack() as stack:
+    # Only a superuser gets the snapshot for the way back, because a znode has an ACL.
+    digest = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).digest()).decode()
+    target = zookeeper.start("synod-cfg", 3, settings={"DigestAuthenticationProvider.superDigest": digest})
+    with zookeeper.start("apache", 3) as source, target, contextlib.ExitStack() as stack:
         new = target.members[0]
         with connected(source.addresses) as client:
             fill(client)
@@ -136,7 +142,8 @@ def test_an_ensemble_is_replaced_under_load_without_the_loss_of_a_session_and_mo
 
 def move_back(source, target):
     url = f"http://127.0.0.1:{target.members[0].admin_port}/commands/snapshot"
-    with urllib.request.urlopen(urllib.request.Request(url, headers={"Authorization": "digest a:b"}), timeout=60) as response:
+    request = urllib.request.Request(url, headers={"Authorization": f"digest {SUPERUSER}"})
+    with urllib.request.urlopen(request, timeout=60) as response:
         zxid, snapshot = response.headers["last_zxid"], response.read()
     for member in target.members:
         member.kill()

@@ -13,6 +13,7 @@ from harness.servers import program, until
 from harness.session import ANYONE, Session
 
 NO_AUTH = -102
+SUPER_DIGEST = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).digest()).decode()
 PRIVATE = [(31, ("digest", "ann:" + base64.b64encode(hashlib.sha1(b"ann:word").digest()).decode()))]
 
 
@@ -86,7 +87,8 @@ def contents(address):
 
 @pytest.fixture(scope="module")
 def saved():
-    with zookeeper.start("synod-cfg") as cluster, Session(cluster.members[0].address) as session:
+    settings = {"DigestAuthenticationProvider.superDigest": SUPER_DIGEST}
+    with zookeeper.start("synod-cfg", settings=settings) as cluster, Session(cluster.members[0].address) as session:
         session.create("/a", b"data")
         session.create("/a/gone")
         session.ask("delete", "/a/gone", -1)
@@ -95,7 +97,7 @@ def saved():
         session.ask("createContainer", "/a/container", b"", ANYONE, 4)
         session.ask("createTTL", "/a/timed", b"", ANYONE, 5, 3_600_000)
         zxid = reply(session, "setACL", "/a", ANYONE, -1).zxid
-        status, body, headers = snapshot(cluster.members[0])
+        status, body, headers = snapshot(cluster.members[0], f"digest {SUPERUSER}")
         assert status == 200 and int(headers["last_zxid"], 16) == zxid and int(headers["snapshot_size"]) == len(body)
         return body, zxid, contents(cluster.members[0].address)
 
@@ -132,18 +134,18 @@ def test_apache_zookeeper_loads_a_snapshot(saved):
         assert contents(cluster.members[0].address) == expected
 
 
-def test_a_snapshot_needs_all_permissions_on_the_root_while_no_api_is_secured():
+def test_a_snapshot_needs_an_administrator_once_a_znode_has_an_acl():
     with zookeeper.start("synod-cfg") as cluster, Session(cluster.members[0].address) as session:
         member = cluster.members[0]
+        assert snapshot(member)[0] == 200
         session.ask("setACL", "/", PRIVATE, -1)
-        assert [snapshot(member, who)[0] for who in ("", "digest ann:wrong", "digest ann:word")] == [401, 403, 200]
+        assert [snapshot(member, who)[0] for who in ("", "digest ann:wrong", "digest ann:word")] == [401, 403, 403]
         assert snapshot(member, "digest ann:word", "?streaming=false")[0] == 400
         status, body, _ = request(member.admin_port, "POST", "/commands/restore", "x")
         assert status == 501 and b"synod restore" in body
 
 
 def test_a_snapshot_needs_an_administrator_once_an_api_is_secured():
-    digest = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).digest()).decode()
     consul = [
         "--listen-consul=127.0.0.1:0",
         "--listen-consul-dns=",
@@ -151,7 +153,7 @@ def test_a_snapshot_needs_an_administrator_once_an_api_is_secured():
         f"--consul-acl-token={CONSUL_TOKEN}",
     ]
     for flags, administrator in (
-        ([f"--zookeeper-super-digest={digest}"], f"digest {SUPERUSER}"),
+        ([f"--zookeeper-super-digest={SUPER_DIGEST}"], f"digest {SUPERUSER}"),
         (consul, f"Bearer {CONSUL_TOKEN}"),
     ):
         with zookeeper.start("synod", admin=True, flags=flags) as cluster:

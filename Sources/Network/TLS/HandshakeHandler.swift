@@ -37,6 +37,11 @@ final class HandshakeHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     func handlerRemoved(context: ChannelHandlerContext) { timer?.cancel() }
 
+    /// A refused client may have sent a request together with its handshake, which must not be carried out.
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        if !hasFailed { context.fireChannelRead(data) }
+    }
+
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         switch event {
         case TLSUserEvent.handshakeCompleted:

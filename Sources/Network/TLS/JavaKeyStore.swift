@@ -11,6 +11,8 @@ struct JavaKeyStore {
 
     /// The chain of `key`, and then the trusted certificates.
     private(set) var certificates: [[UInt8]] = []
+    /// The trusted-certificate entries, without the chains of the keys.
+    private(set) var trusted: [[UInt8]] = []
     /// The first private key, in PKCS #8.
     private(set) var key: [UInt8]?
 
@@ -42,7 +44,7 @@ struct JavaKeyStore {
         }
         let version: Int = try number(UInt32.self)
         guard version == 1 || version == 2 else { throw Self.damaged }
-        var (firstKey, trusted): ([UInt8]?, [[UInt8]]) = (nil, [])
+        var firstKey: [UInt8]?
         for _ in 0..<(try number(UInt32.self)) {
             let tag: Int = try number(UInt32.self)
             guard tag == 1 || tag == 2 else { throw Self.damaged }

@@ -7,6 +7,14 @@ struct PKCS12Store {
     /// That of the key first, where there is one.
     private(set) var certificates: [[UInt8]] = []
     private(set) var key: [UInt8]?
+    private var marked: [[UInt8]] = []
+
+    /// The certificates that keytool has marked as trusted, which are all that Java trusts. OpenSSL marks none, so a
+    /// file without a mark and without a key is taken as the list of CAs that it must be.
+    var trusted: [[UInt8]] { marked.isEmpty && key == nil ? certificates : marked }
+
+    /// The attribute that marks a trusted-certificate entry (Oracle's trustedKeyUsage).
+    private static let trustAttribute: String = "2.16.840.1.113894.746875.1.1"
 
     /// Java 8 encrypts the certificates with RC2, which OpenSSL 3 has only in this provider.
     private static let hasLegacyCiphers: Bool = OSSL_PROVIDER_try_load(nil, "legacy", 1) != nil
@@ -35,6 +43,7 @@ struct PKCS12Store {
             EVP_PKEY_free(key)
             X509_free(own)
         }
+        marked = Self.markedCertificates(in: store, password: password)
         self.key = key.flatMap { key in Self.encoded { i2d_PrivateKey(key, $0) } }
         if let own, let bytes = Self.encoded({ i2d_X509(own, $0) }) { certificates.append(bytes) }
         guard let others else { return }
@@ -44,6 +53,35 @@ struct PKCS12Store {
             X509_free(certificate)
         }
         OPENSSL_sk_free(others)
+    }
+
+    /// `PKCS12_parse` drops the attributes, so this walks the file's bags.
+    private static func markedCertificates(in store: OpaquePointer, password: String) -> [[UInt8]] {
+        let attribute: OpaquePointer? = OBJ_txt2obj(trustAttribute, 1)
+        defer { ASN1_OBJECT_free(attribute) }
+        var certificates: [[UInt8]] = []
+        for element in elements(of: PKCS12_unpack_authsafes(store)) {
+            let safe: UnsafeMutablePointer<PKCS7> = element.assumingMemoryBound(to: PKCS7.self)
+            defer { PKCS7_free(safe) }
+            let bags: OpaquePointer? =
+                PKCS12_unpack_p7data(safe) ?? PKCS12_unpack_p7encdata(safe, password, -1)
+            for bag in elements(of: bags).map({ OpaquePointer($0) }) {
+                defer { PKCS12_SAFEBAG_free(bag) }
+                guard X509at_get_attr_by_OBJ(PKCS12_SAFEBAG_get0_attrs(bag), attribute, -1) >= 0,
+                    let certificate: OpaquePointer = PKCS12_SAFEBAG_get1_cert(bag)
+                else { continue }
+                if let bytes: [UInt8] = encoded({ i2d_X509(certificate, $0) }) { certificates.append(bytes) }
+                X509_free(certificate)
+            }
+        }
+        return certificates
+    }
+
+    /// Frees one of OpenSSL's stacks. The caller frees the elements.
+    private static func elements(of stack: OpaquePointer?) -> [UnsafeMutableRawPointer] {
+        guard let stack else { return [] }
+        defer { OPENSSL_sk_free(stack) }
+        return (0..<OPENSSL_sk_num(stack)).compactMap { OPENSSL_sk_value(stack, $0) }
     }
 
     /// Asks for the length first, and then for the bytes.

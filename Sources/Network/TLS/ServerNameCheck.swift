@@ -3,7 +3,7 @@ import NIOSSL
 import NIOTLS
 
 /// Requires the certificate of a server to be issued for one DNS name or IP address, and sends nothing before it has seen
-/// that.
+/// that. It also refuses a revoked certificate, which is all that it checks without a name.
 ///
 /// NIOSSL also accepts a certificate that lists the IP address it connected to. That is not enough where the
 /// name states a role, as `server.dc1.consul` does, because certificates of other roles may list any address.
@@ -12,17 +12,17 @@ package final class ServerNameCheck: ChannelDuplexHandler, RemovableChannelHandl
     package typealias OutboundIn = NIOAny
 
     private let encryption: NIOSSLHandler
-    private let name: String
+    private let name: String?
     private var heldWrites: [(data: NIOAny, promise: EventLoopPromise<Void>?)] = []
 
-    private init(_ encryption: NIOSSLHandler, name: String) {
+    private init(_ encryption: NIOSSLHandler, name: String?) {
         self.encryption = encryption
         self.name = name
     }
 
     /// Adds the check to an outgoing connection that already has its TLS handler. Call it on the channel's
     /// event loop. A mismatch reaches the later handlers as `TLSFailure` and closes the connection.
-    package static func add(to channel: any Channel, name: String) throws {
+    package static func add(to channel: any Channel, name: String?) throws {
         let pipeline = channel.pipeline.syncOperations
         let encryption = try pipeline.handler(type: NIOSSLClientHandler.self)
         try pipeline.addHandler(ServerNameCheck(encryption, name: name), position: .after(encryption))
@@ -58,10 +58,10 @@ package final class ServerNameCheck: ChannelDuplexHandler, RemovableChannelHandl
 
     private func certificateFault() -> String? {
         var limits = ClientLimits()
-        limits.hostNames = [name]
-        guard let certificate = try? encryption.peerCertificate?.toDERBytes(),
-            let checker = try? ClientJudge(limits)
-        else { return "it presented no certificate" }
-        return checker.fault(of: certificate)
+        limits.hostNames = [name].compactMap(\.self)
+        guard let certificate = try? encryption.peerCertificate?.toDERBytes() else {
+            return "it presented no certificate"
+        }
+        return ClientJudge(limits).fault(of: certificate)
     }
 }

@@ -29,7 +29,9 @@ public final class TLSDialler: Sendable {
             context: identity.current.context, serverHostname: SelfSigned.isAddress(host) ? nil : host)
         try channel.pipeline.syncOperations.addHandlers(
             [encryption, FailureTranslator(encryption, host)], position: .first)
-        if let requiredName { try ServerNameCheck.add(to: channel, name: requiredName) }
+        if requiredName != nil || RevocationLists.areInUse {
+            try ServerNameCheck.add(to: channel, name: requiredName)
+        }
     }
 }
 

@@ -59,11 +59,12 @@ final class TLSIdentity: Sendable {
         self.notice = notice
         // Looked at first: what is changed meanwhile is read anew.
         let stamps = Self.settled(Self.stamps(settings))
+        if let conflict: String = try Self.conflict(settings) { throw TLSFailure(description: conflict) }
         own = try Own(settings)
         let (context, expiries) = try Self.context(settings, side, own)
         state = Mutex(
             State(
-                context: context, expiries: expiries, judge: try ClientJudge(settings.clientLimits),
+                context: context, expiries: expiries, judge: ClientJudge(settings.clientLimits),
                 stamps: stamps))
         CertificateExpiry.register(self)
     }
@@ -81,14 +82,21 @@ final class TLSIdentity: Sendable {
             guard stamps != state.stamps else { return (state.context, state.judge, nil) }
             state.stamps = Self.settled(stamps)
             do throws(TLSFailure) {
-                let judge = try ClientJudge(settings.clientLimits)
+                let conflict: String? = try Self.conflict(settings)
+                // A conflict holds at once, but ends only when the new files are in use.
+                state.judge.refusal = conflict ?? state.judge.refusal
                 (state.context, state.expiries) = try Self.context(settings, side, own)
-                state.judge = judge
-                return (state.context, judge, nil)
+                state.judge.refusal = conflict
+                return (state.context, state.judge, nil)
             } catch { return (state.context, state.judge, error) }
         }
         if let failure { notice("\(failure); new connections keep using the previous certificates") }
         return (context, judge)
+    }
+
+    private static func conflict(_ settings: TLSSettings) throws(TLSFailure) -> String? {
+        guard let trusted: TLSSettings.Store = settings.authorities else { return nil }
+        return try settings.clientLimits.forbiddenAuthorities?.conflict(with: trusted)
     }
 
     private static func stamps(_ settings: TLSSettings) -> [FileStamp?] {
@@ -135,6 +143,12 @@ final class TLSIdentity: Sendable {
         switch side {
         case .listening:
             guard let key else { throw TLSFailure(description: "a TLS listener needs a certificate") }
+            // The system's CAs would admit anybody who can buy a certificate.
+            guard settings.clientCertificates == .none || settings.authorities != nil || own.derived != nil
+            else {
+                throw TLSFailure(
+                    description: "a TLS listener that asks for client certificates needs a CA file")
+            }
             configuration = .makeServerConfiguration(certificateChain: certificates, privateKey: key)
             switch settings.clientCertificates {
             case .none: configuration.certificateVerification = .none
@@ -160,7 +174,7 @@ final class TLSIdentity: Sendable {
         if let derived: SharedKeyIdentity = own.derived {
             configuration.trustRoots = .certificates([derived.authority] + own.secondaryAuthorities)
         } else if configuration.certificateVerification != .none, let authorities = settings.authorities {
-            let roots: [NIOSSLCertificate] = try StoreContent(authorities).certificates
+            let roots: [NIOSSLCertificate] = try StoreContent.authorities(in: authorities)
             let extra: [NIOSSLCertificate]? = settings.extraAuthority.flatMap {
                 try? NIOSSLCertificate.fromPEMBytes(Array($0.utf8))
             }

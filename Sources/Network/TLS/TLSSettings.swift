@@ -50,7 +50,8 @@ public struct TLSSettings: Sendable, Equatable {
     /// The folder in which a certificate that the server has made stays until it expires, as `cert.pem` and `key.pem`; nil
     /// where each start makes another.
     public var madeIdentityFolder: String?
-    /// Who signs the clients' certificates; nil for those whom the system trusts.
+    /// Who signs the other side's certificates. With nil, a dialer trusts the system's CAs, and a listener cannot ask for
+    /// certificates.
     public var authorities: Store?
     /// A CA certificate in PEM that is trusted beside `authorities`, if those are set.
     package var extraAuthority: String?
@@ -77,8 +78,9 @@ public struct TLSSettings: Sendable, Equatable {
 
     /// Every file that says something of it.
     var files: [String] {
-        var files = [authorities?.path, clientLimits.revocationList].compactMap(\.self)
-        files += authorities.flatMap { CADirectory.files(in: $0.path) } ?? []
+        let stores: [Store] =
+            [authorities].compactMap(\.self) + (clientLimits.forbiddenAuthorities?.stores ?? [])
+        var files: [String] = stores.flatMap { [$0.path] + (CADirectory.files(in: $0.path) ?? []) }
         if case .stored(let store, let key) = identity {
             files += [store.path, key?.path].compactMap(\.self)
         }
@@ -88,8 +90,8 @@ public struct TLSSettings: Sendable, Equatable {
 
 /// Which certificates of clients are refused although somebody trusted has signed them.
 public struct ClientLimits: Sendable, Equatable {
-    /// A file with a list of certificates that count no more (RFC 5280, section 5), in PEM or DER.
-    public var revocationList: String?
+    /// A listener that trusts one of these does not start. If a changed file makes it trust one, it refuses every client.
+    package var forbiddenAuthorities: ForbiddenAuthorities?
     /// Names of which a certificate must have one; empty for any.
     public var hostNames: [String] = []
     /// The same of the common name in its subject.

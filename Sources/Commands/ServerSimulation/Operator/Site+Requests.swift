@@ -17,7 +17,7 @@ extension Site {
         }
         if plan.servedAPIs.contains(.zookeeper) {
             if !isChecked { disturbSoon() }
-            await ZooKeeperScript.run(as: client, isChecked: isChecked)
+            await ZooKeeperScript.run(as: client, isChecked: isChecked, setsACL: plan.hasZnodeACLs)
         }
         await awaitHealth()
         let server: ServerUnit = anyServer()

@@ -26,6 +26,7 @@ import Automata
     let hasBusyCPUs: Bool = World.oneIn(6)
     let archives: Bool
     let hasConsulACLs: Bool
+    let hasZnodeACLs: Bool
     let walSegmentBytes: Int?
     private(set) var flags: [String] = []
     /// Added to the latency between servers, if they are in different regions.
@@ -50,6 +51,8 @@ import Automata
         // Once one API is secured, a standby and the other APIs' maintenance calls would need credentials.
         hasConsulACLs =
             servedAPIs == [.consul] && procedures.contains(.requests) && !procedures.contains(.standby)
+        // A standby would also need credentials to copy a znode with an ACL.
+        hasZnodeACLs = !procedures.contains(.standby)
         toleratesTornWrites = !procedures.contains(where: \.losesData)
         damagesDisks = !toleratesTornWrites || procedures.contains(.failedSync)
         archives = procedures.contains(.restore) && !procedures.contains(.keptRevisions) && !World.oneIn(4)

@@ -46,13 +46,14 @@
         ]
     }
 
-    static func run(as client: ClientProcess, isChecked: Bool) async {
+    static func run(as client: ClientProcess, isChecked: Bool, setsACL: Bool) async {
         func expect(_ isRight: Bool, _ what: String) {
             if !isRight { World.trace("unexpected: \(what)") }
             if isChecked, !isRight { World.fail("ZooKeeper's \(what)") }
         }
         let session = ZooKeeperSession(client)
         for (number, step) in steps.enumerated() {
+            if !setsACL, step.operation == .setACL || step.error == -102 { continue }
             let response = try? await session.call(step.operation, step.request, accepting: Array(-130..<0))
             let body = String(decoding: response?.body.bytes ?? [], as: UTF8.self)
             expect(

@@ -25,8 +25,12 @@ let adminFlags: [ServerFlag] = [
         name: "admin-ca-file", section: .admin, kind: .text, standard: "",
         help: """
             Path to the CA certificates (PEM) that verify clients of the admin API. If set, a client must present a \
-            certificate, and every client with one is an administrator of the whole cluster.
+            certificate, and every client with one is an administrator of the whole cluster. If a client port trusts the \
+            same CA, --admin-cert-allowed-cn is required.
             """),
+    ServerFlag(
+        name: "admin-cert-allowed-cn", section: .admin, kind: .text, standard: "",
+        help: "Common names (CN) of the certificates that the admin API accepts, separated by commas."),
 ]
 
 /// The network listener of the admin API.
@@ -34,7 +38,7 @@ struct AdminSettings: Sendable {
     /// What `synod admin settings` overrides.
     var changeable: ChangeableSettings?
     private(set) var addresses: [ServerURL] = []
-    private(set) var encryption: TLSSettings?
+    var encryption: TLSSettings?
 
     var requiresCertificates: Bool { encryption?.clientCertificates == .need }
 
@@ -48,9 +52,13 @@ struct AdminSettings: Sendable {
         encryption = try Self.encryption(of: "admin", values)
     }
 
-    /// Reads `--NAME-cert-file`, `--NAME-key-file` and `--NAME-ca-file`.
+    /// Reads `--NAME-cert-file`, `--NAME-key-file`, `--NAME-ca-file` and `--NAME-cert-allowed-cn`.
     static func encryption(of name: String, _ values: FlagValues) throws(UsageError) -> TLSSettings? {
         let caFile: String = values["\(name)-ca-file"]
+        let commonNames: [String] = values.list("\(name)-cert-allowed-cn")
+        guard commonNames.isEmpty || !caFile.isEmpty else {
+            throw UsageError(message: "--\(name)-cert-allowed-cn needs --\(name)-ca-file")
+        }
         guard let identity = try EncryptionFlags.identity("\(name)-cert-file", "\(name)-key-file", values)
         else {
             guard caFile.isEmpty else {
@@ -62,6 +70,7 @@ struct AdminSettings: Sendable {
         var settings = TLSSettings(
             identity: identity, authorities: caFile.isEmpty ? nil : .init(path: caFile))
         settings.clientCertificates = caFile.isEmpty ? .none : .need
+        settings.clientLimits.commonNames = commonNames
         settings.protocols = ["http/1.1"]
         try EncryptionFlags.applyVersionsAndCipherSuites(values, to: &settings)
         return settings

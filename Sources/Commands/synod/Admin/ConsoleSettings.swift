@@ -31,8 +31,12 @@ let consoleFlags: [ServerFlag] = [
         name: "console-ca-file", section: .console, kind: .text, standard: "",
         help: """
             Path to the CA certificates (PEM) that verify browsers. If set, a browser must present a certificate, and \
-            every browser with one is an administrator of the whole cluster.
+            every browser with one is an administrator of the whole cluster. If a client port trusts the same CA, \
+            --console-cert-allowed-cn is required.
             """),
+    ServerFlag(
+        name: "console-cert-allowed-cn", section: .console, kind: .text, standard: "",
+        help: "Common names (CN) of the certificates that the web console accepts, separated by commas."),
 ]
 
 /// The settings of `consoleFlags`.
@@ -40,7 +44,7 @@ struct ConsoleSettings: Sendable {
     private(set) var addresses: [ServerURL] = []
     /// Whether the operator has not asked for the addresses, so that the server can run without them.
     private(set) var isDefault: Bool = true
-    private(set) var encryption: TLSSettings?
+    var encryption: TLSSettings?
     private(set) var isReadOnly: Bool = false
     private(set) var hostNames: [String] = []
 

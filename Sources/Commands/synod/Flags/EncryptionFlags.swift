@@ -3,18 +3,18 @@ import TLS
 
 /// The flags that say how one kind of listener is encrypted.
 struct EncryptionFlags {
-    let certificate, key, makesOwn, wantsCertificates, authorities, revocationList, hostNames: String
+    let certificate, key, makesOwn, wantsCertificates, authorities, hostNames: String
     var commonNames: String?
 
     static let clients = EncryptionFlags(
         certificate: "cert-file", key: "key-file", makesOwn: "auto-tls",
         wantsCertificates: "client-cert-auth",
-        authorities: "trusted-ca-file", revocationList: "client-crl-file",
+        authorities: "trusted-ca-file",
         hostNames: "client-cert-allowed-hostname")
     static let members = EncryptionFlags(
         certificate: "peer-cert-file", key: "peer-key-file", makesOwn: "peer-auto-tls",
         wantsCertificates: "peer-client-cert-auth", authorities: "peer-trusted-ca-file",
-        revocationList: "peer-crl-file", hostNames: "peer-cert-allowed-hostname",
+        hostNames: "peer-cert-allowed-hostname",
         commonNames: "peer-cert-allowed-cn")
 
     /// Nil where neither of the two files is named.
@@ -29,8 +29,11 @@ struct EncryptionFlags {
     }
 
     /// Nil where nothing is to be encrypted.
+    ///
+    /// - Parameter mayBePlaintext: whether a URL without TLS may stay open beside one that requires certificates.
     func settings(
-        _ values: FlagValues, for urls: [ServerURL], _ notices: inout [String]
+        _ values: FlagValues, for urls: [ServerURL], _ notices: inout [String],
+        mayBePlaintext: (ServerURL) -> Bool = { _ in false }
     ) throws(UsageError) -> TLSSettings? {
         try refuseUnenforcedVerification(values, for: urls)
         let identity: TLSSettings.Identity
@@ -47,6 +50,12 @@ struct EncryptionFlags {
         } else {
             return nil
         }
+        if let url = urls.first, !urls.contains(where: \.isEncrypted) {
+            throw UsageError(
+                message:
+                    "--\(values[certificate].isEmpty ? makesOwn : certificate) has no effect on \(url.text), "
+                    + "which has no TLS; use an https URL, or remove the flag")
+        }
         if let url = urls.first(where: { !$0.isEncrypted }) {
             notices.append("\(url.text) is served without TLS although a certificate is configured")
         }
@@ -58,12 +67,17 @@ struct EncryptionFlags {
             GoSyntax.bool(values[self.wantsCertificates]) == true || settings.authorities != nil
         settings.clientCertificates = wantsCertificates ? .need : .none
         if wantsCertificates, settings.authorities == nil, !urls.isEmpty {
-            notices.append(
-                "--\(self.wantsCertificates) without --\(authorities) trusts the system's CAs: a client "
-                    + "certificate from any of them is accepted, and all others are rejected; "
-                    + "set --\(authorities) to your own CA certificate")
+            throw UsageError(
+                message:
+                    "--\(self.wantsCertificates) needs --\(authorities), the CA certificate that verifies the clients"
+            )
         }
-        settings.clientLimits.revocationList = path(revocationList)
+        if wantsCertificates, let url = urls.first(where: { !$0.isEncrypted && !mayBePlaintext($0) }) {
+            throw UsageError(
+                message:
+                    "--\(authorities) is not enforced on \(url.text), which has no TLS and would admit clients "
+                    + "without a certificate; use https there too, or remove the URL")
+        }
         settings.clientLimits.hostNames = values.list(hostNames)
         settings.clientLimits.commonNames = commonNames.map(values.list) ?? []
         try Self.applyVersionsAndCipherSuites(values, to: &settings)
@@ -77,7 +91,7 @@ struct EncryptionFlags {
         let request =
             values.isTrue(wantsCertificates)
             ? wantsCertificates : values[authorities].isEmpty ? nil : authorities
-        let restriction = [revocationList, hostNames, commonNames].compactMap(\.self).first {
+        let restriction = [hostNames, commonNames].compactMap(\.self).first {
             !values[$0].isEmpty
         }
         if let flag = request ?? restriction, !urls.contains(where: \.isEncrypted) {
@@ -112,5 +126,12 @@ struct EncryptionFlags {
             )
         }
         if !suites.isEmpty { settings.cipherSuites = suites }
+    }
+}
+
+extension ServerURL {
+    /// Whether only this machine can connect to a listener at this URL.
+    var isOnThisMachineOnly: Bool {
+        socketPath != nil || ["localhost", "::1"].contains(host) || host.hasPrefix("127.")
     }
 }

@@ -62,8 +62,9 @@ struct FlagValues: Equatable, Sendable {
             notices += file.notices
         }
         try judge(flags)
-        if prefix != Personality.etcd.environmentPrefix {
-            warnOfEtcdVariables(in: environment, prefix: prefix, flags: flags)
+        // Only a server reads a configuration file. The other commands open no port.
+        if prefix != Personality.etcd.environmentPrefix, read != nil {
+            try checkEtcdVariables(in: environment, prefix: prefix, flags: flags)
         }
     }
 
@@ -119,17 +120,22 @@ struct FlagValues: Equatable, Sendable {
         return values
     }
 
-    /// Warns of etcd's security variables, which this command does not read. They do not stop the start,
-    /// because they may be meant for an etcd on the same machine.
-    private mutating func warnOfEtcdVariables(
+    /// Refuses etcd's security variables, which this command does not read. One that is evidently meant for an etcd on the
+    /// same machine only gets a warning: this server has its own value, or runs from another product's configuration.
+    private mutating func checkEtcdVariables(
         in environment: [String: String], prefix: String, flags: [ServerFlag]
-    ) {
+    ) throws(UsageError) {
         for flag in flags where flag.isSecuritySetting {
             for suffix in flag.names.map(ServerFlag.environmentSuffix) {
                 let variable = "\(Personality.etcd.environmentPrefix)_\(suffix)"
                 guard let value = environment[variable], !value.isEmpty,
                     !flag.isEquivalent(value, self[flag.name])
                 else { continue }
+                guard isGiven(flag.name) || !translated.isEmpty else {
+                    throw UsageError(
+                        message: "the security setting \(variable) would be ignored, because this command does "
+                            + "not run under the name etcd; rename it to \(prefix)_\(suffix), or unset it")
+                }
                 notices.append(
                     "the security setting \(variable) is ignored, because this command does not run under the "
                         + "name etcd; set \(prefix)_\(suffix) if it is meant for this server")

@@ -14,8 +14,7 @@ let securityFlags: [ServerFlag] = [
     ServerFlag(
         name: "peer-client-cert-auth", section: .security, kind: .bool, standard: "false",
         help: """
-            Require a client certificate on incoming peer connections. Without --peer-trusted-ca-file, the \
-            system's CAs are trusted.
+            Require a client certificate on incoming peer connections. It needs --peer-trusted-ca-file.
             """),
     ServerFlag(
         name: "peer-client-cert-file", section: .security, kind: .text, standard: "",
@@ -62,7 +61,9 @@ let securityFlags: [ServerFlag] = [
             """),
     ServerFlag(
         name: "peer-crl-file", section: .security, kind: .text, standard: "",
-        help: "Path to the certificate revocation list (CRL) for peer certificates."),
+        help:
+            "Path to certificate revocation lists (CRLs) for peer certificates. They apply on every TLS port."
+    ),
     ServerFlag(
         name: "self-signed-cert-validity", section: .security, kind: .unsigned, standard: "1",
         help: "Validity in years of the certificates that --auto-tls and --peer-auto-tls generate."),

@@ -19,6 +19,7 @@ extension FlagValues {
     ///
     /// - Returns: the names of the chosen APIs; empty if the flag is not given.
     mutating func selectAPIs(among apis: [APIFlags]) throws(UsageError) -> [String] {
+        closeDefaultPlaintextPorts()
         guard isGiven("apis") else { return [] }
         let (chosen, known) = (list("apis").map { $0.lowercased() }.filter { !$0.isEmpty }, apis.map(\.name))
         let expected = "expected one or more of \(known.joined(separator: ", "))"
@@ -40,5 +41,17 @@ extension FlagValues {
             supply([api.listenFlags[0]: self[api.listenFlags[0]]])
         }
         return chosen
+    }
+
+    /// An API that requires client certificates opens a port without TLS only if a flag asks for it.
+    private mutating func closeDefaultPlaintextPorts() {
+        if !self["listen-consul-https"].isEmpty, !self["consul-ca-file"].isEmpty {
+            supply(["listen-consul": "", "listen-consul-dns": ""])
+        }
+        if !self["listen-zookeeper-secure"].isEmpty, self["zookeeper-client-auth"] == "need",
+            !isTrue("zookeeper-port-unification")
+        {
+            supply(["listen-zookeeper": ""])
+        }
     }
 }

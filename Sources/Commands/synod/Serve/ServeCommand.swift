@@ -60,6 +60,7 @@ struct ServeCommand: Sendable {
         var output = try Log(settings.logOutputs, form: settings.logForm)
         output.frontends = settings.frontends
         let log = Reporter(from: settings.server.logThreshold, log: output.write)
+        try settings.takeCertificateRules(values) { log(.warning, LogLine($0)) }
         StandardStreams.useQueues()
         OutputQueue.sendWarnings { log(.warning, LogLine($0)) }
         let process = ServerProcess(settings: settings, personality: personality, log: log, output: output)

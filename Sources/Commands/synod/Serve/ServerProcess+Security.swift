@@ -11,9 +11,11 @@ extension ServerProcess {
                 auditFile?.write(entry, isDenial: false)
             },
             writeDenial: auditFile.map { file in { @Sendable in file.write($0, isDenial: true) } })
-        return ClusterAuthorizer(
+        var authorizer = ClusterAuthorizer(
             checks: settings.frontends.compactMap(\.administrators), audit: audit,
             traffic: ClientTraffic(recordsOrigins: settings.history.isRecording, limits: settings.rateLimits))
+        authorizer.enforcesZnodeACLs = settings.zooKeeperFrontend?.server.skipsACLs != true
+        return authorizer
     }
 
     func frontends(securedBy authorizer: ClusterAuthorizer, console: any WebApplication) -> [any Frontend] {

@@ -25,7 +25,7 @@ struct AdminRoute: Sendable {
 
     /// Reports are not audited, and neither are the requests that a standby or a fence agent repeats all the time.
     var isAudited: Bool {
-        operation != .inspection
+        operation != .inspection && operation != .history
             && !["standby/log", "standby/acknowledge", "standby/release", "migration/record"].contains(path)
     }
 
@@ -45,10 +45,10 @@ struct AdminRoute: Sendable {
         },
         AdminRoute(.GET, "locks", .inspection, ["api", "prefix", "limit"]) { try await $0.locks($1) },
         AdminRoute(.GET, "top", .inspection, ["seconds", "limit"]) { try await $0.top($1) },
-        AdminRoute(.GET, "history", .inspection, ["api", "key", "prefix", "before", "limit"]) {
+        AdminRoute(.GET, "history", .history, ["api", "key", "prefix", "before", "limit"]) {
             try await $0.history($1)
         },
-        AdminRoute(.GET, "undo/preview", .inspection, AdminServer.undoParameters) {
+        AdminRoute(.GET, "undo/preview", .history, AdminServer.undoParameters) {
             try await $0.previewUndo(UndoCall($1))
         },
         AdminRoute(.POST, "undo", .undo, AdminServer.undoParameters + ["previewed"]) {
@@ -96,7 +96,7 @@ struct AdminRoute: Sendable {
         AdminRoute(.POST, "migration/retire", .migration) { server, _ in try await server.retireSource() },
         AdminRoute(.GET, "migration/record", .migration) { server, _ in try server.recordForAgents() },
         AdminRoute(.POST, "migration/report", .migration) { try await $0.noteFenceReport($1) },
-        AdminRoute(.POST, "standby/attach", .migration, ["limit-bytes"]) { try await $0.attachStandby($1) },
+        AdminRoute(.POST, "standby/attach", .backup, ["limit-bytes"]) { try await $0.attachStandby($1) },
         AdminRoute(.GET, "standby/log", .replication, ["after", "wait"]) { try await $0.standbyLog($1) },
         AdminRoute(.GET, "standby/digests", .replication) { server, _ in try await server.standbyDigests() },
         AdminRoute(.POST, "standby/acknowledge", .replication, ["number"]) {

@@ -38,7 +38,7 @@ extension ConsulCall {
                 operation: .leadership, action: "transfer the leadership", level: .write, subject: .operators)
         case .operators(.snapshot):
             let action = method == .PUT ? "restore a snapshot" : "save a snapshot"
-            return Requirement(operation: .backup, action: action, level: .write, subject: .acl)
+            return Requirement(operation: .consulSnapshot, action: action, level: .write, subject: .acl)
         // A client agent forwards these two for its own node. They do not affect this member then.
         case .agent(.leave) where agent == nil:
             return Requirement(
@@ -77,7 +77,7 @@ extension ConsulCall {
         case .granted(let administrator):
             auditEvent?.caller = administrator
             // Consul's own data stays under Consul's ACLs.
-            bypassesACLs = requirement.operation != .backup
+            bypassesACLs = requirement.operation != .consulSnapshot
         case .refused(let reason):
             if let ownRefusal, requirement.operation != .administratorSetup { throw ownRefusal }
             throw ConsulFault(.forbidden, "Permission denied: \(reason)")
@@ -90,14 +90,19 @@ extension ConsulCall {
         let (level, subject, name) = (requirement.level, requirement.subject, requirement.name)
         let hasCertificate = endpoint.server.settings.requiresCertificates
         guard endpoint.server.access.settings.isOn else {
-            return (hasCertificate ? .administrator : .unprivileged, nil)
+            return (hasCertificate ? .certificateHolder : .unprivileged, nil)
         }
         do throws(ConsulFault) {
             let rights = try rights()
             try rights.demand(level, subject, name)
             let hasToken =
                 AccessToken.isCredential(presentedSecret) && rights.hasRuleAllowing(level, subject, name)
-            return (hasToken || hasCertificate ? .administrator : .unprivileged, nil)
+            if hasToken { return (.administrator, nil) }
+            // A new member would receive the tokens, which the ACLs hide from the holder of a certificate.
+            return (
+                hasCertificate && requirement.operation != .membership ? .certificateHolder : .unprivileged,
+                nil
+            )
         } catch { return (.unprivileged, error) }
     }
 

@@ -3,6 +3,8 @@
 /// A handler that offers one must call `ClusterAuthorizer.authorize` first.
 public enum ClusterOperation: String, Sendable {
     case backup = "a backup or snapshot"
+    /// It holds only Consul's state.
+    case consulSnapshot = "a Consul snapshot"
     case membership = "a membership change"
     case leadership = "a leadership transfer"
     case alarm = "raising or clearing an alarm"
@@ -12,6 +14,7 @@ public enum ClusterOperation: String, Sendable {
     case logStream = "streaming the server log"
     /// Reports that name the keys, locks and listeners of all APIs.
     case inspection = "inspecting the cluster"
+    case history = "reading the change history"
     case undo = "undoing changes"
     case migration = "a migration"
     /// A request of the attached standby cluster, which presents its own secret.
@@ -20,4 +23,14 @@ public enum ClusterOperation: String, Sendable {
     /// Creates or changes an API's own administrators: etcd's users and roles, or Consul's first token. An
     /// anonymous caller could otherwise make itself an administrator of the other APIs this way.
     case administratorSetup = "setting up an API's administrators"
+
+    /// Whether the caller can reach the data of all APIs with it, at once or as a new member or administrator.
+    var exposesAllData: Bool {
+        switch self {
+        case .backup, .membership, .history, .undo, .replication, .administratorSetup: true
+        case .consulSnapshot, .leadership, .alarm, .compaction, .defragmentation, .logLevel, .logStream,
+            .inspection, .migration, .shutdown:
+            false
+        }
+    }
 }

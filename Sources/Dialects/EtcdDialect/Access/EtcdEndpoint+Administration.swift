@@ -22,7 +22,7 @@ extension EtcdEndpoint {
                 }
             } else if server.access.requiresCertificates, origin.isEncrypted {
                 event.caller = "a client with a trusted certificate"
-                standing = .administrator
+                standing = .certificateHolder
             }
         } catch { ownRefusal = error }
 

@@ -66,7 +66,8 @@ import ZooKeeperDialect
     func unified() throws {
         let it = try settings("clientPort=2181\nclient.portUnification=true\n" + stores).zooKeeper
         #expect(it.unifiesPorts && it.encryption != nil && it.secureAddresses.isEmpty)
-        #expect(try settings("clientPort=2181\n" + stores).zooKeeper.encryption == nil)
+        #expect(try settings("clientPort=2181\n").zooKeeper.encryption == nil)
+        #expect(complaint("clientPort=2181\n" + stores).contains("ssl.keyStore.location is not enforced"))
     }
 
     @Test("versions and cipher suites are those that are named")

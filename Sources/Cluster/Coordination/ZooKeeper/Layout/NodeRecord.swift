@@ -34,6 +34,11 @@ struct NodeRecord: Hashable, Sendable {
 
     init() {}
 
+    /// Whether a stored record lets anybody do anything, which its first byte tells.
+    static func hasOpenACL(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        Flags(rawValue: bytes.first ?? 0).contains(.isOpen)
+    }
+
     var encoded: [UInt8] {
         var flags: Flags
         switch kind {

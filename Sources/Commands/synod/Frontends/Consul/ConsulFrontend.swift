@@ -58,6 +58,15 @@ struct ConsulFrontend: Frontend {
         }
         server.access.isOn = values["consul-acl"] != "off"
         server.access.allowsByDefault = values["consul-acl"] != "deny"
+        if encryption?.clientCertificates == .need, server.access.allowsByDefault,
+            let url: ServerURL = addresses.first(where: { !$0.isOnThisMachineOnly })
+        {
+            throw UsageError(
+                message:
+                    "Consul's HTTPS port requires client certificates, but \(url.text) would admit clients without one; "
+                    + "close it or bind it to loopback (--listen-consul, or ports.http and addresses.http), or "
+                    + "enable ACLs with the default policy deny")
+        }
         server.access.listsNeedRight = values.isTrue("consul-acl-key-lists")
         server.access.managementToken = Secrets.token(values["consul-acl-token"])
         guard server.access.isOn || server.access.managementToken.isEmpty else {

@@ -71,7 +71,7 @@ let etcdFlags: [ServerFlag] = [
         name: "client-cert-auth", section: .security, kind: .bool, standard: "false",
         help: """
             Require a certificate from etcd clients on https URLs, and use its common name as the etcd user \
-            name. Without --trusted-ca-file, the system's CAs are trusted.
+            name. It needs --trusted-ca-file.
             """),
     ServerFlag(
         name: "client-cert-file", section: .security, kind: .text, standard: "",
@@ -83,7 +83,7 @@ let etcdFlags: [ServerFlag] = [
         standing: .accepted(because: neverCallsItself)),
     ServerFlag(
         name: "client-crl-file", section: .security, kind: .text, standard: "",
-        help: "Path to the certificate revocation list (CRL) for etcd client certificates."),
+        help: "Path to certificate revocation lists (CRLs) for clients. They apply on every TLS port."),
     ServerFlag(
         name: "client-cert-allowed-hostname", section: .security, kind: .text, standard: "",
         help: """

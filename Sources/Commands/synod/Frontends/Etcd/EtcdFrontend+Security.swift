@@ -13,7 +13,8 @@ extension EtcdFrontend {
     /// Encryption, and how clients show who they are.
     mutating func takeSecurity(_ values: FlagValues, _ context: inout FrontendContext) throws(UsageError) {
         encryption = try EncryptionFlags.clients.settings(
-            values, for: clientURLs + metricsURLs, &context.notices)
+            values, for: clientURLs + metricsURLs, &context.notices,
+            mayBePlaintext: { [metricsURLs] in $0.isOnThisMachineOnly || metricsURLs.contains($0) })
         encryption?.protocols = ["h2", "http/1.1"]
         if encryption?.clientCertificates == .need {
             access.takesCertificates = values.isTrue("client-cert-auth")

@@ -54,13 +54,9 @@ extension ZooConfiguration {
         let needsCertificates: Bool = isTrue("admin.needClientAuth")
         adminEncryption?.clientCertificates = needsCertificates ? .need : .none
         guard needsCertificates else { return }
-        guard adminEncryption?.authorities != nil else {
+        guard adminEncryption?.authorities != nil, isTrue("admin.forceHttps") else {
             throw fail(
                 "admin.needClientAuth=true requires admin.forceHttps=true and ssl.quorum.trustStore.location")
-        }
-        if !isTrue("admin.forceHttps") {
-            notices.append(
-                "\(path): admin.needClientAuth does not apply to plain HTTP; set admin.forceHttps=true")
         }
     }
 

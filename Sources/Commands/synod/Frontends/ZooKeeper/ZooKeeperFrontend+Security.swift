@@ -24,7 +24,7 @@ extension ZooKeeperFrontend {
         if !secureAddresses.isEmpty || unifiesPorts {
             encryption = try Self.encryption(values, &context.notices)
         } else if !addresses.isEmpty {
-            try Self.reportUnusedStores(values, &context.notices)
+            try Self.refuseUnusedStores(values)
         }
         var authentication = AuthenticationSettings()
         guard let algorithm = DigestAlgorithm(values["zookeeper-digest-algorithm"]) else {
@@ -122,10 +122,8 @@ extension ZooKeeperFrontend {
         return digest
     }
 
-    /// Refuses a key store or trust store when no port has TLS. A zoo.cfg gets a warning instead, because
-    /// such files often keep the `ssl.*` keys without a secure port.
-    private static func reportUnusedStores(_ values: FlagValues, _ notices: inout [String]) throws(UsageError)
-    {
+    /// Refuses a key store or trust store when no port has TLS.
+    private static func refuseUnusedStores(_ values: FlagValues) throws(UsageError) {
         for (flag, key) in [
             ("zookeeper-key-store", "ssl.keyStore.location"),
             ("zookeeper-trust-store", "ssl.trustStore.location"),
@@ -135,9 +133,9 @@ extension ZooKeeperFrontend {
                     message: "--\(flag) is not enforced, because no ZooKeeper port has TLS; set "
                         + "--listen-zookeeper-secure or --zookeeper-port-unification, or remove the flag")
             }
-            notices.append(
-                "\(key) has no effect, because no ZooKeeper port has TLS; set secureClientPort or "
-                    + "client.portUnification to encrypt client connections")
+            throw UsageError(
+                message: "\(key) is not enforced, because no ZooKeeper port has TLS; set secureClientPort or "
+                    + "client.portUnification, or remove the key")
         }
     }
 

@@ -20,7 +20,8 @@ extension ZooKey {
             .refused(
                 unless: ["false"],
                 because:
-                    "revocation is not checked, so revoked certificates would be accepted; remove the key")
+                    "revocation is not checked online, so revoked certificates would be accepted; remove the key, and name a "
+                    + "revocation list in SYNOD_CLIENT_CRL_FILE")
         ),
         (
             ["ssl.clientHostnameVerification"],

@@ -36,7 +36,8 @@ public struct ZooKeeperAdministrators: AdministratorCheck {
 
 extension ZooKeeperSettings {
     /// Whether the operator has configured any authentication. An ACL on a node does not count: any client
-    /// can set one, and could lock the operator out of the cluster that way.
+    /// can set one, and could lock the operator out of the cluster that way. `ClusterAuthorizer` still keeps such a
+    /// node out of an anonymous backup.
     public var isSecured: Bool {
         superDigest != nil || authentication.takesCertificates || authentication.offersSASL
             || !authentication.requiredSchemes.isEmpty
