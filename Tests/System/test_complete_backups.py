@@ -25,7 +25,7 @@ def new_key(path):
 def test_a_member_without_a_quorum_gives_a_backup_only_as_a_stale_one(tmp_path):
     server, admin_server = Secured(Mix(), size=3), free_port()
     member, *others = server.members
-    member.flags.append(f"--listen-zookeeper-admin=127.0.0.1:{admin_server}")
+    member.flags.append(f"--zookeeper-admin-address=127.0.0.1:{admin_server}")
     directory = f"--data-dir={member.directory}"
     commands = {
         "endpoint": ["backup", f"--endpoint={member.endpoint}"],

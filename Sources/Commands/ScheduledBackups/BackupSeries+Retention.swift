@@ -14,10 +14,12 @@ extension BackupSeries {
         let all: [StoredBackup] = try backups(withPrefixes: ownPrefixes)
         // Backups that were named by another clock than the present one are compared only with each other.
         let ahead: Set<String> = backupsAhead.withLock { (names: inout Set<String>) in
-            names = Set(
-                all.filter { names.contains($0.name) || $0.file.unixSeconds > latest.file.unixSeconds }.map(
-                    \.name))
-            return names
+            let found: [StoredBackup] = all.filter {
+                names.contains($0.name) || $0.file.unixSeconds > latest.file.unixSeconds
+            }
+            // One with a higher revision is truly from before a loss, as when a virtual machine went back with its clock.
+            names = Set(found.filter { $0.revision <= latest.revision }.map(\.name))
+            return Set(found.map(\.name))
         }
         let groups: [[StoredBackup]] = [
             all.filter { ahead.contains($0.name) }, all.filter { !ahead.contains($0.name) },

@@ -70,6 +70,17 @@ import TextForms
         #expect(Set(kept).isSubset(of: files.all))
     }
 
+    @Test("a backup from before a loss of data stays if the clock has gone back with the data")
+    func revertedMachine() throws {
+        let before: String = backup(hour: 2, revision: 8)
+        let files = MemoryDestination([before])
+        let series = BackupSeries(files, member: "a", timeline: timeline, keep: 1)
+        for (hour, revision) in [(1, 1), (3, 2), (4, 20)] {
+            try add(backup(hour: hour, revision: revision), to: series)
+        }
+        #expect(files.all.contains(before))
+    }
+
     @Test("only the files of this timeline's former members expire, once enough newer backups exist")
     func formerMembers() throws {
         let expiring: [String] = [
