@@ -47,6 +47,44 @@ def test_exists_needs_read_permission_and_sets_no_watch_without_it(address):
         assert session.stat("/private")
 
 
+def events_until_reply(session, name, *values):
+    """The paths of the events that arrive before the response to this request."""
+    paths, received = [], reply(session, name, *values)
+    while received.xid == -1:
+        paths.append(received.body[12:].decode())
+        received = session.connection.receive()
+    assert received.error == 0
+    return paths
+
+
+@pytest.mark.parametrize("may_read", [True, False])
+def test_watches_tell_only_what_the_client_may_read(address, may_read):
+    top = f"/watched-{may_read}"
+    with Session(address) as owner, Session(address) as watcher:
+        for session in [owner, watcher] if may_read else [owner]:
+            session.ask("auth", 0, "digest", b"ann:word")
+        # The history of the time when the znodes were open must be closed too.
+        owner.create(top)
+        owner.create(f"{top}/old")
+        for path in (top, f"{top}/old"):
+            owner.ask("setACL", path, PRIVATE, -1)
+        for watches, told in [
+                (([top], [], [], [], []), [top]), (([], [top], [], [], []), [top]), (([], [], [top], [], []), [top]),
+                (([], [], [], [top], []), [top, top]), (([], [], [], [], [top]), [top, f"{top}/old"])]:
+            assert events_until_reply(watcher, "setWatches2", 0, *watches) == (told if may_read else [])
+        watcher.ask("removeWatches", top, 3)
+
+        watcher.ask("addWatch", top, 0)
+        zxid = reply(owner, "create", f"{top}/open", b"", ANYONE, 0).zxid
+        assert events_until_reply(watcher, "sync", top) == ([top] if may_read else [])
+        watcher.ask("removeWatches", top, 3)
+
+        watcher.ask("setWatches", zxid, [top], [], [])
+        owner.ask("setData", top, b"x", -1)
+        assert events_until_reply(watcher, "sync", top) == ([top] if may_read else [])
+        assert (reply(watcher, "checkWatches", top, 2).error == 0) != may_read
+
+
 def test_delete_container_needs_delete_permission(address):
     with Session(address) as session:
         session.ask("create", "/append-only", b"", [(5, ("world", "anyone"))], 0)

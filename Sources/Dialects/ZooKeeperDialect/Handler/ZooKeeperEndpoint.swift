@@ -32,6 +32,8 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     private(set) var treeRevision: Int64 = 0
     /// The result of `appliedTreeRevision` for the batch of deliveries that is being handled.
     private var batchTreeRevision: Int64?
+    /// The last result of `access(of:after:)`, which all watchers of a change ask for in turn.
+    private var lastAccess: (path: [UInt8], revision: Int64, entries: [AccessEntry]?)?
     var revision: Int64 { service.status.revision }
     /// What the watches here have heard of: every change of the tree up to this revision.
     var told: Int64 { feed.told }
@@ -110,6 +112,19 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
         let revision = try batchTreeRevision ?? service.read { try TreeReader($0).revision() }
         batchTreeRevision = revision
         return revision
+    }
+
+    /// The present ACL of a znode whose watchers are to hear of `change`. Nil if the znode does not exist.
+    func access(of path: [UInt8], after change: TreeChange) throws -> [AccessEntry]? {
+        if let view { return try view.node(at: path, withData: false)?.access }
+        if let lastAccess, lastAccess.revision == change.revision, lastAccess.path == path {
+            return lastAccess.entries
+        }
+        let entries: [AccessEntry]? = try service.read {
+            try TreeReader($0).node(at: path, withData: false)?.access
+        }
+        lastAccess = (path, change.revision, entries)
+        return entries
     }
 
     func onFlush() {

@@ -1,6 +1,9 @@
 import Coordination
 
 // What the client is told without asking again.
+//
+// A change of a znode that the client may not read has no effect on its watches. It neither sends an event nor ends a
+// one-time watch, which `checkWatches` would reveal.
 extension ClientConnection {
     func watch(_ path: [UInt8], _ body: (inout ClientWatches.Watch) -> Void) {
         let wasRecursive = watches[path]?.recursive != nil
@@ -29,20 +32,33 @@ extension ClientConnection {
     func told(_ change: TreeChange) {
         var isTold = false
         take(change.path) { watch in
-            guard let kind = watch.onChange(change.kind, at: change.revision) else { return }
+            guard change.isVisible(to: actor), let kind = watch.onChange(change.kind, at: change.revision)
+            else { return }
             isTold = true
-            if change.isVisible(to: actor) {
-                tell(WatchedEvent(kind: kind, path: change.path), zxid: change.revision)
-            }
+            tell(WatchedEvent(kind: kind, path: change.path), zxid: change.revision)
         }
         if !isTold, let kind = change.kind.event, watchesFromAbove(change), change.isVisible(to: actor) {
             tell(WatchedEvent(kind: kind, path: change.path), zxid: change.revision)
         }
         guard change.kind == .created || change.kind == .deleted, change.path != TreePath.root else { return }
         let parent = TreePath.parent(of: change.path)
+        guard let ofParent: ClientWatches.Watch = watches[parent],
+            ofParent.children.isSet || ofParent.lastingChildren != nil, mayRead(parent, after: change)
+        else { return }
         take(parent) { watch in
             guard watch.onChildChange(at: change.revision) else { return }
             tell(WatchedEvent(kind: .nodeChildrenChanged, path: parent), zxid: change.revision)
+        }
+    }
+
+    /// History has only the ACL of the znode that changed, so this takes the present ACL of `path`. If that znode no
+    /// longer exists, the ACL in the change decides.
+    private func mayRead(_ path: [UInt8], after change: TreeChange) -> Bool {
+        do {
+            return actor.may(.read, by: try endpoint.access(of: path, after: change) ?? change.access)
+        } catch {
+            endpoint.note(failedReading: error)
+            return false
         }
     }
 
@@ -62,8 +78,8 @@ extension ClientConnection {
     func rearm(_ wanted: RearmedWatches, in view: TreeView) throws {
         let known = wanted.relativeZxid
         for path in wanted.data {
-            if let stat = try view.node(at: path, withData: false)?.stat {
-                guard stat.modRevision > known else {
+            if let node: TreeNode = try view.node(at: path, withData: false) {
+                guard node.stat.modRevision > known, actor.may(.read, by: node.access) else {
                     watch(path) { $0.data.set(at: view.revision, told: endpoint.told) }
                     continue
                 }
@@ -73,15 +89,17 @@ extension ClientConnection {
             }
         }
         for path in wanted.exist {
-            if try view.node(at: path, withData: false) != nil {
+            if let node: TreeNode = try view.node(at: path, withData: false),
+                actor.may(.read, by: node.access)
+            {
                 tell(WatchedEvent(kind: .nodeCreated, path: path))
             } else {
                 watch(path) { $0.data.set(at: view.revision, told: endpoint.told) }
             }
         }
         for path in wanted.child {
-            if let stat = try view.node(at: path, withData: false)?.stat {
-                guard stat.childRevision > known else {
+            if let node: TreeNode = try view.node(at: path, withData: false) {
+                guard node.stat.childRevision > known, actor.may(.read, by: node.access) else {
                     watch(path) { $0.children.set(at: view.revision, told: endpoint.told) }
                     continue
                 }
@@ -105,18 +123,20 @@ extension ClientConnection {
         for path in wanted.persistentRecursive { watch(path) { $0.recursive = view.revision } }
     }
 
-    /// As `onChange`, for watches that last alone.
+    /// As `onChange`, for watches that last alone. A client can name any zxid, so it must be allowed to read the znode
+    /// both then and now.
     private func onLasting(_ change: TreeChange) {
         func concerns(_ since: Int64?) -> Bool { since.map { $0 < change.revision } == true }
         if let kind = change.kind.event, change.isVisible(to: actor),
             concerns(watches[change.path]?.lastingData) || concerns(watches[change.path]?.recursive)
-                || watchesFromAbove(change)
+                || watchesFromAbove(change),
+            mayRead(change.path, after: change)
         {
             tell(WatchedEvent(kind: kind, path: change.path), zxid: change.revision)
         }
         guard change.kind == .created || change.kind == .deleted else { return }
         let parent = TreePath.parent(of: change.path)
-        if concerns(watches[parent]?.lastingChildren) {
+        if concerns(watches[parent]?.lastingChildren), mayRead(parent, after: change) {
             tell(WatchedEvent(kind: .nodeChildrenChanged, path: parent), zxid: change.revision)
         }
     }
