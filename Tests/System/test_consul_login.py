@@ -26,10 +26,11 @@ def openssl(*words, data=b""):
     return subprocess.run(["openssl", *map(str, words)], input=data, capture_output=True, check=True).stdout
 
 
-def new_key(folder, algorithm):
+def new_key(folder, algorithm, **claims):
     """A public JWK, and a JWT that it verifies."""
     name, key, message = os.urandom(4).hex(), folder / "key.pem", folder / "message"
-    message.write_text(encoded({"alg": algorithm, "kid": name}) + "." + encoded({"exp": int(time.time()) + 3600, "sub": "web"}))
+    claims = {"exp": int(time.time()) + 3600, "sub": "web", **claims}
+    message.write_text(encoded({"alg": algorithm, "kid": name}) + "." + encoded(claims))
     curve, size = CURVES.get(algorithm, (None, 32))
     kind = ["EC", "-pkeyopt", f"ec_paramgen_curve:{curve}"] if curve else ["RSA" if algorithm == "RS256" else "ED25519"]
     openssl("genpkey", "-algorithm", *kind, "-out", key)
@@ -130,6 +131,21 @@ def test_known_keys_outlast_a_failing_provider(agent, provider, tmp_path):
     for field, value in ("JWKSURL", "keys.json"), ("JWKSCACert", "none"), ("JWTValidationPubKeys", ["both"]):
         config = json.dumps({**provider.config, field: value})
         assert field in consul(agent, "acl auth-method update -name=failing -config", config, code=1)
+
+
+@pytest.mark.parametrize(("name", "algorithm", "claims", "selector", "status"), [
+    ("single", "RS256", {"team": "staff"}, 'value.team != "guests"', 200),
+    ("list", "RS256", {"team": ["staff", "guests"]}, 'value.team != "guests"', 403),
+    ("absent", "RS256", {}, 'value.team == ""', 200),
+    ("nameless", "RS256", {"sub": None}, "", 403),
+    ("curve", "ES256", {}, "", 200)])
+def test_rules_judge_whole_claims_under_any_algorithm(agent, provider, tmp_path, name, algorithm, claims, selector, status):
+    key, jwt = new_key(tmp_path, algorithm, **claims)
+    provider.keys = [key]
+    config = {**provider.config, "JWTSupportedAlgs": [], "ClaimMappings": {"sub": "name", "team": "team"}}
+    acl(agent, f"auth-method create -name={name} -type=jwt -config", json.dumps(config))
+    acl(agent, f"binding-rule create -method={name} -bind-name=job${{value.name}}", f"-selector={selector}")
+    assert agent.api.ask("POST", "acl/login", {"AuthMethod": name, "BearerToken": jwt})[0] == status
 
 
 def test_the_cli_binds_policies_and_logs_in(agent, provider, tmp_path):

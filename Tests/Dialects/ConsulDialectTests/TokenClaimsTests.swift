@@ -25,7 +25,7 @@ import Testing
         let signer = try WebTokenKey(method: "EdDSA", publicKey: nil, privateKey: Array(Self.privateKey.utf8))
         let token = try #require(signer.token(claims: Array("{\(claims)}".utf8)))
         let method = try method(settings)
-        return method.signedClaims(of: token).flatMap { method.attributes(of: $0, at: 1000) }
+        return try method.signedClaims(of: token).flatMap { try method.attributes(of: $0, at: 1000) }
     }
 
     @Test(
@@ -79,6 +79,19 @@ import Testing
     func mapping(name: String, value: String?) throws {
         let claims = #""exp":2000,"User_Name":"a","x/y":{"~":"b"},"list":["c","d"],"~1":"e""#
         let mapped = try #require(try logIn(#""ClaimMappings":{"\#(name)":"v"}"#, claims))
-        #expect(mapped["value"]?["v"] == value.map(JSONValue.text))
+        #expect(mapped["value"]?["v"] == .text(value ?? ""))
+    }
+
+    @Test(
+        "a claim that its mapping cannot represent whole is refused",
+        arguments: [
+            ("ClaimMappings", #"["staff","guests"]"#), ("ClaimMappings", "[]"),
+            ("ClaimMappings", #"{"a":1}"#),
+            ("ListClaimMappings", #"["staff",{"name":"guests"}]"#), ("ListClaimMappings", #"{"a":1}"#),
+        ])
+    func unrepresentable(mapping: String, claim: String) {
+        #expect(throws: ConsulFault.self) {
+            try logIn(#""\#(mapping)":{"team":"team"}"#, #""exp":2000,"team":\#(claim)"#)
+        }
     }
 }

@@ -75,14 +75,13 @@ final class AccessDesk: Sendable {
             token.description = "Anonymous Token"
             changes.append(.put(try token.document(in: reader), index: 0))
         }
-        let secret = settings.managementToken
-        if !secret.isEmpty, try reader.document(.token, alias: secret) == nil {
-            if try reader.document(.setting, Self.beginning) == nil {
-                changes.append(.put(CatalogDocument(.setting, Self.beginning, text: ""), index: 0))
-            }
-            changes.append(.put(try Self.management(secret, "Initial Management Token"), index: 0))
-        }
-        return changes
+        let initial: InitialToken = try initialToken(in: reader)
+        if !changes.isEmpty { changes += try initial.emptyList() }
+        return changes + (try initial.creation())
+    }
+
+    func initialToken(in reader: CatalogReader) throws -> InitialToken {
+        try InitialToken(secret: settings.managementToken, in: reader)
     }
 
     /// A token that may do everything.

@@ -6,7 +6,7 @@ public struct AccessSettings: Sendable {
     public var allowsByDefault = true
     /// Whether a right of its own is needed to list keys (`enable_key_list_policy`).
     public var listsNeedRight = false
-    /// The secret of a token that may do everything, made where there is none yet; empty for none.
+    /// The secret of a token that may do everything, which is created at most once; empty for none.
     public var managementToken = ""
     /// Of this process itself: `default` for clients that show none.
     public var ownTokens: [String: String] = [:]

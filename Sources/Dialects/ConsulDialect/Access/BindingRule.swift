@@ -65,7 +65,9 @@ struct BindingRule {
         var (bound, rest) = ("", (type == .template ? variable : name)[...])
         while let start = rest.firstRange(of: "${"), let end = rest[start.upperBound...].firstIndex(of: "}") {
             let path = rest[start.upperBound..<end].split(separator: ".").map(String.init)
-            guard path.count == 2, path[0] == "value", case .text(let text)? = claims["value"]?[path[1]]
+            // An absent claim is empty, and must not shorten the name to that of another identity.
+            guard path.count == 2, path[0] == "value", case .text(let text)? = claims["value"]?[path[1]],
+                !text.isEmpty
             else {
                 return nil
             }

@@ -52,7 +52,7 @@ struct LoginMethod {
             throw invalid("exactly one of JWTValidationPubKeys and JWKSURL must be set")
         }
         let chosen = try config.texts("JWTSupportedAlgs") ?? []
-        algorithms = chosen.isEmpty ? ["RS256"] : chosen
+        algorithms = chosen.isEmpty ? WebTokenKey.methods.filter { !$0.hasPrefix("HS") } : chosen
         issuer = try config.text("BoundIssuer") ?? ""
         audiences = try config.texts("BoundAudiences") ?? []
         var leeways = TokenClaims.Leeways()
@@ -122,15 +122,21 @@ struct LoginMethod {
     }
 
     /// What rules may ask of the token: `value.NAME` and `list.NAME`. Nil if its times, issuer or audience are wrong.
-    func attributes(of claims: TokenClaims, at now: Int64 = Int64(Timestamp.now)) -> JSONValue? {
-        isMeant(claims, at: now) ? mapped(claims) : nil
+    /// Throws for a claim that its mapping cannot represent whole, because a rule would then judge only a part of it.
+    func attributes(of claims: TokenClaims, at now: Int64 = Int64(Timestamp.now)) throws(ConsulFault)
+        -> JSONValue?
+    {
+        isMeant(claims, at: now) ? try mapped(claims) : nil
     }
 
     /// Nil unless the signature is valid.
     ///
     /// - Parameter fetched: the keys from `keySource`, in PEM.
     func signedClaims(of token: String, keys fetched: [String]? = nil) -> TokenClaims? {
-        for algorithm in algorithms {
+        let header: JSONValue? = Base64URL.decode(token.prefix { $0 != "." }).flatMap {
+            try? JSONReader.value(in: $0)
+        }
+        for algorithm in algorithms where header?["alg"] == .text(algorithm) {
             for key in fetched ?? keys {
                 guard let bytes = Self.key(key, algorithm)?.claims(of: token),
                     let claims = TokenClaims(payload: bytes)
@@ -146,22 +152,36 @@ struct LoginMethod {
             && claims.isIntended(for: audiences)
     }
 
-    private static func texts(_ value: JSONValue?) -> [String] {
-        switch value {
-        case .text(let text)?, .number(let text)?: [text]
-        case .flag(let flag)?: ["\(flag)"]
-        case .list(let values)?: values.flatMap { texts($0) }
-        default: []
+    private func mapped(_ claims: TokenClaims) throws(ConsulFault) -> JSONValue {
+        var (single, multiple): ([JSONValue.Member], [JSONValue.Member]) = ([], [])
+        for pair in values {
+            let claim: JSONValue = claims[pair.name] ?? .null
+            let text: String =
+                claim == .null ? "" : try text(claim, of: pair.name, "ClaimMappings takes only single values")
+            single.append(JSONValue.Member(name: pair.value, value: .text(text)))
         }
+        for pair in lists {
+            let claim: JSONValue = claims[pair.name] ?? .null
+            let elements: [JSONValue] = if case .list(let elements) = claim { elements } else { [claim] }
+            var texts: [String] = []
+            for element in elements where element != .null {
+                texts.append(
+                    try text(element, of: pair.name, "ListClaimMappings takes only lists of single values"))
+            }
+            multiple.append(JSONValue.Member(name: pair.value, value: .texts(texts)))
+        }
+        return .object(["value": .members(single), "list": .members(multiple)])
     }
 
-    private func mapped(_ claims: TokenClaims) -> JSONValue {
-        .object([
-            "value": .members(
-                values.compactMap { pair in
-                    Self.texts(claims[pair.name]).first.map { .init(name: pair.value, value: .text($0)) }
-                }),
-            "list": .members(lists.map { .init(name: $0.value, value: .texts(Self.texts(claims[$0.name]))) }),
-        ])
+    private func text(_ value: JSONValue, of claim: String, _ rule: String) throws(ConsulFault) -> String {
+        switch value {
+        case .text(let text), .number(let text): return text
+        case .flag(let flag): return "\(flag)"
+        default:
+            throw ConsulFault(
+                .forbidden,
+                "Permission denied: auth method \"\(name)\" cannot map the claim \"\(claim)\", because \(rule); "
+                    + "map a list with ListClaimMappings, and a part of an object with a JSON pointer")
+        }
     }
 }

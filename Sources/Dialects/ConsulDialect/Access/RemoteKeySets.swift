@@ -24,17 +24,50 @@ final class RemoteKeySets: Sendable {
     }
 
     struct Entry: Sendable {
-        /// The last set that was fetched. It stays in use while the URL fails.
-        var keys = WebKeySet()
-        var hasFailed: Bool = false
-        var freshUntil: NIODeadline = .distantPast
-        /// When the fetch began that the fields above come from.
-        fileprivate var fetchedAt: NIODeadline = .distantPast
+        private(set) var hasFailed: Bool = false
+        /// The last set that was fetched, and when that fetch began.
+        private var published: (keys: WebKeySet, at: ClockReading)?
+        /// When the last fetch began that has ended.
+        private var attempt: ClockReading?
         fileprivate var latestFetch: (start: NIODeadline, end: EventLoopFuture<Void>)?
+
+        fileprivate var fetchedAt: NIODeadline { attempt?.monotonic ?? .distantPast }
+
+        /// - Parameter keys: nil if the fetch has failed.
+        mutating func record(_ keys: WebKeySet?, fetchedAt start: ClockReading) {
+            (attempt, hasFailed) = (start, keys == nil)
+            if let keys { published = (keys, start) }
+        }
+
+        func isFresh(at now: ClockReading = ClockReading()) -> Bool {
+            attempt?.isWithin(seconds: RemoteKeySets.lifetimeSeconds, before: now) == true
+        }
+
+        /// Empty once the URL has not confirmed the keys for too long.
+        func trustedKeys(at now: ClockReading = ClockReading()) -> WebKeySet {
+            guard let published, published.at.isWithin(seconds: RemoteKeySets.maxAgeSeconds, before: now)
+            else {
+                return WebKeySet()
+            }
+            return published.keys
+        }
+    }
+
+    /// Both clocks count, because the monotonic clock stops while the machine is suspended, and the wall clock can be
+    /// set back.
+    struct ClockReading: Sendable {
+        var monotonic: NIODeadline = .now()
+        var unixSeconds: UInt64 = Timestamp.now
+
+        func isWithin(seconds: Int64, before now: ClockReading) -> Bool {
+            now.monotonic < monotonic + .seconds(seconds) && now.unixSeconds < unixSeconds + UInt64(seconds)
+        }
     }
 
     /// A key that has been withdrawn is accepted for at most this long, if the URL responds.
-    private static let lifetime: TimeAmount = .seconds(60)
+    private static let lifetimeSeconds: Int64 = 60
+    /// A key that has been withdrawn is accepted for at most this long, if the URL fails.
+    private static let maxAgeSeconds: Int64 = 3600
     private static let minInterval: TimeAmount = .seconds(1)
     private static let timeout: TimeAmount = .seconds(5)
     private static let maxSources: Int = 256
@@ -69,7 +102,8 @@ final class RemoteKeySets: Sendable {
         _ source: Source, at start: NIODeadline, on loop: any EventLoop,
         _ onFailure: @escaping @Sendable (String) -> Void
     ) -> EventLoopFuture<Void> {
-        loop.makeCompletedFuture { try source.request() }
+        let began = ClockReading(monotonic: start)
+        return loop.makeCompletedFuture { try source.request() }
             .flatMap { $0.download(on: loop, timeout: Self.timeout) }
             .flatMapThrowing { (body: [UInt8]) -> WebKeySet? in try WebKeySet(json: body) }
             .recover { (error: any Error) in
@@ -78,8 +112,7 @@ final class RemoteKeySets: Sendable {
             }.map { [self] (keys: WebKeySet?) in
                 entries.withLock { (entries: inout [Source: Entry]) in
                     guard var entry: Entry = entries[source], entry.fetchedAt < start else { return }
-                    (entry.keys, entry.hasFailed) = (keys ?? entry.keys, keys == nil)
-                    (entry.fetchedAt, entry.freshUntil) = (start, start + Self.lifetime)
+                    entry.record(keys, fetchedAt: began)
                     entries[source] = entry
                 }
             }

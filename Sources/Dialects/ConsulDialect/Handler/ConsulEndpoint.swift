@@ -22,6 +22,8 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     private var nextIndexUpdate: Instant = Instant.zero
     private var isIndexJobRunning: Bool = false
     private var hasAccessLists = false
+    /// Nil once the initial management token is listed as used.
+    private var nextInitialTokenCheck: Instant? = .zero
     private var nextAgentTick: Instant = Instant.zero
     private var hadLeader: Bool = false
     private var isFlushDue = false
@@ -179,11 +181,38 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
         if now >= nextIndexUpdate { updateIndex(at: now) }
         server.sharedAnswers.sweep(at: eventLoop.now)
         if now >= nextNodeSync, status.leaderID != 0 { syncOwnNode(status, at: now) }
+        if let due: Instant = nextInitialTokenCheck, now >= due, status.leaderID != 0 {
+            listInitialToken(at: now)
+        }
         if now >= nextAgentTick || hadLeader != (status.leaderID != 0) { lookAfterAgents(status, at: now) }
         for command in server.settings.gossip?.takeCommands() ?? [] {
             shell.submit(.command(command.command))
         }
         shell.flushAfterTurn()
+    }
+
+    /// No request waits for this write, so that a full store still serves reads and deletions.
+    private func listInitialToken(at now: Instant) {
+        nextInitialTokenCheck = now + .seconds(1)
+        guard !shell.isClosed, !server.isMigrating,
+            let (status, change): (InitialToken.Status, DocumentChange?) = try? service.read({
+                let token: InitialToken = try server.access.initialToken(in: CatalogReader($0))
+                return (token.status, try token.lateListing())
+            }), status != .pending
+        else { return }
+        if let change { return shell.submit(.command(CatalogCommand.changeDocuments([change]).command)) }
+        nextInitialTokenCheck = nil
+        guard status == .spent else { return }
+        server.settings.log(
+            "the initial management token in this server's settings is not created, because it was deleted, or the ACLs "
+                + "were imported or upgraded without it; remove the setting, or give it a new secret")
+    }
+
+    /// Whether the first request will create a management token with this secret.
+    func isPendingInitialToken(_ secret: String) -> Bool {
+        AccessToken.isCredential(secret) && secret == server.access.settings.managementToken
+            && (try? service.read { try server.access.initialToken(in: CatalogReader($0)).status })
+                == .pending
     }
 
     /// Restores the configured address and metadata, which the leader overwrites when this member's health changes.

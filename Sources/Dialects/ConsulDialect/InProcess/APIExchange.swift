@@ -85,10 +85,7 @@ package final class APIExchange {
     private func demandPrivilege(of call: ConsulCall) throws(ConsulFault) {
         guard let privilege: APIRequest.Privilege = request.privilege else { return }
         // The first request to a new cluster creates this token, so the store may not have it yet.
-        let access: AccessSettings = endpoint.server.access.settings
-        if access.isOn, AccessToken.isCredential(request.token), request.token == access.managementToken {
-            return
-        }
+        if endpoint.isPendingInitialToken(request.token) { return }
         let level: AccessRules.Level = privilege == .keyringRead ? .read : .write
         let subject: AccessRules.Subject =
             switch privilege {

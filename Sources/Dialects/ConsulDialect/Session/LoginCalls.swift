@@ -15,11 +15,11 @@ extension ConsulCall {
             }
             let method = try LoginMethod(RequestFields(.kept(kept)))
             let remote: RemoteKeySets.Entry? = method.keySource.map { endpoint.server.access.keySets[$0] }
-            let keys: [String]? = remote?.keys.candidates(for: proof)
+            let keys: [String]? = remote?.trustedKeys().candidates(for: proof)
             try charge(units: Self.signatureUnits * (keys?.count ?? 0))
             let signed: TokenClaims? = method.signedClaims(of: proof, keys: keys)
             if let source = method.keySource, let remote, !hasFetchedKeys,
-                signed == nil || remote.freshUntil < .now()
+                signed == nil || !remote.isFresh()
             {
                 logIn(afterFetching: source, of: method.name)
                 return nil
@@ -28,7 +28,7 @@ extension ConsulCall {
                 throw ConsulFault(
                     "cannot fetch the JWKSURL of auth method \"\(name)\"; the server log has the cause")
             }
-            guard let claims = signed.flatMap({ method.attributes(of: $0) }) else {
+            guard let claims = try signed.flatMap({ try method.attributes(of: $0) }) else {
                 var fault = ConsulFault(.forbidden, "Permission denied")
                 fault.reason =
                     "the token is not signed by a key of \"\(name)\", is expired or not yet valid, "

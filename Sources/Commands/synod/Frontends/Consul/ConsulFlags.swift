@@ -69,7 +69,8 @@ let consulFlags: [ServerFlag] = [
     ServerFlag(
         name: "consul-acl-token", section: .consul, kind: .text, standard: "",
         help: """
-            Secret ID of the initial Consul management token, which is created if it does not exist. \
+            Secret ID of the initial Consul management token, which is created once and stays deleted if you \
+            delete it. \
             Requires --consul-acl=allow or --consul-acl=deny. Prefer the environment variable or the \
             configuration file, because other users can see the command line.
             """),
