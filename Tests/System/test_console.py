@@ -120,7 +120,9 @@ def test_a_tree_is_exported_deleted_and_imported(page, cluster, api, tmp_path):
     file = tmp_path / f"{api}-move.json"
     until(20, file.exists, "nothing is downloaded")
     page.wait_for_no_dialog()
-    assert {"key": f"{root}move/k7", "flags": 0, "value": b64("value 7")} in json.loads(file.read_text())
+    acl = {"zookeeper": {"acl": [{"scheme": "world", "id": "anyone", "permissions": "cdrwa"}]},
+           "chubby": {"acl": {"read": "", "write": "", "change": ""}}}.get(api, {})
+    assert {"key": f"{root}move/k7", "flags": 0, "value": b64("value 7"), **acl} in json.loads(file.read_text())
 
     count = 120 + (api in ("zookeeper", "chubby"))
     page.click("Delete tree")
@@ -535,7 +537,8 @@ def test_no_api_renews_a_session_that_was_ended_on_another_member(cluster):
 def test_a_renamed_chubby_file_keeps_its_acl_on_the_way_to_the_leader(cluster):
     cell = PlainSession(f"127.0.0.1:{cluster.leader().ports['chubby']}", principal="owner")
     cell.open("/ls/local/acl/owners", contents=b"owner")
-    cell.open("/ls/local/owned", acl={"change": "owners"})
+    acl = json.dumps({"read": "", "write": "", "change": "owners"})
+    Routes(cluster.leader()).post("put", api="chubby", key="/owned", version=0, acl=acl)
     wait_for_key(follower(cluster), "chubby", "/owned")
     routes = Routes(follower(cluster))
     version = routes.get("key", api="chubby", key="/owned")["version"]

@@ -221,14 +221,9 @@ def test_the_acls_of_nodes_hold_while_no_api_is_secured():
         assert creation["after"] == {"state": "unavailable"}
         cell = PlainSession(f"127.0.0.1:{member.ports['chubby']}", principal="owner")
         cell.call("Open", path="/ls/local/acl/owners", rights={"read": True}, contents=b"owner", creation="IF_ABSENT")
-        cell.call(
-            "Open",
-            path="/ls/local/private",
-            rights={"read": True},
-            contents=b"1",
-            creation="IF_ABSENT",
-            acl={"read": "owners", "write": "owners"},
-        )
+        acl = json.dumps({"read": "owners", "write": "owners", "change": ""})
+        routes.post("put", b"1", api="chubby", key="/private", version=0, acl=acl)
+        assert {"key": b64("/private"), "hasChildren": False, "bytes": None} in routes.get("keys", api="chubby", directory="/")["keys"]
         for api, key in [("zookeeper", "/ours/key"), ("chubby", "/private")]:
             assert (
                 routes.ask("GET", "key", api=api, key=key)[0]

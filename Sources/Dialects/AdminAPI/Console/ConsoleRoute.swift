@@ -40,7 +40,7 @@ struct ConsoleRoute: Sendable {
         ConsoleRoute(.GET, "export", .viewers, ["api", "directory"]) { try await $0.export() },
         ConsoleRoute(.GET, "key", .viewers, ["api", "key", "known"]) { try await $0.key() },
         ConsoleRoute(.GET, "history", .viewers, ["api", "key", "before", "limit"]) { try await $0.history() },
-        ConsoleRoute(.POST, "put", .viewers, ["api", "key", "version", "is-directory", "flags"]) {
+        ConsoleRoute(.POST, "put", .viewers, ["api", "key", "version", "is-directory", "flags", "acl"]) {
             try await $0.put()
         },
         ConsoleRoute(.POST, "copy", .viewers, ["api", "key", "version", "to", "rename"]) {

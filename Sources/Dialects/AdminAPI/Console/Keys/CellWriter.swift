@@ -16,15 +16,33 @@ struct CellWriter: KeyWriter {
                 "a Chubby file holds up to \(byteSize(CellRequest.mostContentBytes)), and a directory nothing"
             )
         }
+        let access: AccessNames? = if case .chubby(let names)? = entry.acl { names } else { nil }
         guard entry.version == 0 else {
             let stat: CellStat = try writable(path, at: entry.version)
-            return try await apply([
-                CellRestoration(
-                    path: path, instance: stat.instance,
-                    change: .setContents(entry.value, generation: stat.contentGeneration))
-            ])
+            return try await overwrite(path, stat, with: entry.value, access: access)
         }
-        try await create(entry, at: path, access: nil)
+        let lists: [String] = access.map { [$0.read, $0.write, $0.change].filter { !$0.isEmpty } } ?? []
+        guard !entry.isDirectory, lists.map(CellPath.accessLists.child(named:)).contains(path) else {
+            return try await create(entry, at: path, access: access)
+        }
+        // An ACL file can name itself only once it exists.
+        try await create(KeyEntry(value: [], version: 0), at: path, access: nil)
+        guard let empty: CellStat = try stat(of: path) else { throw AdminFailure.keyChanged }
+        try await overwrite(path, empty, with: entry.value, access: access)
+    }
+
+    /// The ACL names are set first, so that the old ones never apply to the new contents.
+    private func overwrite(_ path: CellPath, _ stat: CellStat, with contents: [UInt8], access: AccessNames?)
+        async throws
+    {
+        var changes: [NodeWrite.Change] = [.setContents(contents, generation: stat.contentGeneration)]
+        if let access, access != stat.access {
+            guard call.viewer.passes(chubbyACL: stat.access.change) else { throw Self.denial }
+            changes.insert(.setAccess(access, generation: stat.accessGeneration), at: 0)
+        }
+        for change in changes {
+            try await apply([CellRestoration(path: path, instance: stat.instance, change: change)])
+        }
     }
 
     /// Chubby has no transactions, so a rename creates the new file and then deletes the old one.
@@ -68,7 +86,7 @@ struct CellWriter: KeyWriter {
                 path: path, instance: 0,
                 change: .create(
                     isDirectory: entry.isDirectory, isEphemeral: false, contents: entry.value,
-                    access: access == parent?.access ? nil : access))
+                    access: access == parent?.access ?? AccessNames() ? nil : access))
         ])
     }
 
@@ -144,10 +162,11 @@ struct CellWrites: Equatable, Sendable {
     private static func json(_ write: CellRestoration) -> AdminJSON {
         let node: AdminJSON = ["path": write.path.description, "instance": Int(write.instance)]
         return switch write.change {
-        // It has a name of its own, so that a leader of release 0.4 refuses it instead of dropping the ACL.
-        case .create(false, _, let contents, let access?):
+        // These have names of their own, so that a leader of an older release refuses them instead of dropping the ACL.
+        case .create(let isDirectory, _, let contents, let access?):
             node.merging([
-                "change": "create-with-acl", "contents": AdminJSON(base64: contents),
+                "change": isDirectory ? "mkdir-with-acl" : "create-with-acl",
+                "contents": AdminJSON(base64: contents),
                 "acl": [access.read, access.write, access.change],
             ])
         case .create(let isDirectory, _, let contents, _):
@@ -160,7 +179,12 @@ struct CellWrites: Equatable, Sendable {
             ])
         case .delete:
             node.merging(["change": "delete", "generation": write.contentGeneration.map { Int($0) }])
-        case .setAccess, .acquire: node
+        case .setAccess(let access, let generation):
+            node.merging([
+                "change": "set-acl", "acl": [access.read, access.write, access.change],
+                "generation": Int(generation),
+            ])
+        case .acquire: node
         }
     }
 
@@ -186,12 +210,15 @@ extension CellWrites {
                 change = .create(
                     isDirectory: item["change"].text == "mkdir", isEphemeral: false, contents: contents,
                     access: nil)
-            case "create-with-acl":
-                let names: [String] = item["acl"].list.compactMap(\.text)
-                guard names.count == 3 else { return nil }
-                var access = AccessNames()
-                (access.read, access.write, access.change) = (names[0], names[1], names[2])
-                change = .create(isDirectory: false, isEphemeral: false, contents: contents, access: access)
+            case "mkdir-with-acl", "create-with-acl":
+                guard let access: AccessNames = Self.access(item["acl"]) else { return nil }
+                change = .create(
+                    isDirectory: item["change"].text == "mkdir-with-acl", isEphemeral: false,
+                    contents: contents,
+                    access: access)
+            case "set-acl":
+                guard let access: AccessNames = Self.access(item["acl"]) else { return nil }
+                change = .setAccess(access, generation: Int64(item["generation"].integer ?? 0))
             case "set": change = .setContents(contents, generation: Int64(item["generation"].integer ?? 0))
             case "delete": change = .delete
             default: return nil
@@ -207,5 +234,10 @@ extension CellWrites {
             writes: writes,
             client: ClientLabel(
                 address: json["address"].text ?? "", principal: (json["principal"].text ?? "").utf8))
+    }
+
+    private static func access(_ json: AdminJSON) -> AccessNames? {
+        let names: [String] = json.list.compactMap(\.text)
+        return names.count == 3 ? AccessNames(read: names[0], write: names[1], change: names[2]) : nil
     }
 }

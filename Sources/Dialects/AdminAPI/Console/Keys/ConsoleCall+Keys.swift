@@ -62,7 +62,7 @@ extension ConsoleCall {
                     bytes += key.count + entry.value.count
                     entries.append([
                         "key": AdminJSON(base64: key), "value": AdminJSON(base64: entry.value),
-                        "isDirectory": entry.isDirectory, "flags": "\(entry.flags)",
+                        "isDirectory": entry.isDirectory, "flags": "\(entry.flags)", "acl": entry.acl,
                     ])
                 } catch let failure as AdminFailure where failure.status == 403 { unreadable += 1 }
                 guard entries.count <= Self.maxExportEntries, bytes <= Self.maxExportBytes else {

@@ -19,9 +19,10 @@ extension ConsoleCall {
             throw AdminFailure.invalid("flags must be an unsigned number")
         }
         try checkSize(of: request.body, at: key)
-        let entry = KeyEntry(
+        var entry = KeyEntry(
             value: request.body, version: try version(from: 0),
             isDirectory: try arguments.flag("is-directory"), flags: flags)
+        if let text: String = arguments["acl"] { entry.acl = try NodeACL(parsing: text, for: try api) }
         try await writer(of: key).put(entry, at: key)
         return [:]
     }

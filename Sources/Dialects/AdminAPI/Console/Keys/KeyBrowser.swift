@@ -33,6 +33,8 @@ struct KeyEntry: Sendable {
     /// Only Chubby has nodes that can hold no value.
     var isDirectory: Bool = false
     var flags: UInt64 = 0
+    /// Only znodes and Chubby nodes have one. In a write, nil keeps the node's ACL, or inherits that of the parent.
+    var acl: NodeACL?
     /// Whether it is attached to a lease, is ephemeral, or is locked by a Consul session.
     var hasOwner: Bool = false
     /// The API's metadata, for people.

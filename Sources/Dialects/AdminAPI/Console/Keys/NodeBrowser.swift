@@ -113,6 +113,7 @@ struct ZnodeBrowser: NodeBrowser {
         // The built-in znodes have revision 0, which would mean that they do not exist.
         var entry = KeyEntry(
             value: node.data ?? [], version: max(1, node.stat.modRevision), hasOwner: node.stat.owner != nil)
+        entry.acl = NodeACL(ofZnode: node.access.isEmpty ? AccessEntry.open : node.access, for: viewer)
         entry.details = [
             ("Created at revision", "\(node.stat.createRevision)"), ("Version", "\(node.stat.version)"),
             ("Children", "\(node.stat.childCount)"),
@@ -130,11 +131,8 @@ struct ZnodeBrowser: NodeBrowser {
             String(decoding: entry.identity.scheme, as: UTF8.self),
             String(decoding: entry.identity.id, as: UTF8.self)
         )
-        let letters: [(Permissions, String)] = [
-            (.create, "c"), (.delete, "d"), (.read, "r"), (.write, "w"), (.administer, "a"),
-        ]
         return "\(scheme):\(scheme == "digest" ? id.prefix { $0 != ":" } : id[...]):"
-            + letters.filter { entry.permissions.contains($0.0) }.map(\.1).joined()
+            + NodeACL.letters(of: entry.permissions)
     }
 
     func value(replacedBy change: JournalEntry) throws -> PastValue {
@@ -158,9 +156,10 @@ struct CellBrowser: NodeBrowser {
 
     func listed(_ path: [UInt8]) throws -> ListedKey {
         let stat: CellStat? = try reader.stat(of: CellPath(bytes: path))
-        return ListedKey(
-            key: path, hasChildren: stat?.isDirectory == true,
-            bytes: stat?.isDirectory == false ? stat.map { Int(clamping: $0.length) } : nil)
+        guard let stat, !stat.isDirectory, viewer.passes(chubbyACL: stat.access.read) else {
+            return ListedKey(key: path, hasChildren: stat?.isDirectory == true)
+        }
+        return ListedKey(key: path, hasChildren: false, bytes: Int(clamping: stat.length))
     }
 
     func entry(_ key: [UInt8]) throws -> KeyEntry? {
@@ -171,7 +170,7 @@ struct CellBrowser: NodeBrowser {
         guard let stat: CellStat = try reader.stat(of: path) else { return nil }
         var entry = KeyEntry(
             value: try reader.contents(of: path), version: stat.consoleVersion, isDirectory: stat.isDirectory,
-            hasOwner: stat.isEphemeral)
+            acl: .chubby(stat.access), hasOwner: stat.isEphemeral)
         entry.details =
             [("Created at revision", "\(stat.instance)"), ("Ephemeral", stat.isEphemeral ? "yes" : "no")]
             + [

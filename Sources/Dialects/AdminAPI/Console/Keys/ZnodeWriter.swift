@@ -7,16 +7,23 @@ struct ZnodeWriter: KeyWriter {
 
     let call: ConsoleCall
 
-    /// A new znode gets the ACL of its parent.
+    /// Unless the entry has an ACL, a new znode gets that of its parent.
     func put(_ entry: KeyEntry, at key: [UInt8]) async throws {
         guard TreePath.isValid(key) else { throw AdminFailure.invalid("ZooKeeper does not allow this path") }
+        let wanted: [AccessEntry]? = if case .znode(let entries)? = entry.acl { entries } else { nil }
         if entry.version > 0 {
-            _ = try node(key, permitting: .write)
-            return try await apply([
-                [.setData(key, entry.value, version: try dataVersion(of: key, at: entry.version))]
-            ])
+            let present: [AccessEntry] = try node(key, permitting: .write).access
+            var operations: [TreeOperation] = [
+                .setData(key, entry.value, version: try dataVersion(of: key, at: entry.version))
+            ]
+            if let wanted, wanted != present {
+                _ = try node(key, permitting: .administer)
+                operations.append(.setAccess(key, wanted, version: nil))
+            }
+            return try await apply([operations])
         }
-        let access: [AccessEntry] = try node(TreePath.parent(of: key), permitting: .create).access
+        let inherited: [AccessEntry] = try node(TreePath.parent(of: key), permitting: .create).access
+        let access: [AccessEntry] = wanted ?? inherited
         try await apply([[.create(TreeOperation.Create(path: key, data: entry.value, access: access))]])
     }
 
