@@ -56,7 +56,7 @@ def command_line(cell: Cell) -> None:
     for verb, words, reason in [
             ("cat", ["/ls/local/none"], "there is no /ls/local/none"), ("cat", ["a"], "/ls/CELL"), ("cat", ["/ls/local/a"], "directory"),
             ("put", ["/ls/local/no/f", "x"], "no directory /ls/east/no"), ("rm", ["/ls/local/a"], "not empty"),
-            ("rm", ["-r", "/ls/local"], "cannot be deleted"), ("acl", ["--read=typo", "/ls/local/a"], "no access list")]:
+            ("rm", ["-r", "/ls/local"], "cannot be deleted"), ("acl", ["--read=typo", "/ls/local/a"], "--chubby-ca-file")]:
         said = cell.run(verb, *words, code=1)
         expect(reason in said and said.count("\n") == 1, said)
     expect("262144" in cell.run("put", "/ls/local/large", given=b"x" * 262145, code=1), "no word of the limit")
@@ -312,6 +312,7 @@ def encrypted() -> None:
         with Cell(1, *flags) as cell:
             cell.run("put", *anna, "/ls/local/acl/hers", "anna")
             cell.run("put", *anna, "/ls/local/secret", "s")
+            expect("no access list" in cell.run("acl", *anna, "--read=typo", "/ls/local/secret", code=1), "a missing ACL is set")
             cell.run("acl", *anna, "--read=hers", "/ls/local/secret")
             expect(cell.run("cat", *anna, "/ls/local/secret") == "s", "anna may not read")
             said = cell.run("cat", *anna[1:], "/ls/local/secret", code=1)

@@ -7,8 +7,10 @@ import threading
 import pytest
 from harness import places
 from harness.cells import Cell, PlainSession, Refused
+from harness.certificates import Authority
 from harness.servers import free_port, until
 from harness.terminal import Terminal
+from test_chubby_acls import identity, server_flags
 from test_chubby_scripts import Cacher, ask, sessions
 
 # A cacher holds up a write until the test releases it, which is longer than any call here may take.
@@ -31,6 +33,19 @@ def proxy(cell):
 
 
 @pytest.fixture
+def secured(tmp_path):
+    """A cell that can have ACLs, a proxy for it, and the CA of both."""
+    authority, address = Authority(str(tmp_path)), f"127.0.0.1:{free_port()}"
+    for name in ("server", "client"):
+        authority.sign(name)
+    with Cell(1, LEASE, *server_flags(authority)) as cell:
+        words = [f"--endpoints={cell.cell_endpoints}", f"--listen={address}", *identity(authority, "client")]
+        with Terminal(None, places.synod(), "proxy", *words) as running:
+            running.wait("^Serving")
+            yield cell, address, authority
+
+
+@pytest.fixture
 def pool():
     pool = concurrent.futures.ThreadPoolExecutor(64)
     yield pool
@@ -40,10 +55,10 @@ def pool():
 class SlowWrite:
     """A numbered write through the proxy, which waits for a cacher until `finish`."""
 
-    def __init__(self, cell, proxy, pool, path):
+    def __init__(self, cell, proxy, pool, path, context=None):
         self.client = PlainSession(proxy)
         self.handle = self.client.open(path)["handle"]
-        self.cacher = Cacher(cell.cell_endpoints, path)
+        self.cacher = Cacher(cell.cell_endpoints, path, context)
         self.write = pool.submit(self.send)
         self.cacher.await_invalidation()
 
@@ -113,15 +128,16 @@ def test_the_writes_of_one_client_keep_their_order_and_take_effect_once(cell, pr
     assert cell.run("cat", "/ls/local/second") == "numbered"
 
 
-def test_a_handle_keeps_its_node_and_its_permissions_in_another_session(cell, proxy, pool):
-    other = PlainSession(proxy)
-    cell.run("put", "/ls/local/acl/nobody", "")
+def test_a_handle_keeps_its_node_and_its_permissions_in_another_session(secured, pool):
+    cell, proxy, authority = secured
+    other, tls = PlainSession(proxy), identity(authority, "client")
+    cell.run("put", *tls, "/ls/local/acl/nobody", "")
     replaced, restricted = (other.open(f"/ls/local/{name}")["handle"] for name in ("replaced", "restricted"))
     read_only = other.call("Open", path="/ls/local/acl/nobody", rights={"read": True})["handle"]
-    cell.run("rm", "/ls/local/replaced")
-    cell.run("put", "/ls/local/replaced", "successor")
-    cell.run("acl", "--write=nobody", "/ls/local/restricted")
-    slow = SlowWrite(cell, proxy, pool, "/ls/local/blocker")
+    cell.run("rm", *tls, "/ls/local/replaced")
+    cell.run("put", *tls, "/ls/local/replaced", "successor")
+    cell.run("acl", *tls, "--write=nobody", "/ls/local/restricted")
+    slow = SlowWrite(cell, proxy, pool, "/ls/local/blocker", authority.context("client"))
     with pytest.raises(Refused, match="not opened for writing"):
         other.call("SetContents", timeout=8, handle=read_only, contents=b"x")
     with pytest.raises(Refused, match="was deleted"):
@@ -129,7 +145,7 @@ def test_a_handle_keeps_its_node_and_its_permissions_in_another_session(cell, pr
     allowed = pool.submit(other.call, "SetContents", handle=restricted, contents=b"x")
     slow.finish()
     assert generation(allowed.result())
-    assert cell.run("cat", "/ls/local/replaced") == "successor"
+    assert cell.run("cat", *tls, "/ls/local/replaced") == "successor"
 
 
 def test_concurrent_writes_take_effect_once_across_a_failover(pool):

@@ -58,8 +58,8 @@ def sessions(cell):
 class Cacher:
     """Caches a file, and holds up writes to it until `release`."""
 
-    def __init__(self, address, path):
-        self.session = PlainSession(address, principal="cacher")
+    def __init__(self, address, path, context=None):
+        self.session = PlainSession(address, context, principal="cacher")
         assert self.session.call("GetContentsAndStat", handle=self.session.open(path)["handle"], cache=True)["cacheable"]
 
     def await_invalidation(self):

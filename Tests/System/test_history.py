@@ -145,10 +145,9 @@ def test_principals_and_denied_requests_reach_the_history_and_the_audit_log_with
             tree.ask("create", "/key", b"confidential", [(31, ("auth", ""))], 0)
         assert client("zookeeper", member).each("getData", [("/key", False)]) == ["NOAUTH"]
         owner = PlainSession(f"127.0.0.1:{server.ports['chubby']}", principal="bob")
-        owner.open("/ls/local/acl/bob", contents=b"bob")
-        owner.open("/ls/local/key", contents=b"confidential", acl={"read": "bob"})
-        with pytest.raises(Refused):
-            PlainSession(owner.address, principal="eve").open("/ls/local/key")
+        owner.open("/ls/local/key", contents=b"confidential")
+        with pytest.raises(Refused, match="not opened for writing"):
+            owner.call("SetContents", handle=owner.call("Open", path="/ls/local/key")["handle"], contents=b"confidential")
 
         expected = {
             "etcd": "root",

@@ -27,8 +27,8 @@ package struct CellOptions: ParsableArguments, Sendable {
     package var cell: [String] = []
     @Option(
         help: """
-            Principal for ACL checks. With mutual TLS, the client certificate's common name is \
-            used instead. Default: USER.
+            Name of the session in listings and in the history, which passes no ACL. With mutual TLS, \
+            the client certificate's common name is used instead. Default: USER.
             """) package var principal: String?
     @Option(
         help: "CA certificate (PEM) that verifies the servers. Enables TLS.")

@@ -34,7 +34,8 @@ package struct ChubbyCommand: ParsableCommand {
         func run() throws {
             try options.run("chubby ls", for: path) { [path, long] cell in
                 for child in try await cell.open(path).children() {
-                    let details = long ? "\(child.stat.length)\t\(child.stat.contentGeneration)\t" : ""
+                    let length: String = child.stat.isConcealed ? "-" : "\(child.stat.length)"
+                    let details = long ? "\(length)\t\(child.stat.contentGeneration)\t" : ""
                     writeAll(details + child.name + (child.stat.isDirectory ? "/\n" : "\n"), to: 1)
                 }
             }
@@ -131,8 +132,9 @@ package struct ChubbyCommand: ParsableCommand {
                 let stat = try await cell.open(path, for: []).stat()
                 let lines = [
                     "kind: \(stat.isEphemeral ? "ephemeral " : "")\(stat.isDirectory ? "directory" : "file")",
-                    "length: \(stat.length)",
-                    "checksum: \(String(stat.checksum, radix: 16))", "instance: \(stat.instance)",
+                    "length: \(stat.isConcealed ? "-" : "\(stat.length)")",
+                    "checksum: \(stat.isConcealed ? "-" : String(stat.checksum, radix: 16))",
+                    "instance: \(stat.instance)",
                     "content generation: \(stat.contentGeneration)",
                     "lock generation: \(stat.lockGeneration)",
                     "acl generation: \(stat.accessGeneration)",
@@ -149,7 +151,7 @@ package struct ChubbyCommand: ParsableCommand {
             usage: "synod chubby acl [<options>] <path>",
             discussion: """
                 An ACL is a file in /ls/CELL/acl with one principal per line. The empty name allows \
-                everyone. An ACL name that you omit keeps its value.
+                everyone. An ACL name that you omit keeps its value. ACLs need a cell with --chubby-ca-file.
                 """)
         @OptionGroup var options: CellOptions
         @Option(help: "Name of the ACL for reading.") var read: String?

@@ -86,8 +86,11 @@ private actor TreeMirror {
     }
 
     private func compare(below path: String) async throws {
-        let wanted: [Child]
-        do { wanted = try await listened(source + path).children() } catch let error as ClientError
+        let (original, wanted): (Stat, [Child])
+        do {
+            let directory: Handle = try await listened(source + path)
+            (original, wanted) = (try await directory.stat(), try await directory.children())
+        } catch let error as ClientError
             where !path.isEmpty && [.notFound, .invalidHandle].contains(error.code)
         {
             // It has just been deleted, and an event of its parent follows.
@@ -95,21 +98,35 @@ private actor TreeMirror {
             tell.yield()
             return
         }
-        let present = try await to.open(copy + path).children()
+        let target: Handle = try await to.open(copy + path)
+        let (copied, present): (Stat, [Child]) = (try await target.stat(), try await target.children())
+        try checkProtection(of: path, original, by: copied)
         for child in present where !wanted.contains(where: { $0.isNamed(as: child) }) {
             try await to.deleteTree("\(copy)\(path)/\(child.name)")
         }
         for child in wanted {
             let (name, own) = ("\(path)/\(child.name)", present.first { $0.isNamed(as: child) }?.stat)
+            // A new node inherits the ACLs of its directory.
+            try checkProtection(of: name, child.stat, by: own ?? copied)
             if child.stat.isDirectory {
                 if own == nil { _ = try await to.open(copy + name, for: [], creating: .directory()) }
                 try await compare(below: name)
-            } else if own?.checksum != child.stat.checksum || own?.length != child.stat.length,
+            } else if child.stat.isConcealed || own?.checksum != child.stat.checksum
+                || own?.length != child.stat.length,
                 let file = try await from.read(source + name)
             {
                 try await to.write(copy + name, file.contents)
             }
         }
+    }
+
+    /// ACL names mean nothing in another cell, so the mirror cannot copy them. It refuses to publish what they protect.
+    private func checkProtection(of path: String, _ original: Stat, by copied: Stat) throws {
+        guard !original.access.read.isEmpty, copied.access.read.isEmpty else { return }
+        throw ClientError(
+            .denied,
+            "cannot mirror \(source)\(path): it has a read ACL, and everyone could read \(copy)\(path); "
+                + "set a read ACL on the copy, or on its directory if it does not exist yet")
     }
 
     private func listened(_ path: String) async throws -> Handle {

@@ -42,7 +42,7 @@ enum BackendReply {
 /// All connections of a cell's clients are on one event loop, which is the master's: an invalidation crosses no thread.
 package final class CellDesk: @unchecked Sendable {
     package let loop: any EventLoop
-    /// Whether a client is who its certificate says. Otherwise it is who it says.
+    /// Whether a client is who its certificate says. Otherwise the name that it gives is only a label.
     let needsCertificates: Bool
     /// Whether the backend is a proxy, whose clients all act as its own principal.
     let isProxy: Bool
@@ -173,7 +173,7 @@ package final class CellDesk: @unchecked Sendable {
     func keepAlive(_ message: KeepAlive, on link: UInt64, certified: String?) {
         guard !isStopped else { return deliver(.hangUp(link: link, Self.stopping)) }
         var message = message
-        if needsCertificates, message.caller.session == 0 {
+        if needsCertificates {
             guard let certified else {
                 let reason =
                     "a session requires a client certificate with a common name, over gRPC or HTTP/1.1"

@@ -12,12 +12,14 @@ public struct Stat: Hashable, Sendable {
     public var lockGeneration: Int64 { stored.lockGeneration }
     /// Rises when the names of the access lists are set.
     public var accessGeneration: Int64 { stored.accessGeneration }
-    /// FNV-1a of the contents.
+    /// FNV-1a of the contents, or 0 if this client may not read the file.
     public var checksum: UInt64 { stored.checksum }
-    /// Of the contents, in bytes.
+    /// The size of the contents in bytes, or 0 if this client may not read the file.
     public var length: Int { Int(clamping: stored.length) }
     public var isDirectory: Bool { stored.isDirectory }
     public var isEphemeral: Bool { stored.isEphemeral }
+    /// Whether the master has withheld `length` and `checksum`. The checksum of an empty file is not 0.
+    package var isConcealed: Bool { !isDirectory && length == 0 && checksum == 0 }
     public var access: AccessLists {
         AccessLists(read: stored.access.read, write: stored.access.write, change: stored.access.change)
     }

@@ -29,8 +29,9 @@ extension RequestScript {
             200 CALL KeepAlive {CALLER,"acknowledged":1000} | lacks ended
             200 CALL Open {CALLER,"path":"/ls/local/acl","creation":"IF_ABSENT","directory":true}
             200 POST /v1/write/ls/local/acl/owners?principal=owner owner
-            200 CALL SetACL {CALLER,"handle":"$file","acl":{"read":"owners"}}
-            403 POST /v1/read/ls/local/s/a?principal=stranger
+            403 CALL SetACL {CALLER,"handle":"$file","acl":{"read":"owners"}} | has authenticate
+            200 CALL SetACL {CALLER,"handle":"$file","acl":{}}
+            200 POST /v1/read/ls/local/s/a?principal=stranger
             200 CALL ListSessions {CALLER} | has owner
             200 CALL Close {CALLER,"handle":"$worker"}
             200 CALL Delete {CALLER,"handle":"$file"}

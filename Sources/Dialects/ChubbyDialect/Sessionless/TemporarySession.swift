@@ -12,6 +12,7 @@ final class TemporarySession: SessionLink {
 
     private let desk: CellDesk
     private var link: UInt64 = 0
+    private var principal: String = ""
     private var caller: Caller?
     private var acknowledged: UInt64 = 0
     private var leaseEnd: NIODeadline = .distantPast
@@ -28,14 +29,14 @@ final class TemporarySession: SessionLink {
     func begin(
         as principal: String, onBegun: @escaping (Caller) -> Void, onLost: @escaping (CellRefusal) -> Void
     ) {
-        (self.onBegun, self.onLost) = (onBegun, onLost)
+        (self.principal, self.onBegun, self.onLost) = (principal, onBegun, onLost)
         var message = KeepAlive()
         (message.number, message.principal) = (1, principal)
         link = desk.open(self)
         beginTimer = desk.loop.assumeIsolated().scheduleTask(in: Self.beginTimeout) {
             self.hangUp(CellRefusal(.unavailable, "timed out waiting for the cell's master"))
         }
-        submit(message, certified: principal)
+        submit(message)
     }
 
     /// Ends the session, which closes its handles. `completion` runs when that has succeeded or failed once.
@@ -90,11 +91,11 @@ final class TemporarySession: SessionLink {
         (message.caller, message.number, message.acknowledged, message.ends) = (
             caller, 1, acknowledged, isEnding
         )
-        submit(message, certified: nil)
+        submit(message)
     }
 
-    private func submit(_ message: KeepAlive, certified: String?) {
-        desk.keepAlive(message, on: link, certified: certified)
+    private func submit(_ message: KeepAlive) {
+        desk.keepAlive(message, on: link, certified: principal)
         desk.backend?.onReadComplete()
     }
 }

@@ -62,7 +62,8 @@ import Testing
     func replacedDirectory() throws {
         let listing = DirectoryListing(
             path: CellPath.root.child(named: "d"), instance: try #require(directory.stat).instance,
-            sequencer: nil, isCacheable: true)
+            sequencer: nil, isCacheable: true,
+            permissions: CellPermissions(principal: "anna", isAuthenticated: true, rules: CellRules()))
         try cell.call(.delete, by: anna, directory)
         try cell.open("/d", by: anna) { $0.isDirectory = true }
         #expect(try cell.cell.store.read { try listing.read(from: $0) } == .failure(.nodeDeleted))

@@ -14,6 +14,7 @@ package struct DirectoryListing: Sendable {
     let instance: Int64
     let sequencer: LockSequencer?
     let isCacheable: Bool
+    let permissions: CellPermissions
 
     /// Repeats the checks that depend on the store, which may have changed. Throws the store's errors.
     package func read(from view: any OrderedReader) throws -> Result<CellAnswer, CellRefusal> {
@@ -24,6 +25,6 @@ package struct DirectoryListing: Sendable {
         if let sequencer, try !reader.isValid(sequencer) { return .failure(.staleSequencer) }
         var answer = CellAnswer(stat: stat)
         (answer.children, answer.isCacheable) = (try reader.children(of: path), isCacheable)
-        return .success(answer)
+        return .success(try permissions.concealing(answer, reader))
     }
 }

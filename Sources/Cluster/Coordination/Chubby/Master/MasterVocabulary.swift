@@ -8,6 +8,8 @@ package struct MasterSettings: Sendable {
     /// Becomes the cell's if this member is its first master.
     package var key: CellKey
     package var rules = CellRules()
+    /// Whether the host vouches for the principal in each `KeepAlive`. Otherwise it is only a label, and passes no ACL.
+    package var authenticatesPrincipals: Bool = true
     package var shortestLease = TimeSpan.seconds(12)
     /// With each so many sessions, leases grow by `shortestLease`, to five times that at most.
     package var sessionsPerStep = 15_000

@@ -6,7 +6,11 @@ extension Tenure {
         throws
     {
         do {
-            if let done = try perform(call, method, request, reader) { answer(call, .success(done)) }
+            guard var done: CellAnswer = try perform(call, method, request, reader) else { return }
+            if method != .getContentsAndStat {
+                done = try permissions(of: request.caller.session).concealing(done, reader)
+            }
+            answer(call, .success(done))
         } catch let refusal as CellRefusal {
             answer(call, .failure(refusal))
         }
@@ -93,6 +97,11 @@ extension Tenure {
         guard let stat = try reader.stat(of: grant.path), stat.instance == grant.instance else {
             throw CellRefusal.nodeDeleted
         }
+        // A handle outlasts the master that granted it, which may have accepted a claimed principal.
+        if !settings.authenticatesPrincipals, !stat.access.lists(governing: grant.rights).isEmpty {
+            try permissions(of: grant.session).check(
+                grant.rights, by: stat.access, on: grant.path.name(in: settings.rules.name), reader)
+        }
         try checkSequencer(of: request, reader)
         return stat
     }
@@ -129,7 +138,8 @@ extension Tenure {
             guard stat.isDirectory else { throw CellRefusal(.invalid, "a file has no children") }
             let listing = DirectoryListing(
                 path: grant.path, instance: grant.instance, sequencer: try sequencer(request.sequencer),
-                isCacheable: request.caches && table.allowCaching(.listing(grant.path), by: grant.session))
+                isCacheable: request.caches && table.allowCaching(.listing(grant.path), by: grant.session),
+                permissions: permissions(of: grant.session))
             // One entry beyond the allowance shows that the directory does not fit.
             answer.children = try reader.children(of: grant.path, limit: listingAllowance + 1)
             guard answer.children.count <= listingAllowance else {

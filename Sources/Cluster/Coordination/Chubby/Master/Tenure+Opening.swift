@@ -1,6 +1,6 @@
 import ChubbyProtocol
 
-// Handles are made and closed, and ephemeral nodes go with their last one. Access lists are checked here and nowhere else.
+// Handles are made and closed, and ephemeral nodes go with their last one. A handle gets its rights from the ACLs here.
 extension Tenure {
     mutating func onOpen(_ call: UInt64, _ request: CellRequest, _ reader: CellReader) throws -> CellAnswer? {
         let (path, session) = (try path(request.path), request.caller.session)
@@ -30,7 +30,7 @@ extension Tenure {
             guard request.creation != .always else {
                 throw CellRefusal(.alreadyExists, "\(request.path) is there already")
             }
-            try check(request.rights, by: stat.access, on: request.path, session, reader)
+            try permissions(of: session).check(request.rights, by: stat.access, on: request.path, reader)
             var answer = try opened(path, stat, request, isCreated: false)
             // A client that caches the response may reuse the handle in place of another `Open`. It therefore
             // depends on the ACL files as well, and must acknowledge an invalidation before they change.
@@ -59,7 +59,10 @@ extension Tenure {
             throw CellRefusal(.invalid, "a directory has no contents")
         }
         let session = request.caller.session
-        try check(HandleRights(reads: false, writes: true), by: parent.access, on: directory, session, reader)
+        let permissions: CellPermissions = permissions(of: session)
+        try permissions.check(
+            HandleRights(reads: false, writes: true), by: parent.access, on: directory, reader)
+        try permissions.checkAssigning(request.access, to: request.path)
         let change = NodeWrite.Change.create(
             isDirectory: request.isDirectory, isEphemeral: request.isEphemeral, contents: request.contents,
             access: request.access)
@@ -67,22 +70,6 @@ extension Tenure {
             path: path, instance: parent.instance, change: change, session: session, number: request.number,
             sequencer: try sequencer(request.sequencer))
         begin(PendingWrite(write, for: .open(call: call, request)))
-    }
-
-    private func check(
-        _ rights: HandleRights, by access: AccessNames, on name: String, _ session: UInt64,
-        _ reader: CellReader
-    ) throws {
-        let principal = table.sessions[session]?.principal ?? ""
-        for (isWanted, list, verb) in [
-            (rights.reads, access.read, "read"), (rights.writes, access.write, "write"),
-            (rights.changesAccess, access.change, "change the ACLs of"),
-        ] where try isWanted && !reader.lets(principal, by: list, settings.rules) {
-            throw CellRefusal(
-                .denied,
-                "\"\(principal)\" may not \(verb) \(name): the ACL \"\(list)\" does not include that principal"
-            )
-        }
     }
 
     mutating func opened(_ path: CellPath, _ stat: CellStat, _ request: CellRequest, isCreated: Bool)

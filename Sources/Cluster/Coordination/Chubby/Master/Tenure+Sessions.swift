@@ -7,19 +7,30 @@ extension Tenure {
 
     func isGenuine(_ caller: Caller) -> Bool { caller.secret == key.secret(of: caller.session) }
 
+    /// A session that began under a master without authentication has a claimed principal, which must not become an
+    /// authenticated one by a fail-over. A host that authenticates names the principal in every message.
+    private func isFromAnotherPrincipal(_ message: KeepAlive) -> Bool {
+        settings.authenticatesPrincipals && !message.principal.isEmpty
+            && table.sessions[message.caller.session]?.principal.utf8.elementsEqual(message.principal.utf8)
+                == false
+    }
+
     private func caller(_ id: UInt64) -> Caller {
         Caller(session: id, secret: key.secret(of: id), epoch: epoch)
     }
 
     mutating func onAcknowledgement(_ message: KeepAlive) {
         guard message.caller.epoch == epoch, isGenuine(message.caller) else { return }
+        guard !isFromAnotherPrincipal(message) else { return }
         table.acknowledge(message.caller.session, upTo: message.acknowledged)
     }
 
     mutating func onKeepAlive(_ message: KeepAlive, on link: UInt64, _ reader: CellReader) throws {
         let id = message.caller.session
         guard id != 0 else { return begin(message, on: link) }
-        guard isGenuine(message.caller), try table.sessions[id] != nil || reader.session(id) != nil else {
+        guard isGenuine(message.caller), !isFromAnotherPrincipal(message),
+            try table.sessions[id] != nil || reader.session(id) != nil
+        else {
             return output(.update(link: link, .ended(message.caller)))
         }
         // Its end is on its way into the log. Only that makes it final, as the next master would take the session over.

@@ -41,6 +41,8 @@ extension Tenure {
         let change: NodeWrite.Change
         if method == .setAccess {
             try Self.need(grant.rights.changesAccess, "changing ACLs")
+            try permissions(of: grant.session).checkAssigning(
+                request.access, to: grant.path.name(in: settings.rules.name))
             change = .setAccess(request.access ?? AccessNames(), generation: request.generation)
         } else {
             try Self.need(grant.rights.writes, "writing")
@@ -91,14 +93,19 @@ extension Tenure {
         table.finish(pending.touched)
         if case .written = outcome { try tellEvents(of: pending.write, reader) }
         var isSettled = true
+        let permissions: CellPermissions = permissions(of: pending.write.session)
         switch (pending.cause, outcome) {
         case (.open(let call, let request), .written(let stat?)),
             (.open(let call, let request), .repeated(let stat?)):
-            answer(
-                call, Result { () throws(CellRefusal) in try opened(path, stat, request, isCreated: true) })
+            do {
+                let created: CellAnswer = try opened(path, stat, request, isCreated: true)
+                answer(call, .success(try permissions.concealing(created, reader)))
+            } catch let refusal as CellRefusal {
+                answer(call, .failure(refusal))
+            }
         case (.open(let call, let request), .exists): try onCall(call, .open, request, reader)
         case (.change(let call), .written(let stat)), (.change(let call), .repeated(let stat)):
-            answer(call, .success(CellAnswer(stat: stat)))
+            answer(call, .success(try permissions.concealing(CellAnswer(stat: stat), reader)))
         case (.open(let call, _), _), (.change(let call), _): answer(call, .failure(outcome.refusal))
         case (.lock(let handle), _): try onAcquired(by: handle, path, outcome, reader)
         case (.vanishing, _):

@@ -40,7 +40,10 @@ let chubbyFlags: [ServerFlag] = [
         help: "Maximum total size in bytes of the Chubby files created by one principal. 0 means no limit."),
     ServerFlag(
         name: "chubby-administrator", section: .chubby, kind: .text, standard: "",
-        help: "Chubby principal that bypasses all ACLs. If set, only this principal can list sessions."),
+        help: """
+            Chubby principal that bypasses all ACLs. If set, only this principal can list sessions. Requires \
+            --chubby-ca-file.
+            """),
     ServerFlag(
         name: "chubby-cert-file", section: .chubby, kind: .text, standard: "",
         help: """
@@ -54,6 +57,7 @@ let chubbyFlags: [ServerFlag] = [
         name: "chubby-ca-file", section: .chubby, kind: .text, standard: "",
         help: """
             Path to the CA certificates (PEM) that verify Chubby clients. If set, a client must present a \
-            certificate, whose common name is its principal. Otherwise a client can claim any principal.
+            certificate, whose common name is its principal. Otherwise no client can set or pass \
+            an ACL.
             """),
 ]

@@ -50,6 +50,11 @@ struct ChubbyFrontend: Frontend {
         }
         lease = TimeSpan(nanoseconds: UInt64(TimeAmount(span).nanoseconds))
         let authorities = values["chubby-ca-file"]
+        guard rules.administrator.isEmpty || !authorities.isEmpty else {
+            throw UsageError(
+                message: "--chubby-administrator needs --chubby-ca-file, because any client could claim that "
+                    + "principal otherwise; set --chubby-ca-file, or remove --chubby-administrator")
+        }
         if let identity = try EncryptionFlags.identity("chubby-cert-file", "chubby-key-file", values) {
             var settings = TLSSettings(
                 identity: identity, authorities: authorities.isEmpty ? nil : .init(path: authorities))
@@ -127,6 +132,7 @@ private struct ChubbyDoor: FrontDoor {
         let key = CellKey(.random(in: 0 ... .max), .random(in: 0 ... .max))
         var master = MasterSettings(member: service.status.memberID, key: key)
         (master.rules, master.shortestLease) = (settings.rules, settings.lease)
+        master.authenticatesPrincipals = settings.encryption?.clientCertificates == .need
         // Clients try one member after the other where the master has no address that they could dial.
         master.address =
             settings.advertised ?? (["0.0.0.0", "::"].contains(address.ipAddress) ? "" : address.hostAndPort)
