@@ -331,6 +331,14 @@ def test_chubby(site):
     finish(site)
 
 
+def test_the_ports_without_http_end_a_connection_that_begins_with_it(site):
+    for port in (site.ports["zookeeper"], site.server.members[0].peer_port):
+        for method in (b"GET", b"POST"):
+            with socket.create_connection(("127.0.0.1", port), 30) as link, contextlib.suppress(ConnectionResetError):
+                link.sendall(method + b" / HTTP/1.1\r\nHost: localhost\r\nOrigin: https://page.example\r\n\r\n")
+                assert link.recv(100) == b"", (port, method)
+
+
 def test_the_admin_api(site):
     assert source_routes.admin_routes("AdminRoute") == set(table.ADMIN_API)
     for request, (audience, _) in table.ADMIN_API.items():
@@ -348,8 +356,8 @@ def test_the_console(site, port, base):
             query = Template(query).substitute(
                 api=api, key=b64(root + NAME), directory=b64(f"{root}{NAME}/"), prefix=root + NAME,
                 root=b64(root and "/app/"), revision=revision)
-            if audience == table.CONSUL_USERS:
-                audience = USERS if api == "consul" else ADMINS
+            if isinstance(audience, set):
+                audience = USERS if api in audience else ADMINS
             site.check_http(port, request.replace(" ", f" {base}api/") + f"?{query}", audience, [{"Authorization": f"Bearer {token}"}],
                             "changed" if request.startswith("POST") else None, {"X-Synod-Console": "1"})
     site.check_web_pages(port, f"GET {base}")

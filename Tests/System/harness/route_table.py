@@ -8,8 +8,6 @@ permissions only for `app`. `test_every_route.py` sends the requests, and fails 
 ANYBODY = "anybody"
 #: Refused without credentials, and served to the application.
 USERS = "users"
-#: As `USERS`, if the application has logged in with its Consul token.
-CONSUL_USERS = "Consul's users"
 #: Refused without credentials and to the application.
 ADMINS = "administrators"
 
@@ -270,7 +268,8 @@ ADMIN_API = {
 }
 
 #: request: (audience, query). Each is sent for each of the application's logins. `$api` is the API of that login, `$key`,
-#: `$directory` and `$prefix` are its classified key, and `$root` is a directory that the application may list.
+#: `$directory` and `$prefix` are its classified key, and `$root` is a directory that the application may list. A set of
+#: APIs stands for `USERS` with those logins, and for `ADMINS` with the others.
 CONSOLE = {
     **requests(ANYBODY, "GET", "session"),
     **requests(ANYBODY, "POST", "login", "api=zookeeper&name=somebody"),
@@ -282,13 +281,14 @@ CONSOLE = {
     **requests(ADMINS, "GET", "key history", "api=$api&key=$key"),
     **requests(ADMINS, "POST", "put delete", "api=$api&key=$key&version=1"),
     **requests(ADMINS, "POST", "copy", "api=$api&key=$key&version=1&to=L2FwcA=="),
-    **requests(ADMINS, "POST", "delete-tree", "api=$api&directory=$directory&count=1"),
+    # The count is that of the keys which the application sees.
+    **requests(ADMINS, "POST", "delete-tree", "api=$api&directory=$directory&count=0"),
     **requests(USERS, "GET", "undo/preview", "api=$api&prefix=$prefix&revision=1"),
     **requests(USERS, "POST", "undo", "api=$api&prefix=$prefix&revision=1&previewed=$revision"),
     **requests(USERS, "GET", "timeline locks sessions", "api=$api"),
     **requests(USERS, "GET", "revision", "api=$api&revision=2"),
-    **requests(CONSUL_USERS, "GET", "services nodes checks"),
-    **requests(CONSUL_USERS, "GET", "service node", f"name={NAME}"),
+    **requests({"consul"}, "GET", "services nodes checks"),
+    **requests({"consul"}, "GET", "service node", f"name={NAME}"),
     **requests(ADMINS, "GET", "acl", "kind=token"),
     # It is the last, because it ends the login.
     **requests(ANYBODY, "POST", "logout"),

@@ -144,9 +144,11 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
         for name in Self.hopByHopHeaders { headers.remove(name: name) }
         for (name, value) in agent.directory.headers { headers.replaceOrAdd(name: name, value: value) }
         if registration != nil { headers.replaceOrAdd(name: RemoteAgent.scriptsHeader, value: "on") }
-        // HTTP/1.0 does not require this header, but the forwarded request is HTTP/1.1.
-        if head.version == .http1_0, !headers.contains(name: "host") {
-            headers.add(name: "Host", value: "localhost")
+        // The agent has applied its own `BrowserCheck`, and a server's HTTP port would apply another. Only the web console
+        // needs the client's `Host`. HTTP/1.0 does not require that header, but the forwarded request is HTTP/1.1.
+        for name: String in ["origin", "sec-fetch-site"] { headers.remove(name: name) }
+        if headers.contains(name: "host") ? !head.isForConsulUI : head.version == .http1_0 {
+            headers.replaceOrAdd(name: "Host", value: "localhost")
         }
         if case let token = agent.local.tokens.standard, !token.isEmpty,
             ClientAgentAPI.secret(of: head).isEmpty
