@@ -126,7 +126,7 @@ function treeRanks(api, entries) {
 /** @param {string} api @param {ImportedEntry} entry @param {boolean} overwrites @returns {Promise<boolean>} whether it was written */
 async function importEntry(api, entry, overwrites, mayCreateParent = true) {
   const key = btoa(entry.key);
-  const version = overwrites && !entry.isDirectory ? (await get('key', {api, key})).version : 0;
+  const version = overwrites && (!entry.isDirectory || entry.acl) ? (await get('key', {api, key})).version : 0;
   try {
     await post('put', {api, key, version, flags: entry.flags, 'is-directory': entry.isDirectory, acl: JSON.stringify(entry.acl)}, entry.value);
     return true;

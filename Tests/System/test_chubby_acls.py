@@ -81,7 +81,7 @@ def restart(cell, *flags):
 def test_without_authentication_acls_admit_nobody_until_the_operator_enables_it(cell, authority):
     restart(cell)
     assert "--chubby-ca-file" in cell.run("cat", "--principal=anna", SECRET, code=1)
-    assert "--chubby-ca-file" in cell.run("acl", "--principal=anna", "--read=", "--change=", SECRET, code=1)
+    assert "--chubby-ca-file" in cell.run("acl", "--principal=anna", "--read", "", "--change", "", SECRET, code=1)
     assert "--chubby-ca-file" in cell.run("acl", "--read=hers", "/ls/local/shared", code=1)
     done = subprocess.run(["curl", "-sd", "", f"http://{cell.cell_endpoints}/v1/read{SECRET}?principal=anna"],
                           capture_output=True, check=True, timeout=30)

@@ -4,7 +4,7 @@ import base64
 import hashlib
 import json
 
-from harness.console import b64, with_console
+from harness.console import Routes, b64, with_console
 from harness.secured import CONSUL_TOKEN, Mix
 from harness.servers import until
 from harness.session import ANYONE, Session
@@ -34,24 +34,28 @@ def import_file(page, member, api, file, result, overwrites=False):  # noqa: F81
 
 
 def test_a_znode_keeps_its_acl_when_it_is_created_or_overwritten(page, tmp_path):  # noqa: F811
-    with with_console() as server, Session(f"127.0.0.1:{server.ports['zookeeper']}") as ann:
+    def as_ann(*request):
+        with Session(f"127.0.0.1:{server.ports['zookeeper']}") as session:
+            session.ask("auth", 0, "digest", b"ann:word")
+            return session.ask(*request)
+
+    with with_console() as server:
         member = server.members[0]
-        ann.ask("auth", 0, "digest", b"ann:word")
-        ann.create("/app")
+        as_ann("create", "/app", b"", ANYONE, 0)
         # The console's viewer has the identity of its address, and the other one is Ann's.
-        ann.ask("create", "/app/secret", b"s", [(31, ANN), (31, ("ip", "127.0.0.1"))], 0)
-        acl = ann.ask("getACL", "/app/secret")["acl"]
+        as_ann("create", "/app/secret", b"s", [(31, ANN), (31, ("ip", "127.0.0.1"))], 0)
+        acl = as_ann("getACL", "/app/secret")["acl"]
         file = export(page, member, "zookeeper", "/app/", tmp_path)
 
-        ann.ask("delete", "/app/secret", -1)
+        as_ann("delete", "/app/secret", -1)
         import_file(page, member, "zookeeper", file, "1 written")
-        assert ann.ask("getACL", "/app/secret")["acl"] == acl
-        ann.ask("setACL", "/app/secret", ANYONE, -1)
+        assert as_ann("getACL", "/app/secret")["acl"] == acl
+        as_ann("setACL", "/app/secret", ANYONE, -1)
         import_file(page, member, "zookeeper", file, "2 written", overwrites=True)
-        assert ann.ask("getACL", "/app/secret")["acl"] == acl
+        assert as_ann("getACL", "/app/secret")["acl"] == acl
         import_file(page, member, "etcd", file, "cannot enforce")
 
-        ann.ask("setACL", "/app/secret", [(31, ANN), (1, ("world", "anyone"))], -1)
+        as_ann("setACL", "/app/secret", [(31, ANN), (1, ("world", "anyone"))], -1)
         file.unlink()
         file = export(page, member, "zookeeper", "/app/", tmp_path)
         assert ANN[1] not in file.read_text()
@@ -77,3 +81,10 @@ def test_chubby_nodes_get_their_acls_through_a_follower(page, tmp_path):  # noqa
         import_file(page, member, "chubby", file, "4 written")
         exported = json.loads(export(page, member, "chubby", "/", tmp_path).read_text())
         assert [each for each in nodes if each not in exported] == []
+
+        # The cell has created this directory itself, open to all.
+        lists = node("/acl", "", "ops", directory=True)
+        file.write_text(json.dumps([lists]))
+        import_file(page, member, "chubby", file, "1 written", overwrites=True)
+        details = Routes(member).log_in("consul", "", CONSUL_TOKEN).get("key", api="chubby", key="/acl")["details"]
+        assert {"name": "Write ACL", "value": "ops"} in details

@@ -18,7 +18,7 @@ import Testing
         "a flag beside a configuration file stops the start unless the file agrees",
         arguments: [
             ("consul-acl", "deny"), ("listen-consul", ""), ("host-whitelist", "a"), ("bcrypt-cost", "12"),
-            ("tls-min-version", "TLS1.3"), ("chubby-administrator", "ann"),
+            ("tls-min-version", "TLS1.3"), ("listen-chubby", ""),
             ("zookeeper-required-schemes", "digest"), ("data-dir", "/d"), ("name", "other"),
         ])
     func besideFile(flag: String, value: String) {

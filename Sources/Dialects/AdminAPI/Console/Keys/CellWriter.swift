@@ -19,6 +19,10 @@ struct CellWriter: KeyWriter {
         let access: AccessNames? = if case .chubby(let names)? = entry.acl { names } else { nil }
         guard entry.version == 0 else {
             let stat: CellStat = try writable(path, at: entry.version)
+            guard stat.isDirectory == entry.isDirectory else {
+                throw AdminFailure.conflict(
+                    "a file and a directory cannot replace each other; delete the node first")
+            }
             return try await overwrite(path, stat, with: entry.value, access: access)
         }
         let lists: [String] = access.map { [$0.read, $0.write, $0.change].filter { !$0.isEmpty } } ?? []
@@ -35,7 +39,8 @@ struct CellWriter: KeyWriter {
     private func overwrite(_ path: CellPath, _ stat: CellStat, with contents: [UInt8], access: AccessNames?)
         async throws
     {
-        var changes: [NodeWrite.Change] = [.setContents(contents, generation: stat.contentGeneration)]
+        var changes: [NodeWrite.Change] =
+            stat.isDirectory ? [] : [.setContents(contents, generation: stat.contentGeneration)]
         if let access, access != stat.access {
             guard call.viewer.passes(chubbyACL: stat.access.change) else { throw Self.denial }
             changes.insert(.setAccess(access, generation: stat.accessGeneration), at: 0)
@@ -75,9 +80,9 @@ struct CellWriter: KeyWriter {
     /// Without `access`, the node gets the ACL names of its parent.
     private func create(_ entry: KeyEntry, at path: CellPath, access: AccessNames?) async throws {
         guard try stat(of: path) == nil else { throw AdminFailure.keyChanged }
-        // A cell gets its root with its first use.
+        // A cell gets its root and its ACL directory with its first use.
         let parent: CellStat? = try path.parent.flatMap(stat)
-        guard parent?.isDirectory ?? (path.parent == .root) else {
+        guard parent?.isDirectory ?? (path.parent == .root || path.parent == .accessLists) else {
             throw AdminFailure.conflict("the parent is not a directory; create it first")
         }
         guard call.viewer.passes(chubbyACL: parent?.access.write ?? "") else { throw Self.denial }
