@@ -72,7 +72,7 @@ def test_watches_tell_only_what_the_client_may_read(address, may_read):
                 (([top], [], [], [], []), [top]), (([], [top], [], [], []), [top]), (([], [], [top], [], []), [top]),
                 (([], [], [], [top], []), [top, top]), (([], [], [], [], [top]), [top, f"{top}/old"])]:
             assert events_until_reply(watcher, "setWatches2", 0, *watches) == (told if may_read else [])
-        watcher.ask("removeWatches", top, 3)
+            reply(watcher, "removeWatches", top, 3)
 
         watcher.ask("addWatch", top, 0)
         zxid = reply(owner, "create", f"{top}/open", b"", ANYONE, 0).zxid
