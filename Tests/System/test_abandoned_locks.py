@@ -15,7 +15,7 @@ LOCK, CAMPAIGN = "/v3/lock/lock", "/v3/election/campaign"
 
 @pytest.fixture(scope="module")
 def running():
-    cluster = Cluster(3)
+    cluster = Cluster("synod", 3)
     with contextlib.closing(PeerFilter(cluster)) as cluster.network, cluster:
         yield cluster
 

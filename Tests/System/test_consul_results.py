@@ -108,21 +108,24 @@ def test_a_refused_registration_is_undone(site, role):
         run("settings", *words, f"--data-dir={server.folder / 'data'}")
 
     agent.api.put("agent/service/register", {"Name": "kept", "Port": 1, "Check": TTL})
+    # An agent that has not found its server again confirms a registration without asking it.
+    until(30, lambda: "kept" in server.api.get(f"catalog/node/{agent.name}")["Services"], "the agent does not synchronize")
     before = state()
-    requests = [
-        ("agent/service/register", {"Name": "refused", "Check": TTL}),
-        ("agent/check/register", {"Name": "refused", "ServiceID": "kept", "TTL": "1h"}),
-        *(("agent/service/register?replace-existing-checks", {"Name": "kept", "Port": port, "Check": {"CheckID": "new", **TTL}})
-          for port in range(2, 6)),
-    ]
+    replacements = [{"Name": "kept", "Port": port, "Check": {"CheckID": "new", **TTL}} for port in range(2, 6)]
+
+    def register(body):
+        return agent.api.ask("PUT", "agent/service/register?replace-existing-checks", body)[0]
+
     set_quota("set", "api-quota-bytes", "consul=1")
     try:
         until(30, lambda: server.api.ask("PUT", "kv/probe", "more")[0] != 200, "the quota has no effect")
-        with concurrent.futures.ThreadPoolExecutor(len(requests)) as pool:
-            assert [each[0] for each in pool.map(lambda each: agent.api.ask("PUT", *each), requests)] == [500] * len(requests)
+        assert register({"Name": "refused", "Check": TTL}) == 500
+        assert agent.api.ask("PUT", "agent/check/register", {"Name": "refused", "ServiceID": "kept", "TTL": "1h"})[0] == 500
+        with concurrent.futures.ThreadPoolExecutor(len(replacements)) as pool:
+            assert set(pool.map(register, replacements)) == {500}
         assert state() == before
     finally:
-        set_quota("unset", "api-quota-bytes")
+        set_quota("reset", "api-quota-bytes")
     server.wait_for_write()
     # A restart sends whatever the agent has stored to the catalog, and a registration waits for that.
     agent.kill()

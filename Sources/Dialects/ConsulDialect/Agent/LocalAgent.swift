@@ -181,6 +181,7 @@ package final class LocalAgent: Sendable {
     ///
     /// A registration that fails is undone. A removal is not, because that would keep a stopped service in discovery.
     func apply(_ changes: [NodeChange], token: String) -> EventLoopFuture<Void> {
+        let earlierRefusals: UInt64 = sync.refusalCount
         let request: UInt64
         do {
             request = try store.begin(changes, from: LocalState.Origin(source: .api, token: token)) {
@@ -193,11 +194,10 @@ package final class LocalAgent: Sendable {
         // A lost status is soon replaced, so it does not wait for an fsync.
         let isStatus: Bool = changes.allSatisfy { if case .update = $0 { true } else { false } }
         guard !isStatus else { return synchronize(updates: changes) }
-        if registers { sync.forgetRefusals(of: changes) }
         let wait: TimeAmount = longestWait(after: changes)
         return store.save(on: loop).flatMapErrorThrowing { throw registers ? $0 : Self.unsaved($0) }
             .and(synchronize(within: wait)).flatMapThrowing { [self] _ in
-                guard let refusal: String = sync.refusals(of: changes).first else {
+                guard let refusal: String = sync.refusals(of: changes, after: earlierRefusals).first else {
                     return store.confirm(request)
                 }
                 throw ConsulFault(

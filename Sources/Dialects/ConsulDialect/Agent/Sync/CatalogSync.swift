@@ -18,7 +18,8 @@ final class CatalogSync: Sendable {
         var index: Int64?
         var observedIndex: Int64?
         var nextComparison: NIODeadline = .distantPast
-        var refusals: [Item: String] = [:]
+        var refusals: [Item: (text: String, number: UInt64)] = [:]
+        var refusalCount: UInt64 = 0
         var interruption: String?
         var latest: Task<Void, Never>?
         /// Whether `latest` has yet to look at the state.
@@ -76,20 +77,15 @@ final class CatalogSync: Sendable {
         }
     }
 
-    /// Why the servers have refused the latest attempts to write these items.
-    func refusals(of changes: [NodeChange]) -> [String] {
-        let items: [Item] = changes.flatMap(Self.items)
-        return state.withLock { (state: inout State) in Set(items.compactMap { state.refusals[$0] }).sorted()
-        }
-    }
+    var refusalCount: UInt64 { state.withLock { $0.refusalCount } }
 
-    /// Keeps a new request from being judged by the refusal of an earlier one.
-    func forgetRefusals(of changes: [NodeChange]) {
+    /// Why the servers have refused the latest attempts to write these items.
+    ///
+    /// - Parameter count: an earlier `refusalCount`. The refusals up to then are left out.
+    func refusals(of changes: [NodeChange], after count: UInt64 = 0) -> [String] {
         let items: [Item] = changes.flatMap(Self.items)
-        state.withLock { (state: inout State) in
-            for item in items where state.refusals.removeValue(forKey: item) != nil {
-                state.nextComparison = .distantPast
-            }
+        return state.withLock { (state: inout State) in
+            Set(items.compactMap { state.refusals[$0] }.filter { $0.number > count }.map(\.text)).sorted()
         }
     }
 
@@ -201,9 +197,11 @@ final class CatalogSync: Sendable {
         let refusal: String? = failure.flatMap { $0.isTransient ? nil : "cannot \(step.label): \($0.reason)" }
         let items: [Item] = Self.items(of: step.change)
         let isNew: Bool = state.withLock { (state: inout State) in
-            let previous: String? = items.first.flatMap { state.refusals[$0] }
+            let previous: String? = items.first.flatMap { state.refusals[$0]?.text }
             if previous != nil, refusal == nil { state.nextComparison = .distantPast }
-            for item in items { state.refusals[item] = refusal }
+            if refusal != nil { state.refusalCount += 1 }
+            let number: UInt64 = state.refusalCount
+            for item in items { state.refusals[item] = refusal.map { ($0, number) } }
             return previous != refusal
         }
         if let refusal, isNew {
