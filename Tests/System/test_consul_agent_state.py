@@ -80,7 +80,7 @@ def test_an_agent_corrects_the_catalog_after_a_restore_and_after_foreign_changes
 
     node = {"Node": agent.name, "SkipNodeUpdate": True}
     server.api.put("catalog/register", {**node, "Service": {"Service": "tagged", "Tags": ["b"], "EnableTagOverride": True}})
-    server.api.put("catalog/deregister", {**node, "ServiceID": "running"})
+    server.api.put("catalog/deregister", {"Node": agent.name, "ServiceID": "running"})
     until(30, lambda: services() == {"tagged": ["b"], "running": []}, "the agent does not restore its service")
     assert agent.api.get("agent/service/tagged")["Tags"] == ["b"]
 

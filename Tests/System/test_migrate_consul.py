@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import threading
+import time
 
 from harness import migration
 from harness.consul import Agents, Client, Consul
@@ -75,6 +76,7 @@ def test_a_datacenter_moves_with_its_keys_tokens_catalog_and_locks(tmp_path):
             assert old.put(f"kv/lock?acquire={session}", "held")
             stale = old.get("kv/flagged")[0]["ModifyIndex"]
             old.put("kv/flagged?flags=7", "y")
+            delay_end = time.monotonic() + 60
             for key, behavior in ("released", "release"), ("vanished", "delete"):
                 ended = old.put("session/create", {"Node": "db1", "Checks": [], "NodeChecks": [], "Behavior": behavior, "LockDelay": "60s"})
                 assert old.put(f"kv/{key}?acquire={ended['ID']}") and old.put(f"session/destroy/{ended['ID']}")
@@ -96,7 +98,9 @@ def test_a_datacenter_moves_with_its_keys_tokens_catalog_and_locks(tmp_path):
         assert manager.get("catalog/service/postgres")[0]["Node"] == "db1"
         assert {key: indexes(manager.get(f"kv/{key}")) for key in before} == {key: indexes(rows) for key, rows in before.items()}
         assert [manager.put(f"kv/flagged?cas={each}", "z") for each in (stale, before["flagged"][0]["ModifyIndex"])] == [False, True]
-        assert [manager.put(f"kv/{key}?acquire={session}") for key in ("released", "vanished", "flagged")] == [False, False, True]
+        assert manager.put(f"kv/flagged?acquire={session}")
+        for key in ("released", "vanished"):
+            assert not manager.put(f"kv/{key}?acquire={session}") or time.monotonic() >= delay_end
         manager.put("kv/later", "x")
         assert manager.ask("GET", "kv/?keys")[2] > index
         # Release 0.4 would misread the record of this migration, and refuses this format.
