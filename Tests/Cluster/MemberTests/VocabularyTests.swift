@@ -79,7 +79,7 @@ import Testing
     @Test("the wire form is read as it was written, and nothing else is")
     func wire() throws {
         let own = CommandVersions().encoded
-        #expect(own == [6, 0, 7, 1, 1, 2, 2, 3, 1, 4, 3, 5, 1])
+        #expect(own == [6, 0, 7, 1, 1, 2, 2, 3, 1, 4, 5, 5, 1])
         let read = try own.withUnsafeBytes { try CommandVersions(decoding: $0) }
         #expect(read == CommandVersions())
         for bytes in [[], [1, 1], own + [1], Array(own.dropLast())] as [[UInt8]] {
