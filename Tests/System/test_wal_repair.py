@@ -82,7 +82,7 @@ def test_a_single_server_names_the_damage_and_changes_nothing():
         server.start()
         assert server.process.wait(30) == 1
         assert "the WAL is damaged in" in server.log_tail(1)
-        assert "docs/operations/disaster.md" in server.log_tail(1)
+        assert "docs/operations/damage.md" in server.log_tail(1)
         assert {path: path.read_bytes() for path in segments} == segments
 
 
