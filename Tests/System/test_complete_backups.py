@@ -43,7 +43,7 @@ def test_a_member_without_a_quorum_gives_a_backup_only_as_a_stale_one(tmp_path):
         assert b"old-value" in (tmp_path / "directory").read_bytes()
         for name in commands:
             (tmp_path / name).unlink()
-        member.kill()
+        assert member.stop() == 0
         server.wait_ready(members=others)
         others[0].gateway.put("balance", "new-value", timeout=20)
         stopped = save("directory")
