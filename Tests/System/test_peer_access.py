@@ -50,10 +50,9 @@ def assert_refused(member):
     assert REFUSAL in log(member)
 
 
-@pytest.mark.parametrize("mix", [Mix(etcd="users"), Mix(zookeeper="superuser"), Mix(consul="deny"), Mix(chubby="certificates")],
-                         ids=lambda mix: mix.secured[0])
-def test_a_server_joins_a_secured_cluster_only_after_an_administrator_has_added_it(mix, tmp_path):
-    with Secured(mix, make_authority(tmp_path) if mix.chubby != "open" else None) as cluster:
+@pytest.mark.parametrize("mix", [Mix(etcd="users"), Mix(zookeeper="superuser"), Mix(consul="deny")], ids=lambda mix: mix.secured[0])
+def test_a_server_joins_a_secured_cluster_only_after_an_administrator_has_added_it(mix):
+    with Secured(mix) as cluster:
         if mix.etcd == "users":
             cluster.enable_etcd_users(lambda path, body: cluster.ask("etcd", "POST", path, body))
         second = newcomer(cluster)

@@ -170,7 +170,8 @@ def main():
         authority = make_authority(folder)
         authority.sign("member")
         for scheme, flags in [("http", []), ("https", authority.peer_flags)] if options.only in (None, "secured-load") else []:
-            cluster = Secured(Mix(etcd="users", zookeeper="superuser", consul="deny"), authority, 3, LOG_FLAGS + flags)
+            mix = Mix(etcd="users", zookeeper="superuser", consul="deny")
+            cluster = Secured(mix, authority, 3, [*LOG_FLAGS, "--auth-token-ttl=3600", *flags])
             cluster.peer_scheme = scheme
             check_under_load(report, f"secured, with {scheme} peers, under load", upgrade_secured_under_load, cluster, options)
         for mix in MIXES if options.only in (None, "apis") else []:
