@@ -261,6 +261,10 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
 
     private func missingAccessLists() -> [CatalogCommand] {
         guard !hasAccessLists else { return [] }
+        // The first request may come before the first tick, and delete a token that is not listed yet.
+        if nextInitialTokenCheck == .zero {
+            listInitialToken(at: Instant(nanoseconds: eventLoop.now.uptimeNanoseconds))
+        }
         guard let missing = try? service.read({ try server.access.beginnings(in: CatalogReader($0)) }) else {
             return []
         }
