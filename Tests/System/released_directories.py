@@ -24,7 +24,7 @@ from backup import CLEAN, LEASES, fill, leases
 from harness import places, released_data
 from harness.gateway import Gateway, GatewayError
 from harness.report import Report, expect
-from harness.servers import free_port
+from harness.servers import free_port, until
 from harness.session import Session
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released")
@@ -161,9 +161,12 @@ def judge(release: str) -> str:
 
         program = places.synod()
         with Server(program, directory, release) as server:
+            # Once, the server records that the secret of Consul's initial management token has been used.
+            start = last + server.has_all_apis
+            until(30, lambda: int(server.gateway.range("ready")["header"]["revision"]) == start, f"the revision is not {start}")
             compare(server, "at the first start")
             # So much that durable points and segments of the present release follow.
-            expect(more(server.gateway, 300) == last + 300, "the revision does not go on")
+            expect(more(server.gateway, 300) == start + 300, "the revision does not go on")
             time.sleep(6)
         with Server(program, directory, release) as server:
             compare(server, "after a start on what this release has written")
