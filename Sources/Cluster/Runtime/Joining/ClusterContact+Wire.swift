@@ -20,9 +20,11 @@ extension ClusterContact {
             })
     }
 
+    /// The contact may be another server's, so the greeting proves no identity. The receiver waits for a key all the same.
     func greeting(_ purpose: PeerGreeting.Purpose) -> PeerGreeting {
         PeerGreeting(
-            purpose: purpose, clusterID: clusterID, sender: sender, receiver: receiver, formation: formation)
+            purpose: purpose, clusterID: clusterID, sender: sender, receiver: receiver, formation: formation,
+            key: purpose.isForMembers ? DialbackKeys.noKey : nil)
     }
 
     /// - Parameter own: the sender's report.
