@@ -60,7 +60,10 @@ struct BackupConnection {
         } catch let failure as MemberCall.Failure where failure.status != nil {
             let message = Self.field("error", of: failure.reason) ?? failure.reason
             if message.contains("authentication is not enabled") { return nil }
-            throw MemberCall.Failure(status: failure.status, reason: message)
+            let remedy: String =
+                failure.status == 503
+                ? "; a login needs a quorum. Without one, run synod admin backup --stale on a member" : ""
+            throw MemberCall.Failure(status: failure.status, reason: message + remedy)
         }
         guard let token = Self.field("token", of: String(decoding: answer, as: UTF8.self)) else {
             throw MemberCall.Failure(reason: "the response to the authentication request has no token")
