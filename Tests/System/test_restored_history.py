@@ -58,6 +58,11 @@ def next_name(member):
         return session.ask("create", "/id-", b"", ANYONE, 2)["path"]
 
 
+def next_session(member):
+    with Session(f"127.0.0.1:{member.ports['zookeeper']}") as session:
+        return session.number
+
+
 def assert_only_lost_revisions_are_refused(member, kept, lost):
     """`kept` is the last revision that was recovered, at which the key was "kept"."""
     gateway = member.gateway
@@ -130,15 +135,17 @@ def test_a_forced_cutover_keeps_the_history_and_raises_sequential_names():
         assert_only_lost_revisions_are_refused(new, kept, kept + 100)
 
 
-def test_sequential_names_rise_after_a_restore(tmp_path):
+def test_sequential_names_and_session_ids_rise_after_a_restore(tmp_path):
     with Secured(Mix()) as server:
         [member] = server.members
         next_name(member)
         back_up(member, tmp_path / "file")
         lost = [next_name(member) for _ in range(3)]
+        lost_session = next_session(member)
         member.kill()
         restore_alone(member, tmp_path / "file")
         start(server)
+        assert next_session(member) > lost_session
         name = next_name(member)
         assert name > lost[-1] and 30_000_000 < int(name[4:]) <= 2**30 + 10
 

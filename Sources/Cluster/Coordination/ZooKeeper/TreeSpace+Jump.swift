@@ -9,6 +9,10 @@ extension TreeSpace: JumpingSpace {
         // Responses wait until the watches have heard of the tree's revision. This kind of change triggers no watch.
         try turn.record(TreeChange(.accessChanged, TreePath.root, AccessEntry.open, at: revision).change)
         state.revision = revision
+        // IDs that were imported from ZooKeeper can be too high to raise.
+        if jump.raisesSequences, (0..<1 << 60).contains(state.lastSession) {
+            state.lastSession = Int64(jump.counter(after: UInt64(state.lastSession)))
+        }
         try state.write(to: turn.transaction)
         if jump.raisesSequences { try Self.raiseSequences(by: jump, in: turn) }
     }
