@@ -39,7 +39,8 @@ def server_command(kind, folder, peer_port, http_port):
 
 
 @pytest.mark.parametrize(("kind", "restored"), [
-    ("consul", "data"), ("zookeeper", "data"), ("serve", "data/synod"), ("etcd", "a.etcd/member"), ("etcd", "a.synod")])
+    ("consul", "data"), ("zookeeper", "data"), ("serve", "data/synod"), ("etcd", "a.etcd/member"), ("etcd", "a.synod"),
+    ("etcd", "default.synod")])
 def test_a_server_refuses_to_start_empty_and_names_the_restored_directory(backup, tmp_path, kind, restored):
     (tmp_path / restored).parent.mkdir(exist_ok=True)
     synod(tmp_path, "restore", backup, "--name=a", f"--data-dir={restored}")

@@ -133,8 +133,9 @@ struct FlagValues: Equatable, Sendable {
                 else { continue }
                 guard isGiven(flag.name) || !translated.isEmpty else {
                     throw UsageError(
-                        message: "the security setting \(variable) would be ignored, because this command does "
-                            + "not run under the name etcd; rename it to \(prefix)_\(suffix), or unset it")
+                        message: "the security setting \(variable) would be ignored, because this command "
+                            + "does not run under the name etcd; rename it to \(prefix)_\(suffix), or unset it"
+                    )
                 }
                 notices.append(
                     "the security setting \(variable) is ignored, because this command does not run under the "

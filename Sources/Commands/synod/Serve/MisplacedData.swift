@@ -14,10 +14,14 @@ enum MisplacedData {
         // A recovery moves the former data into such a subdirectory, and the server then joins as an empty one.
         let children: [URL] = names(in: url).filter { !$0.hasPrefix("before-recovery-") }.sorted()
             .map { url.appendingPathComponent($0) }
-        // With a WAL, the directory of the other default name belongs to a server that has run there.
-        let twins: [URL] =
-            ["synod": "etcd", "etcd": "synod"][url.pathExtension]
-            .map { [url.deletingPathExtension().appendingPathExtension($0)] } ?? []
+        // A restore without the server's flags uses one of these names. With a WAL, it belongs to a server that has run.
+        let suffixes: [String] = ["synod", "etcd"]
+        let twins: [URL] = (suffixes.contains(url.pathExtension) ? suffixes : []).flatMap {
+            (suffix: String) in
+            [url.deletingPathExtension().lastPathComponent, "default"].map {
+                url.deletingLastPathComponent().appendingPathComponent("\($0).\(suffix)")
+            }
+        }
         let candidates: [URL] =
             [url.deletingLastPathComponent()] + children + twins.filter { !names(in: $0).contains("log") }
         guard let found: URL = candidates.first(where: holdsMemberData) else { return }
