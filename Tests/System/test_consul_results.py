@@ -74,8 +74,14 @@ def test_the_lock_command_exits_with_2_when_it_loses_the_lock(site, flags):
         assert holder.wait(30) == 2
 
 
+def test_the_lock_command_fails_if_its_command_cannot_be_started(site):
+    done = run("consul", "lock", f"-http-addr=127.0.0.1:{site.first.api.port}", "-shell=false", "unstarted", "/nonexistent", code=1)
+    assert "Error starting handler" in done.stderr
+
+
 @pytest.mark.parametrize("role", ["server", "client"])
 @pytest.mark.parametrize("path, body", [
+    ("session/create", {"Chek": ["up"]}),
     ("agent/service/register", {"Name": "typo", "Chek": TTL}),
     ("agent/service/register", {"Name": "typo", "Checks": [{**TTL, "Chek": "x"}]}),
     ("agent/service/register", {"Name": "typo", "Connect": {"SidecarService": {"Chek": TTL}}}),
@@ -88,6 +94,11 @@ def test_an_unknown_field_is_refused(site, role, path, body):
     status, text, _ = site.agents[role].api.ask("PUT", path, body)
     assert status == 400 and 'unknown field "Chek"' in text
     assert site.first.instances("typo") == []
+
+
+def test_a_session_may_have_an_unknown_field_but_no_misspelled_one(site):
+    assert site.first.api.ask("PUT", "session/create", {"TLL": "10s", "NodeChecks": []})[0] == 400
+    assert site.first.api.ask("PUT", "session/create", {"Unknown": 1, "NodeChecks": []})[0] == 200
 
 
 def test_the_fields_of_current_clients_and_empty_unknown_ones_are_accepted(site):

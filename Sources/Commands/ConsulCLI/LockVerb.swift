@@ -123,8 +123,9 @@ enum LockVerb {
                 message: "The lock \(prefix)/.lock was lost while the command was running", exitCode: 2)
         }
         guard !text.isEmpty else { return }
-        guard line.has("child-exit-code") else { return writeAll(text + "\n", to: 2) }
-        throw UsageError(message: text, exitCode: 2)
+        if line.has("child-exit-code") { throw UsageError(message: text, exitCode: 2) }
+        guard case .success = result else { throw UsageError(message: text) }
+        writeAll(text + "\n", to: 2)
     }
 
     private static let abandoned = "Shutdown triggered or timeout during lock acquisition"

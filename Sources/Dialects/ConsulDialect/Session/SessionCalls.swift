@@ -17,6 +17,7 @@ extension ConsulCall {
                         + "{ LockDelay interface {}; *structs.Alias }")
             }
         }
+        if receiver == nil { try RequestSchema.session.refuseUnknownFields(in: wanted) }
         let fields = RequestFields(wanted)
         var session = CatalogSession(node: nodeName)
         session.name = try fields.text("Name") ?? ""

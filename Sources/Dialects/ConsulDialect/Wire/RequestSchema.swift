@@ -1,3 +1,5 @@
+import TextForms
+
 /// The fields that one kind of object in a request may have: all that any release of Consul or its client libraries
 /// sends, whether or not Synod uses them.
 ///
@@ -6,11 +8,17 @@
 struct RequestSchema: Sendable {
     private let names: Set<[UInt8]>
     private let children: [[UInt8]: @Sendable () -> RequestSchema]
+    /// For an object in which Consul accepts any field, so that clients may send others.
+    private let refusesOnlyMisspellings: Bool
 
     /// - Parameters:
     ///   - names: The fields whose contents are not checked, separated by spaces.
     ///   - children: The fields that hold an object or a list of objects.
-    private init(_ names: String, _ children: [String: @Sendable () -> RequestSchema] = [:]) {
+    private init(
+        _ names: String, _ children: [String: @Sendable () -> RequestSchema] = [:],
+        refusesOnlyMisspellings: Bool = false
+    ) {
+        self.refusesOnlyMisspellings = refusesOnlyMisspellings
         self.names = Set((names + " Namespace Partition").split(separator: " ").map(Self.folded))
         self.children = Dictionary(uniqueKeysWithValues: children.map { (Self.folded($0.key), $0.value) })
     }
@@ -18,6 +26,11 @@ struct RequestSchema: Sendable {
     /// Clients write names in any letter case, and with or without underscores.
     private static func folded(_ name: some StringProtocol) -> [UInt8] {
         name.utf8.filter { $0 != UInt8(ascii: "_") }.map { (0x41...0x5A).contains($0) ? $0 | 0x20 : $0 }
+    }
+
+    private func resemblesKnownName(_ name: [UInt8]) -> Bool {
+        let known: [String] = names.map { String(decoding: $0, as: UTF8.self) }
+        return NearestName.of(String(decoding: name.prefix(32), as: UTF8.self), in: known) != nil
     }
 
     /// - Parameter failure: The words with which Consul begins this error for the endpoint.
@@ -33,6 +46,8 @@ struct RequestSchema: Sendable {
             if let child: () -> RequestSchema = children[name] {
                 try child().refuseUnknownFields(in: member.value, as: failure)
             } else if !names.contains(name), !member.value.isZeroValue {
+                // The limit on the fields bounds the cost of the comparisons.
+                if refusesOnlyMisspellings, members.count <= 64, !resemblesKnownName(name) { continue }
                 throw ConsulFault(
                     .badRequest, "\(failure): json: unknown field \"\(member.name.prefix(128))\"")
             }
@@ -86,7 +101,12 @@ extension RequestSchema {
         PeerName Definition \(indexes)
         """)
 
-    // MARK: Transactions and prepared queries
+    // MARK: Sessions, transactions and prepared queries
+
+    /// A misspelled `TTL` would give a lock that never expires.
+    static let session = RequestSchema(
+        "ID Name Node Datacenter LockDelay Behavior TTL Checks NodeChecks ServiceChecks \(indexes)",
+        refusesOnlyMisspellings: true)
 
     static let transaction = RequestSchema(
         "",
