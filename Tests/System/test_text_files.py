@@ -57,6 +57,12 @@ def test_an_empty_credential_file_is_an_error(tmp_path, words, text):
     assert "secret is empty" in refusal(tmp_path, *words)
 
 
+@pytest.mark.parametrize("invisible", ["\ufeff", "\u00a0"])
+def test_an_invisible_character_does_not_turn_a_security_key_off(tmp_path, invisible):
+    (tmp_path / "zoo.cfg").write_text(f"clientPort=2181\ndataDir=data\n{invisible}sessionRequireClientSASLAuth=true\n", "utf-8")
+    assert "resembles the security setting" in refusal(tmp_path, "zookeeper", "zoo.cfg")
+
+
 def test_a_configuration_file_hides_no_setting(tmp_path):
     (tmp_path / "synod.yaml").write_text("name: a\n")
     assert "--data-dir would be ignored" in refusal(tmp_path, "serve", "--config-file=synod.yaml", "--data-dir=data")
