@@ -57,3 +57,9 @@ def test_a_consul_server_uses_a_restore_into_its_subdirectory(backup, tmp_path):
     with Terminal(str(tmp_path), *server_command("consul", tmp_path, peer_port, api.port)) as server:
         server.wait("ready to serve")
         until(30, lambda: api.ask("GET", "kv/color?raw")[1] == "blue", "the restored key is missing")
+
+
+def test_a_new_cluster_is_not_forced_from_an_empty_directory(tmp_path):
+    with Terminal(str(tmp_path), *server_command("serve", tmp_path, free_port(), free_port()), "--force-new-cluster") as server:
+        server.wait("data holds no member's data", seconds=15)
+        assert server.process.wait(30) == 1

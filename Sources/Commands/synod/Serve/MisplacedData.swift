@@ -1,5 +1,6 @@
 import CommandSupport
 import FoundationEssentials
+import Runtime
 import WriteAheadLog
 
 /// Keeps a server from starting empty next to the data that it was meant to use.
@@ -7,6 +8,16 @@ import WriteAheadLog
 /// The directory that an operator names is not always the one that the server uses: below Consul's `data_dir` and
 /// ZooKeeper's `dataDir`, that is the subdirectory `synod`, and its default name depends on the name of the binary.
 enum MisplacedData {
+    /// Throws if `--force-new-cluster` finds no data, and the server would bootstrap an empty cluster instead.
+    static func refuseForcingWithoutData(_ options: ServerOptions) throws(UsageError) {
+        guard options.forcesNewCluster, options.join == nil, options.initialCluster.count <= 1,
+            !DataDirectory.isClaimed(options.dataDirectory)
+        else { return }
+        throw UsageError(
+            message: "cannot force a new cluster, because \(options.dataDirectory) holds no member's data. "
+                + "Correct --data-dir, or remove --force-new-cluster to start empty")
+    }
+
     /// Throws if `directory` holds no member's data, but a directory that is easily mistaken for it does.
     static func refuse(near directory: String) throws(UsageError) {
         guard !DataDirectory.isClaimed(directory) else { return }

@@ -50,6 +50,7 @@ struct ServeCommand: Sendable {
         var settings = try ServeSettings(values, personality: personality, hasData: DataDirectory.isClaimed)
         complete(&settings)
         try MisplacedData.refuse(near: settings.server.dataDirectory)
+        try MisplacedData.refuseForcingWithoutData(settings.server)
         if !BuildProfile.isOptimized { settings.notices.append(BuildProfile.notice) }
         // libdispatch looks its threads up in /proc, and traps if it does not find one.
         if !ProcessTable.isOfThisNamespace {
