@@ -23,7 +23,7 @@ SERVER = [
         "listen-peer-urls",
         "Peers",
         "Synod's peer protocol over TCP",
-        "mTLS: an `https` URL, `--peer-cert-file`, `--peer-key-file` and `--peer-trusted-ca-file`",
+        "An `https` URL, with `--peer-secret-file` or with `--peer-cert-file`, `--peer-key-file` and `--peer-trusted-ca-file`",
     ),
     Listener(
         "listen-client-urls",
