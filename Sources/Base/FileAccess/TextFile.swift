@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Glibc
 
 /// Reads the text files that people write: configurations, credentials, exercises and histories. They must be UTF-8.
@@ -29,7 +28,7 @@ package enum TextFile {
         // Some formats end a comment only at a line feed, and would read a file without any as one comment.
         let lines: [UInt8] =
             bytes.contains(lineFeed) ? bytes : bytes.replacing([carriageReturn], with: [lineFeed])
-        if let text: String = decoded(lines[...]) { return text }
+        if let text: String = decoded(lines.trimmingPrefix("\u{FEFF}".utf8)) { return text }
         let valid: Int = lines.split(separator: lineFeed, omittingEmptySubsequences: false)
             .prefix { decoded($0) != nil }.count
         throw Failure(path: name, reason: "line \(valid + 1) is not UTF-8 text; save the file as UTF-8")
@@ -37,6 +36,6 @@ package enum TextFile {
 
     /// A zero byte is valid UTF-8, but it would cut a path short, and no text contains one.
     private static func decoded(_ bytes: ArraySlice<UInt8>) -> String? {
-        bytes.contains(0) ? nil : String(bytes: bytes, encoding: .utf8)
+        bytes.contains(0) ? nil : String(validating: bytes, as: UTF8.self)
     }
 }
