@@ -75,8 +75,9 @@ def test_the_lock_command_exits_with_2_when_it_loses_the_lock(site, flags):
 
 
 def test_the_lock_command_fails_if_its_command_cannot_be_started(site):
-    done = run("consul", "lock", f"-http-addr=127.0.0.1:{site.first.api.port}", "-shell=false", "unstarted", "/nonexistent", code=1)
-    assert "Error starting handler" in done.stderr
+    command = [places.synod(), "consul", "lock", f"-http-addr=127.0.0.1:{site.first.api.port}", "-shell=false", "job", "/nonexistent"]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=60)
+    assert done.returncode == 1 and "Error starting handler" in done.stderr
 
 
 @pytest.mark.parametrize("role", ["server", "client"])

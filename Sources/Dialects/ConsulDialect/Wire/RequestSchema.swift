@@ -133,7 +133,7 @@ extension RequestSchema {
         CreateTime IDPLogoutURL Hash Type Rules Legacy \(grants) \(indexes)
         """)
     static let policy = RequestSchema("ID Name Description Rules Datacenters Hash \(indexes)")
-    static let role = RequestSchema("ID Name Description Hash \(grants) \(indexes)")
+    static let role = RequestSchema("ID Name Description Hash Roles \(grants) \(indexes)")
 }
 
 extension ConsulRoute {
