@@ -121,7 +121,10 @@ def file_as_typed():
         path.write_text(
             f"\ufeffname: first\nname: {member.name}\ndata-dir: {member.directory}\nlog-level: WARN\npre-vote: yes\nsnapshot-count: 10_000\n"
             f"listen-client-urls: http://{member.endpoint}\nadvertise-client-urls: http://{member.endpoint}\n"
-            f"listen-peer-urls: {member.peer_url}\nlisten-zookeeper: ''\nlisten-consul: ''\nlisten-consul-dns: ''\n",
+            f"listen-peer-urls: {member.peer_url}\nlisten-zookeeper: ''\nlisten-consul: ''\nlisten-consul-dns: ''\n"
+            # The harness passes these as flags, which the file must not contradict.
+            f"initial-advertise-peer-urls: {member.peer_url}\ninitial-cluster: {member.name}={member.peer_url}\n"
+            f"initial-cluster-token: {cluster.directory}\n",
             encoding="utf-8")
         member.flags = [f"--config-file={path}"]
         member.start()
