@@ -124,7 +124,11 @@ extension CatalogSpace {
 
     mutating func onSessionRestore(_ command: SessionRestore, in turn: inout Turn) throws -> [CatalogOutcome]
     {
-        let part: SnapshotPart = command.part
+        let raisedRevision: Int64 = command.jump.revision(after: turn.revision)
+        guard let part: SnapshotPart = command.part else {
+            try turn.advance(to: raisedRevision)
+            return [.done(index: turn.revision)]
+        }
         let count: UInt64 = try stage(part, in: turn)
         let found: StagedSnapshot? = try StagedSnapshot(part.picture, count: count, in: turn)
         guard let staged = found, staged.isReadable, !staged.commands.contains(nil) else {
@@ -132,9 +136,7 @@ extension CatalogSpace {
             return found == nil ? [.noSuchPlace] : [.unreadableSnapshot]
         }
         let commands: [CatalogCommand] = staged.commands.compactMap { $0 }
-        let raisedRevision: Int64 = command.jump.revision(after: turn.revision)
         let jumps: Bool = raisedRevision > turn.revision
-        if jumps { try turn.advance(to: raisedRevision) }
         // A session from an earlier restore of this snapshot would otherwise end with its locks held, and its own
         // lock delay would keep it from acquiring them again.
         for case .key(.put(let key, let value, let flags, .acquired(let id)), _) in commands {

@@ -8,7 +8,8 @@ extension CatalogSpace: StagingSpace {
     static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe? {
         let command: CatalogCommand
         if SessionRestore.versions.contains(version) {
-            command = .restore(try SessionRestore(decoding: payload, version: version).part)
+            guard let part = try SessionRestore(decoding: payload, version: version).part else { return nil }
+            command = .restore(part)
         } else if version != KeyIndexImport.currentVersion, CatalogCommand.mayDeleteOrRestore(payload) {
             command = try CatalogCommand(decoding: payload, version: version)
         } else {

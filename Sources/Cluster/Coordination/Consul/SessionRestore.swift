@@ -7,7 +7,10 @@ import ProtobufWire
 /// gets a `ModifyIndex` and a `LockIndex` above all that this history can have issued. The other state machines have lost
 /// nothing, and see only that the revision has risen.
 ///
-/// The encoding is the jump, followed by that of `CatalogCommand.restore`.
+/// A large restore is staged, and must then take exactly the revision that is reserved for it. A command without a part
+/// therefore comes first, and only raises the revision.
+///
+/// The encoding is the jump, followed by that of `CatalogCommand.restore` if there is a part.
 package struct SessionRestore: SpaceCommand {
     package static var space: SpaceID { .catalog }
     package static var currentVersion: UInt8 { 4 }
@@ -29,11 +32,11 @@ package struct SessionRestore: SpaceCommand {
         package var operation: String? { nil }
     }
 
-    let part: SnapshotPart
+    let part: SnapshotPart?
     /// An empty jump raises nothing.
     let jump: RevisionJump
 
-    package init(_ part: SnapshotPart, jump: RevisionJump) { (self.part, self.jump) = (part, jump) }
+    package init(_ part: SnapshotPart?, jump: RevisionJump) { (self.part, self.jump) = (part, jump) }
 
     package init(decoding payload: UnsafeRawBufferPointer, version: UInt8) throws {
         guard Self.versions.contains(version) else { throw CommandDecodingError.unknownVersion(version) }
@@ -46,7 +49,12 @@ package struct SessionRestore: SpaceCommand {
         } else {
             jump = RevisionJump()
         }
-        guard case .restore(let part) = try CatalogCommand(decoding: decoder.rest(), version: version),
+        let rest: UnsafeRawBufferPointer = decoder.rest()
+        guard !rest.isEmpty || version < Self.currentVersion else {
+            part = nil
+            return
+        }
+        guard case .restore(let part) = try CatalogCommand(decoding: rest, version: version),
             part.isLast
         else { throw CommandDecodingError.malformed }
         self.part = part
@@ -55,7 +63,7 @@ package struct SessionRestore: SpaceCommand {
     package func encoded() -> [UInt8] {
         var encoder = CommandEncoder(capacity: 64)
         encoder.write(jump.encoded)
-        encoder.writeRest(CatalogCommand.restore(part).encoded())
+        if let part { encoder.writeRest(CatalogCommand.restore(part).encoded()) }
         return encoder.bytes
     }
 

@@ -84,7 +84,12 @@ extension ConsulCall {
             pending -= 1
             return pending == 0 ? reportRestore(skipped) : nil
         }
-        submit(SessionRestore(part, jump: RevisionJump(toClockAt: ClientTraffic.unixMilliseconds)), handler)
+        let jump = RevisionJump(toClockAt: ClientTraffic.unixMilliseconds)
+        submit(SessionRestore(nil, jump: jump)) { [self] _ in
+            submit(SessionRestore(part, jump: jump), handler)
+            endpoint.flush()
+            return nil
+        }
     }
 
     private static func checkRestore(_ outcome: CatalogOutcome) throws(ConsulFault) {

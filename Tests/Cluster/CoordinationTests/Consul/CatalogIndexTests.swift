@@ -51,6 +51,7 @@ import Testing
     @Test("a restore raises the tokens of saved keys, and of keys that only the lost history had")
     func restoreJumps() throws {
         let jump = RevisionJump(toClockAt: 1_800_000_000_000)
+        _ = try harness.apply(SessionRestore(nil, jump: jump).command)
         _ = try harness.apply(SessionRestore(lastPart, jump: jump).command)
         for name in ["saved", "unsaved"] {
             #expect(try put(name, .acquired(by: holder)) == nil)
