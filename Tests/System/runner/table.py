@@ -121,7 +121,7 @@ WAITING = Group(
         Entry("joining", "System/test_joining.py", "cluster"),
         Entry("manual-tasks", "System/test_manual_tasks.py", "docs"),
         Entry("simulation", "System/simulation.py --protocol-seeds 30", "lab", resource="spare CPU", has_low_priority=True),
-        Entry("server-simulation", "System/test_server_simulation.py", "cluster", has_low_priority=True),
+        Entry("server-simulation", "System/test_server_simulation.py", "cluster", has_low_priority=True, limit_seconds=3000),
         Entry("console", "System/test_console.py", "operations", limit_seconds=1200),
         Entry("autopilot", "System/test_autopilot.py", "cluster"),
         Entry("new-addresses", "System/test_new_addresses.py", "cluster"),
