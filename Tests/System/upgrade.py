@@ -87,10 +87,11 @@ def upgrade(cluster, options, etcdctl_flags=()):
     renewals.stopping.set()
     renewals.join(5)
     cluster.wait_ready()
-    count = verify(cluster, load)
+    # The lease runs out now, so its key is read before the slow verification of the puts.
     for member in cluster.members:
         found = member.gateway.range("leased").get("kvs", [])
         expect(len(found) == 1, f"{member.name} has lost the key of a lease that was renewed")
+    count = verify(cluster, load)
     revision = int(cluster.members[0].gateway.range("leased")["header"]["revision"])
     cluster.members[1].gateway.call("/v3/kv/compaction", {"revision": revision, "physical": True})
     state = hash_of_all(cluster, flags=etcdctl_flags)
