@@ -223,7 +223,7 @@ def reconfiguration():
             anonymous.ask("auth", 0, "digest", b"super:guessed")
         for member in server.members[1:]:
             member.kill()
-        subprocess.run([places.synod(), "backup", "--stale", os.path.join(server.directory, "backup"), f"--user={SUPERUSER}",
+        subprocess.run([places.synod(), "backup", os.path.join(server.directory, "backup"), "--stale", f"--user={SUPERUSER}",
                         f"--endpoint={server.members[0].endpoint}"], capture_output=True, check=True, timeout=60)
         for text in ('log in with scheme "digest"', 'set the ACL of "/zookeeper/config" by "digest:super"', "reconfigure the members by an unauthenticated",
                      'reconfigure the members to "server.'):
