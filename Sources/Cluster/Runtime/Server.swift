@@ -296,7 +296,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
         hostThread = DedicatedThread(name: "synod-replica") { host.value.run() }
         scrubThread = DedicatedThread(name: "synod-scrub") { [scrubber] in scrubber.run() }
         backups = LocalBackups(directory: directory.path).map { [store, families = options.families] socket in
-            let thread: DedicatedThread = DedicatedThread(name: "synod-backup") { [self] in
+            let thread = DedicatedThread(name: "synod-backup") { [self] in
                 socket.run(store, families, report) { try call(.linearizableRead, on: network.loop) }
             }
             return (socket, thread)
@@ -340,7 +340,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
     /// Tells this member's address to the server at a peer URL, which joins if it is still looking for a cluster.
     /// Returns whether that server is a member already. Throws if it does not answer. Not for event loops.
     package func invite(_ url: String) throws -> Bool {
-        // Whoever answers at a learned address can pose as a member, and the caller need not be an administrator.
+        // Any process at a learned address can pose as a member, and the caller need not be an administrator.
         if !restrictsPeers { network.locator?.learn([url]) }
         let answer: JoinAnswer = try PeerInquiry.join(
             JoinRequest(report: options.joinReport()), asking: try PeerURL(url), by: network.encryption,

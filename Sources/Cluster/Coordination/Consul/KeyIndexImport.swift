@@ -94,7 +94,7 @@ package struct KeyIndexImport: SpaceCommand {
         return encoder.bytes
     }
 
-    /// The batch of the migration that carries it is refused while there is no room.
+    /// The batch of the migration that carries it is refused while the storage quota is exceeded.
     package var takesRoom: Bool { false }
 }
 

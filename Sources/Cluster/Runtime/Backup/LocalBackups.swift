@@ -17,8 +17,8 @@ final class LocalBackups: Sendable {
     /// How long `read` waits for a silent member. A backup over the network has the same limit.
     private static let silenceLimitSeconds: Int = 60
 
-    private static let staleRequest: UInt8 = UInt8(ascii: "s")
-    private static let confirmedRequest: UInt8 = UInt8(ascii: "c")
+    private static let staleRequest = UInt8(ascii: "s")
+    private static let confirmedRequest = UInt8(ascii: "c")
     private static let refusalPrefix: String = "refused: "
 
     private let place: Place

@@ -21,7 +21,7 @@ enum MisplacedData {
     /// Throws if `directory` holds no member's data, but a directory that is easily mistaken for it does.
     static func refuse(near directory: String) throws(UsageError) {
         guard !DataDirectory.isClaimed(directory) else { return }
-        let url: URL = URL(fileURLWithPath: directory).standardized
+        let url = URL(fileURLWithPath: directory).standardized
         // A recovery moves the former data into such a subdirectory, and the server then joins as an empty one.
         let children: [URL] = names(in: url).filter { !$0.hasPrefix("before-recovery-") }.sorted()
             .map { url.appendingPathComponent($0) }

@@ -28,7 +28,7 @@ enum NodeACL: Sendable {
     }
 
     init(parsing text: String, for api: DataAPI) throws(AdminFailure) {
-        let json: AdminJSON = AdminJSON(decoding: Array(text.utf8)) ?? .null
+        let json = AdminJSON(decoding: Array(text.utf8)) ?? .null
         let entries: [AccessEntry] = json.list.compactMap(Self.entry)
         if api == .zookeeper, !entries.isEmpty, entries.count == json.list.count {
             self = .znode(entries)
