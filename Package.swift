@@ -15,7 +15,9 @@ enum Part: Comparable {
 }
 
 /// The folders of `Sources`, except for the C libraries in `System`.
-enum Folder { case base, protocols, network, cluster, dialects, groups, clients, study, commands }
+enum Folder {
+    case base, protocols, network, cluster, frontends, server, clients, groups, lab, simulators, programs
+}
 
 struct Module {
     let name: String
@@ -83,39 +85,39 @@ let modules: [Module] = [
             FileAccess TextForms NIOCore NIOPosix
             """),
 
-    Module("EtcdProtobuf", in: .dialects, layer: 4, uses: "SwiftProtobuf"),
+    Module("EtcdProtobuf", in: .frontends, layer: 4, uses: "SwiftProtobuf"),
     Module(
-        "Endpoints", in: .dialects, layer: 5,
+        "Endpoints", in: .frontends, layer: 5,
         uses: "Coordination HTTP Listening CCrypto Automata NIOCore NIOHTTP1"),
     Module(
-        "EtcdDialect", in: .dialects, layer: 6,
+        "EtcdDialect", in: .frontends, layer: 6,
         uses: """
             Automata Coordination Endpoints Listening GRPC HTTP TLS EtcdProtobuf CCrypt CCrypto NIOCore
             NIOPosix NIOHTTP1 NIOWebSocket SwiftProtobuf Tracing
             """),
     Module(
-        "ZooKeeperDialect", in: .dialects, layer: 6,
+        "ZooKeeperDialect", in: .frontends, layer: 6,
         uses: """
             Automata Coordination Endpoints Listening HTTP TextForms CCrypto CZlib NIOCore NIOPosix NIOHTTP1
             CKerberos TLS NIOTLS
             """),
     Module(
-        "ConsulDialect", in: .dialects, layer: 6,
+        "ConsulDialect", in: .frontends, layer: 6,
         uses: """
             Automata Coordination Endpoints Listening HTTP GRPC TLS DNS TextForms CCrypto CLinux CRE2 CZlib
             FileAccess NIOCore NIOPosix NIOHTTP1 NIOTLS MessagePack Serf
             """),
     Module(
-        "ConsulRPC", in: .dialects, layer: 7,
+        "ConsulRPC", in: .frontends, layer: 7,
         uses: "ConsulDialect MessagePack ProtobufWire TextForms Listening GRPC TLS NIOCore NIOPosix NIOHTTP1"),
     Module(
-        "ChubbyDialect", in: .dialects, layer: 6,
+        "ChubbyDialect", in: .frontends, layer: 6,
         uses: """
             Automata ProtobufWire TextForms ChubbyProtocol Coordination Endpoints Listening GRPC HTTP TLS
             NIOCore NIOHTTP1
             """),
     Module(
-        "AdminAPI", in: .dialects, layer: 6,
+        "AdminAPI", in: .frontends, layer: 6,
         uses: """
             Automata ChubbyProtocol Coordination Endpoints HTTP Listening TextForms CConsoleFiles FileAccess
             NIOCore NIOPosix NIOHTTP1
@@ -144,104 +146,104 @@ let modules: [Module] = [
         "SynodTesting", in: .clients, layer: 6,
         uses: "SynodClient Automata ProtobufWire ChubbyProtocol Coordination Member NIOCore"),
 
-    Module("Simulation", in: .study, layer: 0, part: .core, uses: "Automata LogicalTime"),
-    Module("ModelChecking", in: .study, layer: 0, part: .core, uses: "Automata"),
-    Module("Linearizability", in: .study, layer: 0, part: .core, uses: "TextForms"),
-    Module("SpaceTime", in: .study, layer: 0, part: .lab, uses: "TextForms"),
+    Module("Simulation", in: .simulators, layer: 0, part: .core, uses: "Automata LogicalTime"),
+    Module("ModelChecking", in: .lab, layer: 0, part: .core, uses: "Automata"),
+    Module("Linearizability", in: .lab, layer: 0, part: .core, uses: "TextForms"),
+    Module("SpaceTime", in: .lab, layer: 0, part: .lab, uses: "TextForms"),
     Module(
-        "SnapshotSimulation", in: .study, layer: 6, part: .lab,
+        "SnapshotSimulation", in: .simulators, layer: 6, part: .lab,
         uses: "Automata LogicalTime GlobalSnapshot GroupCommunication RollbackRecovery Simulation TextForms"),
     Module(
-        "ClusterSimulation", in: .study, layer: 6, part: .core,
+        "ClusterSimulation", in: .simulators, layer: 6, part: .core,
         uses: """
             Automata PeerLinks Paxos Replica Coordination Member WriteAheadLog LayeredStore Simulation
             Linearizability ChubbyProtocol ClientSessions
             """),
-    Module("GossipSimulation", in: .study, layer: 6, part: .lab, uses: "Automata Gossip Simulation"),
-    Module("Impossibility", in: .study, layer: 6, part: .lab, uses: "Automata Paxos Consensus Simulation"),
+    Module("GossipSimulation", in: .simulators, layer: 6, part: .lab, uses: "Automata Gossip Simulation"),
+    Module("Impossibility", in: .lab, layer: 6, part: .lab, uses: "Automata Paxos Consensus Simulation"),
     Module(
-        "GroupSimulation", in: .study, layer: 6, part: .lab,
+        "GroupSimulation", in: .simulators, layer: 6, part: .lab,
         uses: "Automata Multicast GroupCommunication Simulation TextForms"),
     Module(
-        "Models", in: .study, layer: 6, part: .lab,
+        "Models", in: .lab, layer: 6, part: .lab,
         uses: """
             Automata Paxos Consensus GlobalSnapshot Multicast GroupCommunication ModelChecking TextForms
             ChubbyProtocol ClientSessions Coordination Gossip
             """),
     Module(
-        "Exploration", in: .study, layer: 6, part: .lab,
+        "Exploration", in: .lab, layer: 6, part: .lab,
         uses: "Automata ModelChecking SpaceTime TextForms FileAccess"),
     Module(
-        "RunSolver", in: .study, layer: 6, part: .lab,
+        "RunSolver", in: .lab, layer: 6, part: .lab,
         uses: """
             Automata LogicalTime Paxos Consensus Multicast GlobalSnapshot Simulation SpaceTime TextForms
             ModelChecking
             """),
     Module(
-        "Lab", in: .study, layer: 7, part: .lab,
+        "Lab", in: .lab, layer: 7, part: .lab,
         uses: """
             Automata Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation SpaceTime
             TextForms SnapshotSimulation Impossibility ChubbyProtocol ClientSessions Coordination Models
             Exploration RunSolver FileAccess CConceptPages Gossip GossipSimulation
             """),
     Module(
-        "StudyCommands", in: .study, layer: 8, part: .lab,
+        "StudyCommands", in: .lab, layer: 8, part: .lab,
         uses: """
             Simulation TextForms Lab Exploration SpaceTime ModelChecking Impossibility GroupSimulation
             Linearizability SnapshotSimulation ClusterSimulation Models RunSolver FileAccess GossipSimulation
             """),
 
     Module(
-        "CommandSupport", in: .commands, layer: 7,
+        "CommandSupport", in: .server, layer: 7,
         uses: """
             Automata CLinux Coordination HTTP Hosting Listening Runtime TLS TextForms WriteAheadLog FileAccess
             AgeEncryption NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
     Module(
-        "ConsulCLI", in: .commands, layer: 8,
+        "ConsulCLI", in: .clients, layer: 8,
         uses: """
             CommandSupport ConsulDialect TLS TextForms WriteAheadLog FileAccess NIOCore NIOPosix NIOHTTP1
             """),
     Module(
-        "AdminCLI", in: .commands, layer: 8,
+        "AdminCLI", in: .clients, layer: 8,
         uses: "AdminAPI CommandSupport Coordination Runtime TLS TextForms NIOHTTP1"),
     Module(
-        "ScheduledBackups", in: .commands, layer: 8,
+        "ScheduledBackups", in: .server, layer: 8,
         uses: """
             Automata CCrypto CommandSupport Coordination Endpoints TLS WriteAheadLog FileAccess TextForms
             AgeEncryption Replica Runtime NIOCore NIOPosix NIOHTTP1
             """),
     Module(
-        "ChubbyCLI", in: .commands, layer: 8,
+        "ChubbyCLI", in: .clients, layer: 8,
         uses: """
             ChubbyProtocol CommandSupport SynodClient SynodClientTLS FileAccess NIOCore NIOPosix
             ArgumentParser
             """),
     Module(
-        "ConsulAgent", in: .commands, layer: 9,
+        "ConsulAgent", in: .server, layer: 9,
         uses: """
             CommandSupport ConsulCLI ConsulDialect Coordination HTTP Listening Runtime TLS TextForms
             FileAccess Automata NIOCore NIOPosix NIOHTTP1 ConsulRPC Serf
             """),
     Module(
-        "Migration", in: .commands, layer: 9,
+        "Migration", in: .server, layer: 9,
         uses: """
             AdminAPI AdminCLI Automata CommandSupport ConsulCLI ConsulDialect Coordination EtcdDialect Runtime
             SynodClient TLS TextForms ZooKeeperDialect EtcdProtobuf SwiftProtobuf NIOCore NIOPosix NIOHTTP1
             CLinux FileAccess Listening
             """),
     Module(
-        "ChubbyProxy", in: .commands, layer: 9,
+        "ChubbyProxy", in: .clients, layer: 9,
         uses: """
             Automata ChubbyCLI ChubbyDialect ChubbyProtocol CommandSupport Coordination GRPC Hosting Listening
             Runtime SynodClient FileAccess NIOCore NIOPosix ArgumentParser
             """),
     Module(
-        "ServerSimulation", in: .commands, layer: 9,
+        "ServerSimulation", in: .simulators, layer: 9,
         uses: "Automata Simulation ProtobufWire TextForms FileAccess SynodClient CLinux CSimulatedLibc"),
-    Module("SynodLab", in: .commands, layer: 9, part: .lab, uses: "StudyCommands FileAccess"),
+    Module("SynodLab", in: .programs, layer: 9, part: .lab, uses: "StudyCommands FileAccess"),
     Module(
-        "synod", in: .commands, layer: 10,
+        "synod", in: .programs, layer: 10,
         uses: """
             Automata Paxos Replica Coordination WriteAheadLog LMDBStore Runtime Listening GRPC HTTP TLS
             Endpoints EtcdDialect ZooKeeperDialect ConsulDialect Hosting ChubbyProtocol ChubbyDialect
@@ -524,7 +526,7 @@ func swiftSettings(of module: Module) -> [SwiftSetting] {
     var flags: [String] = []
     // Optimizing the tests would take longer than running them.
     if profile == "checked" { flags += module.folder == nil ? unoptimized : ["-enable-testing"] }
-    if profile == "coverage", [.cluster, .dialects].contains(module.folder),
+    if profile == "coverage", [.cluster, .frontends].contains(module.folder),
         !module.name.hasSuffix("Protobuf")
     {
         flags += ["-profile-generate", "-profile-coverage-mapping"]
@@ -547,7 +549,7 @@ func staysUnoptimized(_ module: Module) -> Bool {
         "ServerSimulation", "SynodTesting",
     ]
     switch profile {
-    case "coverage" where [.study, .groups, .clients].contains(module.folder): return true
+    case "coverage" where [.lab, .simulators, .groups, .clients].contains(module.folder): return true
     case "coverage", "checked": return (wiring + lightlyUsed).contains(module.name)
     default: return wiring.contains(module.name)
     }

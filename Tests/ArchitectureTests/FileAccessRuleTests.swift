@@ -71,7 +71,7 @@ import Testing
             "fsync(file)", "let file = open(path, O_RDONLY)",
             "member.rename(host, to: name)", "func rename(_ path: String, to new: String)",
         ]
-        let file = SourceTree.File(path: "Sources/Commands/synod/A.swift", lines: code, code: code)
+        let file = SourceTree.File(path: "Sources/Programs/synod/A.swift", lines: code, code: code)
         #expect(try Self.breaches(in: file).map { $0.split(separator: ":")[1] } == ["1", "2", "3", "4"])
     }
 }

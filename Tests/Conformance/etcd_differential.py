@@ -31,7 +31,7 @@ from google.protobuf import json_format
 from grpc_tools import protoc
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-PROTOS = os.path.join(HERE, "..", "..", "Sources", "Dialects", "EtcdProtobuf", "proto")
+PROTOS = os.path.join(HERE, "..", "..", "Sources", "Frontends", "EtcdProtobuf", "proto")
 
 
 def load_messages():

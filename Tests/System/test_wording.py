@@ -56,7 +56,7 @@ def prose(page):
 
 def test_terms_are_found_as_whole_words_and_across_lines():
     assert avoided_terms("An Access\n  list, made anew.") == ['"Access list": write ACL', '"anew": write again']
-    assert avoided_terms("Copyrights of later work, in Sources/Dialects.") == []
+    assert avoided_terms("Copyrights of later work, in Sources/Frontends.") == []
 
 
 def test_manual_uses_standard_terms():

@@ -11,7 +11,7 @@ EVIDENT_FORMS = "true or false|a string|a list|a block|a duration|an integer"
 INTRODUCTION = """\
 # Consul configuration keys
 
-`make reference` generates this page from the code. To change a key, edit `Sources/Commands/ConsulAgent/Keys`.
+`make reference` generates this page from the code. To change a key, edit `Sources/Server/ConsulAgent/Keys`.
 
 `synod consul agent` knows the configuration keys of Consul 1.7 to 1.21. To check your files without starting an agent, run
 `synod consul validate DIRECTORY`. The [Consul reference](consul.md#agent-configuration) has further details.

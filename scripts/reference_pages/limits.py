@@ -7,14 +7,14 @@ from .inputs import Flags, constant, literal
 from .markdown import document, table
 
 COORDINATION = "Cluster/Coordination/"
-CONSUL = "Dialects/ConsulDialect/"
-TRANSACTION_COST = "Dialects/EtcdDialect/Wire/TransactionCost.swift"
-ZOOKEEPER = "Dialects/ZooKeeperDialect/"
+CONSUL = "Frontends/ConsulDialect/"
+TRANSACTION_COST = "Frontends/EtcdDialect/Wire/TransactionCost.swift"
+ZOOKEEPER = "Frontends/ZooKeeperDialect/"
 CHUBBY_MASTER = COORDINATION + "Chubby/Master/"
 CHUBBY_MESSAGES = "Protocols/ChubbyProtocol/CallMessages.swift"
 GRPC = "Network/GRPC/GRPCSettings.swift"
 RESOURCES = "Network/Listening/Limits/ResourceLimits.swift"
-SERVE_SETTINGS = "Commands/synod/Serve/ServeSettings.swift"
+SERVE_SETTINGS = "Programs/synod/Serve/ServeSettings.swift"
 
 
 class Limit(NamedTuple):
@@ -129,7 +129,7 @@ def storage(flags: Flags) -> list[Limit]:
         ),
         Limit(
             "Audit log lines for refused administrative operations, for failed logins and for ACL changes, each per second",
-            count(constant("Dialects/Endpoints/Administration/AuditLog.swift", "entriesPerSecond")),
+            count(constant("Frontends/Endpoints/Administration/AuditLog.swift", "entriesPerSecond")),
         ),
         Limit(
             "Lines queued for one blocked log output; further lines are dropped",
@@ -139,7 +139,7 @@ def storage(flags: Flags) -> list[Limit]:
             "Wait at exit for blocked log outputs",
             duration(constant("Base/FileAccess/Output/OutputQueue+Process.swift", "exitWaitSeconds")),
         ),
-        Limit("Undos and previews at once on one member", count(constant("Dialects/AdminAPI/History/AdminServer+Undo.swift", "maxUndos"))),
+        Limit("Undos and previews at once on one member", count(constant("Frontends/AdminAPI/History/AdminServer+Undo.swift", "maxUndos"))),
         Limit("Keys in a `--backup-key-file`", count(constant("Base/AgeEncryption/AgeKeys.swift", "maxKeys") - 1)),
         Limit(
             "Principal that the change history records",
@@ -155,9 +155,9 @@ def transaction_results() -> str:
 
 
 def etcd(flags: Flags) -> list[Limit]:
-    overhead = literal("Commands/synod/Frontends/Etcd/EtcdFrontend.swift", r"requestBytes \+ \(#\)")
+    overhead = literal("Programs/synod/Frontends/Etcd/EtcdFrontend.swift", r"requestBytes \+ \(#\)")
     elections = literal(SERVE_SETTINGS, r"minimumLeaseSeconds = Int64\(\(# \* election \+ 1_999\) / 2_000") / 2
-    largest_response = 2 ** (literal("Dialects/EtcdDialect/Wire/EtcdFault.swift", r"answerBytes > Int\(Int#\.max\)") - 1)
+    largest_response = 2 ** (literal("Frontends/EtcdDialect/Wire/EtcdFault.swift", r"answerBytes > Int\(Int#\.max\)") - 1)
     return [
         Limit(
             "Request size, which also bounds a key and its value",
@@ -224,7 +224,7 @@ def zookeeper(flags: Flags) -> list[Limit]:
     tick = flags.number("zookeeper-tick-time") / 1000
     ticks = {end: literal(settings, rf"{end}SessionTimeout \?\? # \* tickTime") for end in ("min", "max")}
     timeouts = {end: f"{duration(number * tick)}: {count(number)} ticks" for end, number in ticks.items()}
-    zoo_cfg = "Commands/synod/Frontends/ZooKeeper/ZooConfiguration.swift"
+    zoo_cfg = "Programs/synod/Frontends/ZooKeeper/ZooConfiguration.swift"
     file_tick = literal(zoo_cfg, r'number\("tickTime"\) \?\? #') / 1000
     file_connections = literal(zoo_cfg, r'"zookeeper-max-client-connections"\] = "#"')
     response, connections = flags.number("zookeeper-max-answer-bytes"), flags.number("zookeeper-max-client-connections")
@@ -277,7 +277,7 @@ def consul_gossip() -> list[Limit]:
 
 
 def consul_rpc() -> list[Limit]:
-    rpc, decoder = "Dialects/ConsulRPC/", "Base/MessagePack/MessagePackDecoder.swift"
+    rpc, decoder = "Frontends/ConsulRPC/", "Base/MessagePack/MessagePackDecoder.swift"
     streaming, selector = rpc + "Streaming/SubscriptionService.swift", rpc + "Handler/ProtocolSelector.swift"
     return [
         Limit("Request, beyond the largest HTTP body", size(constant(rpc + "Wire/RPCRequestReader.swift", "overheadBytes"))),
@@ -294,7 +294,7 @@ def consul_rpc() -> list[Limit]:
 
 def consul_requests(flags: Flags) -> list[Limit]:
     call, budget = CONSUL + "Session/ConsulCall.swift", CONSUL + "Budget/RequestBudget.swift"
-    body_range = "Commands/ConsulAgent/AgentSecurity.swift", r"bodyBytesRange: ClosedRange<Int> = "
+    body_range = "Server/ConsulAgent/AgentSecurity.swift", r"bodyBytesRange: ClosedRange<Int> = "
     least, most = literal(body_range[0], body_range[1] + "#"), literal(body_range[0], body_range[1] + r"\w+\.\.\.\(#")
     return [
         Limit(
@@ -337,8 +337,8 @@ def consul_requests(flags: Flags) -> list[Limit]:
         Limit("JWKS fetch", duration(constant(CONSUL + "Access/RemoteKeySets.swift", "timeout"))),
         Limit("CSR size", size(constant("Network/TLS/CertificateRequest.swift", "maxBytes"))),
         Limit("CSR names", count(constant("Network/TLS/CertificateRequest.swift", "maxNames"))),
-        Limit("Client agent's HTTP or DNS cache", size(constant("Commands/ConsulAgent/Client/ResponseCache.swift", "maxBytes"))),
-        Limit("Cached response", size(constant("Commands/ConsulAgent/Client/ResponseCache.swift", "maxBodyBytes"))),
+        Limit("Client agent's HTTP or DNS cache", size(constant("Server/ConsulAgent/Client/ResponseCache.swift", "maxBytes"))),
+        Limit("Cached response", size(constant("Server/ConsulAgent/Client/ResponseCache.swift", "maxBodyBytes"))),
         Limit("Nesting depth of JSON", count(constant(CONSUL + "Wire/JSONReader.swift", "deepest"))),
         Limit("Nesting depth of HCL", count(constant(CONSUL + "Wire/HCLReader.swift", "deepest"))),
         Limit("Nesting depth of a filter", count(constant(CONSUL + "Wire/FilterParser.swift", "deepest"))),
@@ -417,7 +417,7 @@ def consul_dns(flags: Flags) -> list[Limit]:
 def chubby(flags: Flags) -> list[Limit]:
     sessions = constant(CHUBBY_MASTER + "MasterVocabulary.swift", "sessionsPerStep")
     return [
-        Limit("Request size", size(constant("Dialects/ChubbyDialect/CellListener.swift", "mostRequestBytes"))),
+        Limit("Request size", size(constant("Frontends/ChubbyDialect/CellListener.swift", "mostRequestBytes"))),
         Limit("File size", size(constant(CHUBBY_MESSAGES, "mostContentBytes"))),
         Limit("Path length", size(constant("Protocols/ChubbyProtocol/CellPath.swift", "mostBytes"))),
         Limit("Principal name", size(constant(CHUBBY_MASTER + "Tenure+Sessions.swift", "mostPrincipalBytes"))),
@@ -431,7 +431,7 @@ def chubby(flags: Flags) -> list[Limit]:
         Limit("Cached entries of one session", count(constant(CHUBBY_MASTER + "SessionTable.swift", "mostCached"))),
         Limit(
             "Unread messages of one session's stream",
-            size(constant("Dialects/ChubbyDialect/CellService.swift", "mostQueuedBytes")),
+            size(constant("Frontends/ChubbyDialect/CellService.swift", "mostQueuedBytes")),
         ),
         Limit(
             "Session lease",

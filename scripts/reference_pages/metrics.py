@@ -16,7 +16,7 @@ from .markdown import document, table
 
 # Some metrics appear only after the first round trip to a peer, or after the store has been measured.
 WAIT_SECONDS = 30
-MONITOR_PAGE = "Dialects/ZooKeeperDialect/Operators/Monitor/MonitorPage.swift"
+MONITOR_PAGE = "Frontends/ZooKeeperDialect/Operators/Monitor/MonitorPage.swift"
 PATHS = {"etcd": "/metrics", "zookeeper": "/metrics", "consul": "/v1/agent/metrics?format=prometheus"}
 # The sections for the metrics on the etcd API's page, by prefix.
 SECTIONS = {
@@ -49,13 +49,13 @@ def parse(text: str, metrics: Metrics) -> None:
 
 def etcd_names() -> dict[str, str]:
     """The name on etcd's page for each of the service's instruments."""
-    text = source("Dialects/EtcdDialect/Wire/MetricNames.swift")
+    text = source("Frontends/EtcdDialect/Wire/MetricNames.swift")
     return dict(re.findall(r'"(\w+)":\s*\.init\(\s*"(\w+)"', text))
 
 
 def consul_names() -> dict[str, str]:
     """Consul's name for each metric, by its name in Prometheus's format."""
-    text = "".join(text for text in sources("Dialects/ConsulDialect") if "AgentMetrics" in text and "ClientAgentAPI" not in text)
+    text = "".join(text for text in sources("Frontends/ConsulDialect") if "AgentMetrics" in text and "ClientAgentAPI" not in text)
     names = re.findall(r'"(consul\.[\w.]+)"', text)
     return {name.replace(".", "_"): name for name in names}
 

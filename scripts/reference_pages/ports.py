@@ -85,7 +85,7 @@ SERVER = [
     ),
 ]
 
-AGENT_PLAN = "Commands/ConsulAgent/Client/AgentPlan.swift"
+AGENT_PLAN = "Server/ConsulAgent/Client/AgentPlan.swift"
 LISTEN_OPTION = r'var listen: HostAddress = "([^"]+)"'
 METRICS = Listener("listen-metrics", "Metrics", "HTTP", UNSECURED)
 COMMANDS = {
@@ -106,7 +106,7 @@ COMMANDS = {
             "Chubby",
             "gRPC and HTTP",
             "Nothing. Every client acts as the proxy's principal.",
-            ("Commands/ChubbyProxy/ProxyCommand.swift", LISTEN_OPTION),
+            ("Clients/ChubbyProxy/ProxyCommand.swift", LISTEN_OPTION),
         ),
         METRICS,
     ],
@@ -116,7 +116,7 @@ COMMANDS = {
             "Process groups",
             "gRPC",
             "Nothing. Every client can join a group.",
-            ("Commands/synod/Group/GroupCommand.swift", LISTEN_OPTION),
+            ("Programs/synod/Group/GroupCommand.swift", LISTEN_OPTION),
         ),
         METRICS,
     ],
@@ -138,7 +138,7 @@ def check_complete(command: str, found: set[str], listed: set[str]) -> None:
 def server_table(flags: Flags) -> str:
     found = {name for name in flags.by_name if name.startswith("listen-")}
     # Each API declares its listen flags, and not all of them begin with "listen-".
-    for names in re.findall(r"listenFlags:\s*\[([^]]*)\]", "".join(sources("Commands/synod"))):
+    for names in re.findall(r"listenFlags:\s*\[([^]]*)\]", "".join(sources("Programs/synod"))):
         found.update(re.findall(r'"([\w-]+)"', names))
     check_complete("serve", found, {listener.flag for listener in SERVER})
     text = table(HEADER, [row(listener, flags[listener.flag].default) for listener in SERVER])

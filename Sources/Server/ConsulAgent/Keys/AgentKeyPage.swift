@@ -8,7 +8,7 @@ package enum AgentKeyPage {
     private static let introduction: String = """
         # Consul configuration keys
 
-        `make reference` generates this page from the code. To change it, edit `Sources/Commands/ConsulAgent/Keys`.
+        `make reference` generates this page from the code. To change it, edit `Sources/Server/ConsulAgent/Keys`.
 
         `synod consul agent` knows the configuration keys of Consul 1.7 to 1.21, and treats each in one of three ways. To
         check your files without starting an agent, run `synod consul validate DIRECTORY`. The
