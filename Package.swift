@@ -288,12 +288,6 @@ let tests: [Module] = [
     Module("LabTests", part: .lab, uses: "Lab Exploration ModelChecking Models SpaceTime"),
     Module("LinearizabilityTests", part: .lab, uses: "Linearizability"),
     Module("ModelsTests", part: .lab, uses: "Models ModelChecking GlobalSnapshot Automata"),
-    Module(
-        "PublicInterfaceTests", part: .lab,
-        uses: """
-            Automata LogicalTime Paxos Consensus Multicast GlobalSnapshot GroupCommunication Simulation
-            Linearizability
-            """),
     Module("RunSolverTests", part: .lab, uses: "RunSolver Simulation SpaceTime"),
     Module(
         "SnapshotSimulationTests", part: .lab,

@@ -22,8 +22,8 @@ import WriteAheadLog
 ///     join thread      adds servers, and records a new address         (`MemberAdmission`, `AddressPublisher`)
 ///     leave thread     `synod leave` on this machine                   (`LeaveSocket`)
 ///     event loops      the peers' connections                          (`PeerNetwork`)
-public final class Server: CoordinationService, @unchecked Sendable {
-    public let options: ServerOptions
+package final class Server: CoordinationService, @unchecked Sendable {
+    package let options: ServerOptions
     /// Whether the data directory belonged to this member before this start.
     let isRestart: Bool
     private let identity: Identity
@@ -58,7 +58,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
 
     /// Recovers from the data directory, listens for peers and takes part. Blocks until the server serves;
     /// a leader need not be known by then. Throws `ServerError`.
-    public static func start(_ options: ServerOptions) throws -> Server {
+    package static func start(_ options: ServerOptions) throws -> Server {
         try start(options) { path in try openLMDBStore(path, options) }
     }
 
@@ -356,7 +356,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
     /// Hands leadership over, when this member has it and another can take it, and returns when no member sends
     /// here any more what it wants proposed; after three seconds at the latest. Clients are served all the while
     /// and afterwards. The first half of an end that costs nobody an answer; `stop` is the second.
-    public func handOver() async {
+    package func handOver() async {
         await withCheckedContinuation { continuation in
             if !inbox.offer(.handOver(HandoverTicket { continuation.resume() })) { continuation.resume() }
         }
@@ -364,7 +364,7 @@ public final class Server: CoordinationService, @unchecked Sendable {
 
     /// Stops in order: hands leadership over where that is quick, answers what waits with `.stopped`, makes
     /// the store durable, closes everything. Blocks until done; calling it again does nothing.
-    public func stop() {
+    package func stop() {
         let isFirst = isStopped.withLock { isStopped in
             defer { isStopped = true }
             return !isStopped
@@ -418,11 +418,11 @@ public final class Server: CoordinationService, @unchecked Sendable {
     package var formationNonce: UInt64? { formation?.nonce }
 
     /// The addresses that peers can connect to, with the real port where 0 was asked for.
-    public var peerAddresses: [SocketAddress] { network.addresses }
+    package var peerAddresses: [SocketAddress] { network.addresses }
 
     // MARK: CoordinationService
 
-    public func openPort(deliver: @escaping @Sendable ([ServiceDelivery]) -> Void) -> any ServicePort {
+    package func openPort(deliver: @escaping @Sendable ([ServiceDelivery]) -> Void) -> any ServicePort {
         let board = board
         let port = Port(
             number: lastPort.add(1, ordering: .relaxed).newValue, host: inbox, hub: feed.mailbox,
@@ -431,24 +431,24 @@ public final class Server: CoordinationService, @unchecked Sendable {
         return port
     }
 
-    public func read<R>(_ body: (any OrderedReader) throws -> R) throws -> R {
+    package func read<R>(_ body: (any OrderedReader) throws -> R) throws -> R {
         do { return try store.read(body) } catch {
             note(failedReading: error)
             throw error
         }
     }
 
-    public func openView() throws -> any OrderedView { try store.openView() }
+    package func openView() throws -> any OrderedView { try store.openView() }
 
-    public func note(failedReading error: any Error) { inbox.note(failedReading: error) }
+    package func note(failedReading error: any Error) { inbox.note(failedReading: error) }
 
-    public var limits: ServiceLimits {
+    package var limits: ServiceLimits {
         var limits = options.limits
         limits.electionTimeout = options.electionTimeout
         return limits
     }
 
-    public var status: ServiceStatus {
+    package var status: ServiceStatus {
         let state = board.current
         let size = (try? store.store.size) ?? (total: 0, inUse: 0)
         var status = ServiceStatus()
@@ -485,12 +485,12 @@ public final class Server: CoordinationService, @unchecked Sendable {
         return status
     }
 
-    public var coreMetrics: [ServiceMetric] {
+    package var coreMetrics: [ServiceMetric] {
         let pending: Double = Double(board.current.member.pendingProposals)
         return instruments.coreReadings + [ServiceMetric(name: "proposals_pending", value: .gauge(pending))]
     }
 
-    public var metrics: [ServiceMetric] {
+    package var metrics: [ServiceMetric] {
         let member = board.current.member
         var metrics: [ServiceMetric] = instruments.otherReadings
         metrics.reserveCapacity(128)

@@ -5,23 +5,23 @@ import NIOCore
 import WriteAheadLog
 
 /// Everything that a server is told when it starts. The defaults are etcd's.
-public struct ServerOptions: Sendable {
+package struct ServerOptions: Sendable {
     /// A member of the cluster as its operator names it before it exists.
-    public struct InitialMember: Hashable, Sendable {
-        public var name: String
+    package struct InitialMember: Hashable, Sendable {
+        package var name: String
         /// `http://host:port`; the host is a name or an address, IPv6 in brackets.
-        public var peerURLs: [String]
+        package var peerURLs: [String]
         /// It follows the others and has no vote.
-        public var isLearner: Bool
+        package var isLearner: Bool
 
-        public init(name: String, peerURLs: [String], isLearner: Bool = false) {
+        package init(name: String, peerURLs: [String], isLearner: Bool = false) {
             self.name = name
             self.peerURLs = peerURLs
             self.isLearner = isLearner
         }
     }
 
-    public enum ClusterState: Hashable, Sendable {
+    package enum ClusterState: Hashable, Sendable {
         /// The members of `initialCluster` form the cluster.
         case new
         /// The cluster exists and has taken this member in, or does so within half a minute of the start; it is asked who
@@ -29,31 +29,31 @@ public struct ServerOptions: Sendable {
         case existing
     }
 
-    public typealias AutoCompaction = Member.AutoCompaction
+    package typealias AutoCompaction = Member.AutoCompaction
 
-    public enum LogLevel: Int, Comparable, Sendable {
+    package enum LogLevel: Int, Comparable, Sendable {
         case debug, info, warning, error
         /// What ends the process.
         case fatal
-        public static func < (a: LogLevel, b: LogLevel) -> Bool { a.rawValue < b.rawValue }
+        package static func < (a: LogLevel, b: LogLevel) -> Bool { a.rawValue < b.rawValue }
     }
 
-    public var name = "default"
+    package var name = "default"
     /// Made when it does not exist; used by one process at a time.
-    public var dataDirectory: String
+    package var dataDirectory: String
     /// Where the log lies; `nil` for within the data directory.
-    public var logDirectory: String? = nil
-    public var listenPeerURLs = ["http://localhost:2380"]
-    public var advertisePeerURLs = ["http://localhost:2380"]
+    package var logDirectory: String? = nil
+    package var listenPeerURLs = ["http://localhost:2380"]
+    package var advertisePeerURLs = ["http://localhost:2380"]
     /// Published to the cluster, for clients that ask for its members.
-    public var advertiseClientURLs = ["http://localhost:2379"]
+    package var advertiseClientURLs = ["http://localhost:2379"]
     /// Must hold this member. Empty: this member alone.
-    public var initialCluster: [InitialMember] = []
+    package var initialCluster: [InitialMember] = []
     /// Clusters with different tokens have different ids even when their addresses are the same.
-    public var clusterToken = "etcd-cluster"
-    public var clusterState = ClusterState.new
+    package var clusterToken = "etcd-cluster"
+    package var clusterState = ClusterState.new
     /// What `Joining.look` has found for a member that joins; nil where the server is to look itself.
-    public var place: Joining.Place? = nil
+    package var place: Joining.Place? = nil
     /// If set, `ClusterSearch` completes these options before the server starts.
     package var join: JoinOptions? = nil
     /// Consul's datacenter. Servers that name different ones refuse each other's join requests.
@@ -63,27 +63,27 @@ public struct ServerOptions: Sendable {
     /// Called once, on any thread, when the member has left its cluster by `synod leave`. `stop` must follow.
     package var left: @Sendable () -> Void = {}
 
-    public var heartbeatInterval = TimeSpan.milliseconds(100)
-    public var electionTimeout = TimeSpan.milliseconds(1000)
+    package var heartbeatInterval = TimeSpan.milliseconds(100)
+    package var electionTimeout = TimeSpan.milliseconds(1000)
     /// A durable point of the store is due after this many applied entries; a large store multiplies them.
-    public var checkpointEntries = 100_000
+    package var checkpointEntries = 100_000
     /// The member takes back its own alarm NOSPACE once there is room again; otherwise an operator does.
-    public var disarmsNoSpace = false
+    package var disarmsNoSpace = false
     /// As leader, the server restores the vote of a member that has caught up on a new data directory.
-    public var restoresVotes: Bool = true
+    package var restoresVotes: Bool = true
     /// Metrics of the surrounding process, which the server reports with its own. Called on any thread.
-    public var processMetrics: @Sendable () -> [ServiceMetric] = { [] }
+    package var processMetrics: @Sendable () -> [ServiceMetric] = { [] }
     /// So often the leader has the members compare their stores, unless nothing was written; nil: never.
-    public var comparisonInterval: TimeSpan? = .seconds(3600)
+    package var comparisonInterval: TimeSpan? = .seconds(3600)
     /// The member has them do so once it has started.
-    public var comparesAtStart = false
+    package var comparesAtStart = false
     /// The time in which the whole store is read from the disk and verified. Nil turns the scrub off.
     package var scrubInterval: TimeSpan? = .seconds(3600)
     /// If set, `Server.start` repairs a damaged store instead of throwing, which may mean waiting for another
     /// member. The closure waits for up to that many milliseconds, and returns false to cancel the start.
     package var waitDuringStoreRepair: (@Sendable (_ milliseconds: Int) -> Bool)? = nil
     /// Makes a cluster of this member alone, with the data that it has: the others are lost for good.
-    public var forcesNewCluster = false
+    package var forcesNewCluster = false
     /// A `RecoveryOrder` has set `forcesNewCluster`, and the operator has not.
     var isForcedByRecovery: Bool = false
     /// What a restore or a forced cluster does to the revision. One that follows the clock gets its time later.
@@ -93,23 +93,23 @@ public struct ServerOptions: Sendable {
     /// Makes the last changes to a store that is being restored. They must be the same on every member.
     package var adjustRestoredStore: @Sendable (any OrderedStore) throws -> Void = { _ in }
     /// Entries that are kept behind a durable point for members that lag.
-    public var catchUpEntries = 5_000
+    package var catchUpEntries = 5_000
     /// The most log that a leader retains beyond those, so that a follower needs no checkpoint, or no second one.
     package var followerLogBytes: Int = 256 << 20
     /// The memory that the process may use, including the page cache.
     package var memoryBytes: Int = .max
     /// The relative error of clock rates that reads answered by the leader's lease may rely on; `nil` leaves
     /// such reads off.
-    public var leaseReadsClockDriftPPM: UInt64? = nil
-    public var limits = ServiceLimits()
+    package var leaseReadsClockDriftPPM: UInt64? = nil
+    package var limits = ServiceLimits()
     /// The state machines of the APIs that flags secure. While there is one, the other APIs get a default
     /// storage quota. etcd also counts as secured while its authentication is enabled in the store.
-    public var securedSpaces: [SpaceID] = []
+    package var securedSpaces: [SpaceID] = []
     /// The state machines of the APIs that have authentication but also take writes without credentials. They
     /// count as secured for the quotas unless another API is fully secured.
-    public var partlySecuredSpaces: [SpaceID] = []
+    package var partlySecuredSpaces: [SpaceID] = []
     /// The storage quota of an API in bytes, by its state machine. Zero turns the default quota off.
-    public var apiQuotaBytes: [SpaceID: Int] = [:]
+    package var apiQuotaBytes: [SpaceID: Int] = [:]
     package var prefixQuotas: [PrefixQuota] = []
     /// Copies of these options share it.
     package let control = MemberControl()
@@ -118,22 +118,22 @@ public struct ServerOptions: Sendable {
     /// Receives every batch of applied commands, on the replica thread. It must not block.
     package var archive: (@Sendable (AppliedCommands) -> Void)? = nil
     /// What there is on the log. All members must have the same.
-    public var families = Ledger.families
-    public var autoCompaction = AutoCompaction.off
+    package var families = Ledger.families
+    package var autoCompaction = AutoCompaction.off
     /// Off only for tests and `--unsafe-no-fsync`.
-    public var synchronises = true
+    package var synchronises = true
     /// Smaller segments let a short test rotate the WAL.
     package var walSegmentBytes: Int = WriteAheadLog.Options().segmentBytes
     /// What the log's files are made of; tests bring some that hang.
     var logFiles: any FileSystem = SystemFiles.shared
     /// Requests of clients that wait for an answer; past it they are told that there are too many.
-    public var pendingRequestLimit = 65_536
+    package var pendingRequestLimit = 65_536
     /// What these requests may hold together, wherever the leader is; past it they are refused in the same way.
     /// A single one above it is taken while nothing else waits.
-    public var pendingBytesLimit = 128 << 20
+    package var pendingBytesLimit = 128 << 20
 
     /// Must be there where a peer URL says `https`.
-    public var peerEncryption: PeerEncryption? = nil
+    package var peerEncryption: PeerEncryption? = nil
     /// Who may use the peer port. Nil admits every server that names a member's ID or asks to join.
     package var peerAccess: PeerAccessPolicy? = nil
     /// The peer port also accepts plaintext, while TLS is being turned on.
@@ -147,20 +147,20 @@ public struct ServerOptions: Sendable {
     /// Takes the connections of another protocol on the peer port.
     package var peerPortSharing: PeerPortSharing? = nil
     /// Event loops for the peers' connections; `nil` makes one of the server's own.
-    public var peerEventLoops: (any EventLoopGroup)? = nil
-    public var logThreshold = LogThreshold(.info)
+    package var peerEventLoops: (any EventLoopGroup)? = nil
+    package var logThreshold = LogThreshold(.info)
     /// Takes one line; called on any thread.
-    public var log: @Sendable (LogRecord) -> Void = { _ in }
+    package var log: @Sendable (LogRecord) -> Void = { _ in }
     /// Called once, on any thread, when the server cannot go on (a disk that fails, a command from a later
     /// version). Clients are answered `.stopped` from then on; `stop` must still be called.
-    public var failed: @Sendable (String) -> Void = { _ in }
+    package var failed: @Sendable (String) -> Void = { _ in }
 
-    public init(dataDirectory: String) { self.dataDirectory = dataDirectory }
+    package init(dataDirectory: String) { self.dataDirectory = dataDirectory }
 }
 
 /// Why a server could not start, or had to stop.
-public struct ServerError: Error, Hashable, Sendable, CustomStringConvertible {
-    public enum Code: Hashable, Sendable {
+package struct ServerError: Error, Hashable, Sendable, CustomStringConvertible {
+    package enum Code: Hashable, Sendable {
         /// The options contradict each other or cannot be read.
         case badOptions
         /// The data directory belongs to another cluster or member, or is in use.
@@ -170,12 +170,12 @@ public struct ServerError: Error, Hashable, Sendable, CustomStringConvertible {
         case damaged
         case failed
     }
-    public var code: Code
-    public var message: String
+    package var code: Code
+    package var message: String
     /// The WAL does not continue from the store, but would from a later one.
     var isStoreBehindWAL: Bool = false
 
-    public init(_ code: Code, _ message: String) {
+    package init(_ code: Code, _ message: String) {
         self.code = code
         self.message = message
     }
@@ -185,5 +185,5 @@ public struct ServerError: Error, Hashable, Sendable, CustomStringConvertible {
         isStoreBehindWAL = true
     }
 
-    public var description: String { message }
+    package var description: String { message }
 }

@@ -6,19 +6,19 @@ import NIOCore
 import NIOPosix
 
 /// Serves `group.proto` and `program.proto`: a member for each caller of `Join`, as long as the call lasts.
-public final class GroupServer: Sendable {
-    public struct Options: Sendable {
+package final class GroupServer: Sendable {
+    package struct Options: Sendable {
         /// Of one request. Nothing that is accepted makes an event of more bytes, so that callers who take as much take every
         /// event. The default is what gRPC's libraries take unless they are told otherwise.
-        public var maxMessageBytes = 4 << 20
+        package var maxMessageBytes = 4 << 20
         /// Receives the members' log: views, exclusions, state transfers and faults.
-        public var notice: @Sendable (String) -> Void = { _ in }
+        package var notice: @Sendable (String) -> Void = { _ in }
         /// For the connections between members.
-        public var encryption: HostEncryption?
+        package var encryption: HostEncryption?
         /// Each group and each program gets a state directory in it.
-        public var dataDirectory: String?
+        package var dataDirectory: String?
 
-        public init() {}
+        package init() {}
     }
 
     private let server: GRPCServer
@@ -30,7 +30,7 @@ public final class GroupServer: Sendable {
     }
 
     /// Throws what the system says of the address.
-    public static func listen(at address: HostAddress, options: Options = Options()) async throws
+    package static func listen(at address: HostAddress, options: Options = Options()) async throws
         -> GroupServer
     {
         let found = try SocketAddress.makeAddressResolvingHost(address.host, port: address.port)
@@ -54,7 +54,7 @@ public final class GroupServer: Sendable {
     }
 
     /// With a real port.
-    public var address: HostAddress {
+    package var address: HostAddress {
         let address = server.localAddresses[0]
         return HostAddress(address.ipAddress ?? "", address.port ?? 0)
     }
@@ -75,7 +75,7 @@ public final class GroupServer: Sendable {
 
     /// Has all members leave in order, tells their callers, and ends. That takes ten seconds at most,
     /// after any state transfers have finished.
-    public func stop() async {
+    package func stop() async {
         await table.stop()
         await server.stop(grace: .seconds(1))
     }

@@ -1,6 +1,6 @@
 /// An unsigned integer that is a state: fields of a few bits each, so that a state needs no memory of its
 /// own, and equality and fingerprints cost next to nothing.
-public typealias PackedState = FixedWidthInteger & UnsignedInteger & Sendable
+package typealias PackedState = FixedWidthInteger & UnsignedInteger & Sendable
 
 extension FixedWidthInteger where Self: UnsignedInteger {
     /// The `width` bits from `place` on.

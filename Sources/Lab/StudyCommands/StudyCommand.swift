@@ -2,15 +2,15 @@ import TextForms
 
 /// The commands that study the protocols. `synod` and the smaller program `synod-lab`, which needs no network stack,
 /// take them from this one table.
-public struct StudyCommand: Sendable {
-    public let name: String
+package struct StudyCommand: Sendable {
+    package let name: String
     /// A sentence for the list of commands.
-    public let abstract: String
+    package let abstract: String
     /// Takes the arguments after the name; returns the exit code: 0 what was asked for holds, 1 it does not, 2 the
     /// command line is wrong, 3 a bound was reached, 130 somebody asked for the end.
-    public let run: @Sendable ([String]) -> Int32
+    package let run: @Sendable ([String]) -> Int32
 
-    public static let all = [
+    package static let all = [
         StudyCommand(
             name: "check",
             abstract: "Model-check a protocol by exploring all reachable states.",
@@ -46,11 +46,11 @@ public struct StudyCommand: Sendable {
     }
 
     /// Says in one line that there is no such command, and which one was probably meant. Returns the exit code.
-    public static func refuse(_ name: String, program: String, others: [String]) -> Int32 {
+    package static func refuse(_ name: String, program: String, others: [String]) -> Int32 {
         let hint = NearestName.hint(name, in: all.map(\.name) + others)
         Console.complain("\(program): unknown command \"\(name)\"\(hint); see \(program) help")
         return 2
     }
 
-    public static func named(_ name: String) -> StudyCommand? { all.first { $0.name == name } }
+    package static func named(_ name: String) -> StudyCommand? { all.first { $0.name == name } }
 }

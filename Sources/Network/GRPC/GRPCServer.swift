@@ -4,14 +4,14 @@ import NIOHTTP1
 import NIOPosix
 
 /// Listens on one or several addresses and serves gRPC over HTTP/2 and HTTP/1.1 on each.
-public final class GRPCServer: Sendable {
-    public struct Options: Sendable {
-        public var grpc = GRPCSettings()
-        public var listening = ClientListener.Options()
+package final class GRPCServer: Sendable {
+    package struct Options: Sendable {
+        package var grpc = GRPCSettings()
+        package var listening = ClientListener.Options()
         /// How long a new connection may be silent; nil for ever.
-        public var firstByteTimeLimit: Duration? = .seconds(60)
+        package var firstByteTimeLimit: Duration? = .seconds(60)
 
-        public init() {}
+        package init() {}
     }
 
     private let listener: ClientListener
@@ -22,7 +22,7 @@ public final class GRPCServer: Sendable {
     /// connection on its event loop. `configureHTTP1` adds what serves `HTTPServerRequestPart` to a channel that already
     /// has NIO's HTTP/1.1 codecs, and serves what comes over HTTP/2 and is no call as well; without it HTTP/1.1 connections are
     /// closed, and such requests refused. `encrypt` puts what encrypts a connection before everything else.
-    public static func bind(
+    package static func bind(
         to addresses: [SocketAddress], group: any EventLoopGroup, options: Options = Options(),
         encrypt: (@Sendable (any Channel) throws -> Void)? = nil,
         configureHTTP1: (@Sendable (any Channel) throws -> Void)? = nil,
@@ -54,18 +54,18 @@ public final class GRPCServer: Sendable {
     }
 
     /// Accepts from now on, where `ClientListener.Options.acceptsAtOnce` was off.
-    public func accept() async throws { try await listener.accept() }
+    package func accept() async throws { try await listener.accept() }
 
     /// Where it listens, in the order of the addresses given to `bind`; ports that were 0 are real here.
-    public var localAddresses: [SocketAddress] { listener.localAddresses }
+    package var localAddresses: [SocketAddress] { listener.localAddresses }
 
-    public var connectionCount: Int { listener.connectionCount }
+    package var connectionCount: Int { listener.connectionCount }
 
     /// See `ClientListener.drain`.
-    public func drain(limit: Duration) async { await listener.drain(limit: limit) }
+    package func drain(limit: Duration) async { await listener.drain(limit: limit) }
 
     /// As `drain`, and closes what is still there after `grace`.
-    public func stop(grace: Duration = .seconds(5)) async { await listener.stop(grace: grace) }
+    package func stop(grace: Duration = .seconds(5)) async { await listener.stop(grace: grace) }
 }
 
 extension ChannelPipeline.SynchronousOperations {

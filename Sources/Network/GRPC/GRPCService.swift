@@ -2,7 +2,7 @@ import NIOCore
 
 /// What serves the calls that arrive on one connection. Everything here happens on the connection's event
 /// loop; nothing is locked and nothing hops.
-public protocol GRPCService: AnyObject {
+package protocol GRPCService: AnyObject {
     /// A call has begun. `path` is `/package.Service/Method`. Return what receives its messages, or nil
     /// when there is no such method (the call is ended with UNIMPLEMENTED) or the call was already ended
     /// with `finish`.
@@ -18,12 +18,12 @@ public protocol GRPCService: AnyObject {
 }
 
 extension GRPCService {
-    public func hasService(_ name: String) -> Bool { false }
+    package func hasService(_ name: String) -> Bool { false }
 }
 
 /// Receives one call's messages, in order. Unary calls get exactly one message and then `halfClosed`.
 /// Nothing is called any more once the call has been ended by `finish` or after `cancelled`.
-public protocol GRPCReceiver: AnyObject {
+package protocol GRPCReceiver: AnyObject {
     /// The bytes are valid only during the call.
     func received(_ message: UnsafeRawBufferPointer)
     func halfClosed()
@@ -36,7 +36,7 @@ public protocol GRPCReceiver: AnyObject {
 
 /// One call, as the server answers it. Used on the connection's event loop only. After the call's end
 /// everything here does nothing.
-public protocol GRPCCall: AnyObject {
+package protocol GRPCCall: AnyObject {
     /// Queues one message. Bytes leave when the event loop turn ends, or with flow control, later.
     func send(_ message: UnsafeRawBufferPointer)
     /// Queues one message of exactly `byteCount` bytes, which `fill` writes in place.
@@ -60,9 +60,9 @@ public protocol GRPCCall: AnyObject {
 }
 
 extension GRPCCall {
-    public func send(pieces: [[UInt8]]) { pieces.reduce(into: [], +=).withUnsafeBytes { send($0) } }
+    package func send(pieces: [[UInt8]]) { pieces.reduce(into: [], +=).withUnsafeBytes { send($0) } }
 
-    public func send(byteCount: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
+    package func send(byteCount: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
         withUnsafeTemporaryAllocation(byteCount: byteCount, alignment: 16) { bytes in
             fill(bytes)
             send(UnsafeRawBufferPointer(bytes))
@@ -71,7 +71,7 @@ extension GRPCCall {
 }
 
 /// The connection that a service serves.
-public protocol GRPCConnection: AnyObject {
+package protocol GRPCConnection: AnyObject {
     var eventLoop: any EventLoop { get }
     var remoteAddress: SocketAddress? { get }
     /// In DER, where the connection is encrypted and the client has shown one that somebody trusted has signed.
@@ -84,8 +84,8 @@ public protocol GRPCConnection: AnyObject {
 }
 
 /// The request's headers that are not the transport's own, in order; names in lower case.
-public struct GRPCMetadata: Sendable {
-    public var entries: [(name: String, value: String)] = []
-    public init() {}
-    public subscript(name: String) -> String? { entries.first { $0.name == name }?.value }
+package struct GRPCMetadata: Sendable {
+    package var entries: [(name: String, value: String)] = []
+    package init() {}
+    package subscript(name: String) -> String? { entries.first { $0.name == name }?.value }
 }

@@ -1,23 +1,23 @@
 import TextForms
 
 /// How a call ended. Thrown by what answers a call as a function.
-public struct GRPCStatus: Error, Hashable, Sendable {
-    public enum Code: Int, Sendable {
+package struct GRPCStatus: Error, Hashable, Sendable {
+    package enum Code: Int, Sendable {
         case ok = 0
         case cancelled, unknown, invalidArgument, deadlineExceeded, notFound, alreadyExists
         case permissionDenied, resourceExhausted, failedPrecondition, aborted, outOfRange, unimplemented
         case internalError, unavailable, dataLoss, unauthenticated
     }
 
-    public var code: Code
-    public var message: String
+    package var code: Code
+    package var message: String
 
-    public init(_ code: Code, _ message: String = "") {
+    package init(_ code: Code, _ message: String = "") {
         self.code = code
         self.message = message
     }
 
-    public static let ok = GRPCStatus(.ok)
+    package static let ok = GRPCStatus(.ok)
 }
 
 extension GRPCStatus {

@@ -7,13 +7,13 @@ import Listening
 /// to be sent gathers in `output` when `fillOutput` is called. There is no socket, thread or clock here:
 /// the owner sets `now` before it calls, and calls `onDeadline` at `nextDeadline`. nghttp2 does the frames,
 /// header compression, flow control and stream states (RFC 9113, RFC 7541).
-public final class HTTP2Session {
-    public let settings: GRPCSettings
+package final class HTTP2Session {
+    package let settings: GRPCSettings
     /// Nanoseconds on a clock that never goes back.
-    public var now: Int64 = 0
+    package var now: Int64 = 0
     /// Called when there is something to send and the owner may not know: a call was answered outside of
     /// `receive`, or inside it.
-    public var onWork: (() -> Void)?
+    package var onWork: (() -> Void)?
     /// Serves a request that is no call, or answers it itself and returns nil; without it such a request is refused.
     var openPassage: ((HTTP2Stream, RequestHead) -> Passage?)?
     /// Nil in a process without resource limits.
@@ -38,13 +38,13 @@ public final class HTTP2Session {
     private var pings: PingPolicy
     private var lastStream: HTTP2Stream?
     private unowned(unsafe) var firstOpen: HTTP2Stream?
-    public private(set) var openStreams = 0
+    package private(set) var openStreams = 0
 
     private var gathered = ByteQueue()
     /// Where enough has gathered.
     private var outputLimit = 0
     /// Bytes of answers over all calls that no frame has taken yet.
-    public internal(set) var queuedBytes = 0
+    package internal(set) var queuedBytes = 0
     var unfinishedBytes = 0
     private var unfinishedHeaderBytes: Int = 0
     /// Streams whose answer ended while the client may still be sending.
@@ -59,7 +59,7 @@ public final class HTTP2Session {
     /// The payload of the ping that separates the two GOAWAYs of a graceful end.
     private static let drainPing: [UInt8] = Array("shutdown".utf8)
 
-    public init(settings: GRPCSettings = GRPCSettings(), service: any GRPCService) {
+    package init(settings: GRPCSettings = GRPCSettings(), service: any GRPCService) {
         self.settings = settings
         self.service = service
         pings = PingPolicy(settings)
@@ -95,7 +95,7 @@ public final class HTTP2Session {
     // MARK: The owner's side
 
     /// Nothing more will be read or written: the owner closes the connection once `output` has left.
-    public var isFinished: Bool {
+    package var isFinished: Bool {
         guard let handle, !failed else { return true }
         return nghttp2_session_want_read(handle) == 0 && nghttp2_session_want_write(handle) == 0
     }
@@ -119,7 +119,7 @@ public final class HTTP2Session {
     }
 
     /// Takes bytes from the client.
-    public func receive(_ bytes: UnsafeRawBufferPointer) {
+    package func receive(_ bytes: UnsafeRawBufferPointer) {
         guard let handle, !failed, !endsAfterOutput, bytes.count > 0 else { return }
         depth += 1
         do throws(HeaderBlockFilter.Failure) {
@@ -151,10 +151,10 @@ public final class HTTP2Session {
     }
 
     /// Every byte that was at hand has been received.
-    public func receiveComplete() { service?.readComplete() }
+    package func receiveComplete() { service?.readComplete() }
 
     /// Moves frames into `output` until it holds `limit` bytes or more, or there are none.
-    public func fillOutput(limit: Int) {
+    package func fillOutput(limit: Int) {
         guard let handle, !failed else { return }
         depth += 1
         outputLimit = limit
@@ -176,20 +176,20 @@ public final class HTTP2Session {
     }
 
     /// What is ready for the client; valid until the session is used again.
-    public var output: UnsafeRawBufferPointer { gathered.bytes }
+    package var output: UnsafeRawBufferPointer { gathered.bytes }
 
-    public func clearOutput() { gathered.removeAll(keepingCapacity: Self.keptBytes) }
+    package func clearOutput() { gathered.removeAll(keepingCapacity: Self.keptBytes) }
 
     /// Tells the calls whose queues have emptied; they may queue more.
-    public func notifyDrained() {
+    package func notifyDrained() {
         while let stream = drainedStreams.popLast() { stream.onDrained() }
     }
 
     /// When `onDeadline` is due, on the clock of `now`; `Int64.max` when no call has a deadline.
-    public var nextDeadline: Int64 { earliestDeadline }
+    package var nextDeadline: Int64 { earliestDeadline }
 
     /// Ends the calls whose deadlines have passed.
-    public func onDeadline() {
+    package func onDeadline() {
         earliestDeadline = .max
         var due: [HTTP2Stream] = []
         var stream = firstOpen
@@ -205,7 +205,7 @@ public final class HTTP2Session {
     }
 
     /// Asks the client to show that it is there.
-    public func sendPing() {
+    package func sendPing() {
         guard let handle else { return }
         nghttp2_submit_ping(handle, UInt8(NGHTTP2_FLAG_NONE.rawValue), nil)
         onWork?()
@@ -213,7 +213,7 @@ public final class HTTP2Session {
 
     /// Takes no new calls and ends when the open ones have. The client is first told that it is going to
     /// be so, and given the time of one ping, so that calls already on their way are still served.
-    public func shutDown() {
+    package func shutDown() {
         guard let handle, !isShuttingDown else { return }
         isShuttingDown = true
         nghttp2_submit_shutdown_notice(handle)
@@ -224,7 +224,7 @@ public final class HTTP2Session {
     }
 
     /// After `shutDown`: what was opened until now is the last, whether or not the ping was answered.
-    public func finishShutDown() {
+    package func finishShutDown() {
         guard let handle, isShuttingDown, !hasNamedLast else { return }
         hasNamedLast = true
         nghttp2_submit_goaway(
@@ -234,7 +234,7 @@ public final class HTTP2Session {
     }
 
     /// The connection is gone: cancels every call and frees everything.
-    public func close() {
+    package func close() {
         guard depth == 0 else {
             closeWhenUnwound = true
             failed = true

@@ -4,26 +4,26 @@ import NIOPosix
 
 /// Listens for clients on one or several addresses: connections can wait until there is something to serve them, and are
 /// told when the server is about to end. Every connection is subject to the process's `ResourceLimiter`.
-public final class ClientListener: Sendable {
-    public struct Options: Sendable {
+package final class ClientListener: Sendable {
+    package struct Options: Sendable {
         /// Connections open at once, over all addresses; one more is closed as soon as it is accepted. Nil
         /// for no limit.
-        public var maxConnections: Int?
-        public var backlog: Int32 = 1024
+        package var maxConnections: Int?
+        package var backlog: Int32 = 1024
         /// Sets `SO_REUSEPORT` on TCP sockets, so that another process of the same user can bind the same port.
         package var reusesPort: Bool = false
         /// Without it the system queues connections until `accept` is called.
-        public var acceptsAtOnce = true
+        package var acceptsAtOnce = true
         /// How long a connection on which nobody waits for an answer may still bring a request when the server drains.
-        public var drainLinger: Duration = .milliseconds(500)
+        package var drainLinger: Duration = .milliseconds(500)
         /// Bytes read from a socket at a time at most; a connection begins with little and grows into it.
-        public var readBytes = 64 << 10
+        package var readBytes = 64 << 10
         /// Past so many bytes that the kernel has not taken, a connection produces and reads nothing until
         /// it is below `writeLowWaterBytes` again.
-        public var writeHighWaterBytes = 1 << 20
-        public var writeLowWaterBytes = 256 << 10
+        package var writeHighWaterBytes = 1 << 20
+        package var writeLowWaterBytes = 256 << 10
 
-        public init() {}
+        package init() {}
 
         fileprivate var receiveBuffers: AdaptiveRecvByteBufferAllocator {
             AdaptiveRecvByteBufferAllocator(minimum: 512, initial: min(2048, readBytes), maximum: readBytes)
@@ -35,21 +35,21 @@ public final class ClientListener: Sendable {
     }
 
     /// To a connection's handlers, when the server drains: no new work, and an end when the old is done.
-    public struct Draining: Sendable {
+    package struct Draining: Sendable {
         /// How long to wait for a request that may be on its way.
-        public let linger: TimeAmount
+        package let linger: TimeAmount
     }
 
     /// Why an address cannot be listened on.
-    public struct ListenError: Error, CustomStringConvertible {
-        public let address: SocketAddress
-        public let cause: any Error
+    package struct ListenError: Error, CustomStringConvertible {
+        package let address: SocketAddress
+        package let cause: any Error
 
-        public init(address: SocketAddress, cause: any Error) {
+        package init(address: SocketAddress, cause: any Error) {
             (self.address, self.cause) = (address, cause)
         }
 
-        public var description: String { "\(address): \(cause)" }
+        package var description: String { "\(address): \(cause)" }
     }
 
     private let listeners: [any Channel]
@@ -73,7 +73,7 @@ public final class ClientListener: Sendable {
 
     /// Binds all addresses or none, and throws `ListenError`. `addHandlers` is called for each connection, on its event
     /// loop.
-    public static func bind(
+    package static func bind(
         to addresses: [SocketAddress], group: any EventLoopGroup, options: Options = Options(),
         addHandlers: @escaping @Sendable (any Channel) throws -> Void
     ) async throws -> ClientListener {
@@ -165,18 +165,18 @@ public final class ClientListener: Sendable {
     }
 
     /// Accepts from now on, where `acceptsAtOnce` was off.
-    public func accept() async throws {
+    package func accept() async throws {
         for listener in listeners { try await listener.setOption(.autoRead, value: true).get() }
     }
 
     /// Where it listens, in the order of the addresses given to `bind`; ports that were 0 are real here.
-    public var localAddresses: [SocketAddress] { listeners.compactMap(\.localAddress) }
+    package var localAddresses: [SocketAddress] { listeners.compactMap(\.localAddress) }
 
     package var connectionCount: Int { connections.count }
 
     /// Accepts nothing more, tells every client so, serves what has arrived, and returns when the connections
     /// have ended or after `limit`. Calls that never end by themselves, such as watches, are the service's to end.
-    public func drain(limit: Duration) async {
+    package func drain(limit: Duration) async {
         connections.beginDraining()
         await closeListeners()
         for channel in connections.all { tellOfDraining(channel, linger: options.drainLinger) }
@@ -195,7 +195,7 @@ public final class ClientListener: Sendable {
     }
 
     /// As `drain`, and closes what is still there after `grace`.
-    public func stop(grace: Duration = .seconds(5)) async {
+    package func stop(grace: Duration = .seconds(5)) async {
         await drain(limit: grace)
         for channel in connections.all {
             channel.close(promise: nil)

@@ -1,9 +1,9 @@
 import CCrypto
 
 /// The common name in a certificate's subject, by which etcd knows a user.
-public enum CertificateSubject {
+package enum CertificateSubject {
     /// Nil where the bytes are no certificate in DER, or it has none.
-    public static func commonName(of certificate: [UInt8]) -> String? {
+    package static func commonName(of certificate: [UInt8]) -> String? {
         defer { ERR_clear_error() }
         guard let parsed = parsed(certificate) else { return nil }
         defer { X509_free(parsed) }

@@ -1,14 +1,14 @@
 import NIOSSL
 
 /// Cipher suites by the names that the standards and Java have for them.
-public enum CipherSuites {
+package enum CipherSuites {
     /// Offered wherever TLS 1.3 is.
-    public static let ofLatestVersion = [
+    package static let ofLatestVersion = [
         "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
     ]
 
     /// Those of earlier versions among which an operator may choose.
-    public static var selectable: [String] { byName.map(\.name) }
+    package static var selectable: [String] { byName.map(\.name) }
 
     static func named(_ name: String) -> NIOTLSCipher? {
         // Go had the names of these without their end at first.
@@ -17,7 +17,7 @@ public enum CipherSuites {
     }
 
     /// Whether an operator may choose it.
-    public static func has(_ name: String) -> Bool { named(name) != nil }
+    package static func has(_ name: String) -> Bool { named(name) != nil }
 
     private static let byName: [(name: String, cipher: NIOTLSCipher)] = [
         ("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", .TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256),

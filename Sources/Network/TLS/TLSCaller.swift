@@ -2,7 +2,7 @@ import NIOCore
 import NIOSSL
 
 /// Encrypts the connections of a command that calls a server: whom it trusts, and as whom it shows itself, if at all.
-public final class TLSCaller: Sendable {
+package final class TLSCaller: Sendable {
     private let context: NIOSSLContext
 
     /// Files of PEM. Throws `TLSFailure`.
@@ -13,7 +13,7 @@ public final class TLSCaller: Sendable {
     ///   - verifies: whether anybody has to vouch for the server, and for its name.
     ///   - protocols: spoken on top of it, by their names in ALPN.
     ///   - extraAuthorities: a file of further CA certificates. It is ignored if it cannot be read.
-    public init(
+    package init(
         authorities: String?, certificate: String?, key: String?, verifies: Bool = true,
         protocols: [String] = [], extraAuthorities: String? = nil
     ) throws(TLSFailure) {
@@ -69,7 +69,7 @@ public final class TLSCaller: Sendable {
     }
 
     /// Before the handlers that the channel has already; called on its event loop. What goes wrong they hear as `TLSFailure`.
-    public func encrypt(_ channel: any Channel, host: String) throws {
+    package func encrypt(_ channel: any Channel, host: String) throws {
         let encryption = try NIOSSLClientHandler(
             context: context, serverHostname: SelfSigned.isAddress(host) ? nil : host)
         try channel.pipeline.syncOperations.addHandlers(

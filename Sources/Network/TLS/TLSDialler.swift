@@ -2,7 +2,7 @@ import NIOCore
 import NIOSSL
 
 /// Encrypts connections that this process makes to others of its kind, and shows them its own certificate.
-public final class TLSDialler: Sendable {
+package final class TLSDialler: Sendable {
     private let identity: TLSIdentity
     private let requiredName: String?
 
@@ -10,7 +10,7 @@ public final class TLSDialler: Sendable {
     /// other side's certificate must have the first of these names in place of the host that is dialled.
     ///
     /// - Parameter notice: is told of files that cannot be used later on.
-    public init(_ settings: TLSSettings, notice: @escaping @Sendable (String) -> Void) throws(TLSFailure) {
+    package init(_ settings: TLSSettings, notice: @escaping @Sendable (String) -> Void) throws(TLSFailure) {
         identity = try TLSIdentity(settings, on: .dialling, notice: notice)
         requiredName =
             if case .sharedKey = settings.identity {
@@ -23,7 +23,7 @@ public final class TLSDialler: Sendable {
     /// Before the handlers that the channel has already; called on its event loop. What goes wrong they hear as `TLSFailure`.
     ///
     /// - Parameter host: a name or an address, for which the other's certificate must be.
-    public func encrypt(_ channel: any Channel, host: String) throws {
+    package func encrypt(_ channel: any Channel, host: String) throws {
         let host = requiredName ?? host
         let encryption = try NIOSSLClientHandler(
             context: identity.current.context, serverHostname: SelfSigned.isAddress(host) ? nil : host)

@@ -8,14 +8,14 @@ import NIOTLS
 ///     socket ─► HandshakeTurnHandler ─► NIOSSLServerHandler ─► HandshakeHandler ─► the protocol's handlers
 ///
 /// These are told of it by `ClientListener.Encryption`, and see what the client says in the clear.
-public final class TLSEncryption: Sendable {
+package final class TLSEncryption: Sendable {
     private let identity: TLSIdentity
     private let failures: HandshakeFailures
 
     /// Throws `TLSFailure`.
     ///
     /// - Parameter notice: is told in a sentence of clients that cannot be encrypted, and of files that cannot be used later on.
-    public init(_ settings: TLSSettings, notice: @escaping @Sendable (String) -> Void) throws(TLSFailure) {
+    package init(_ settings: TLSSettings, notice: @escaping @Sendable (String) -> Void) throws(TLSFailure) {
         identity = try TLSIdentity(settings, on: .listening, notice: notice)
         let usesSharedKey: Bool = if case .sharedKey = settings.identity { true } else { false }
         failures = HandshakeFailures { (line: String) in
@@ -26,12 +26,12 @@ public final class TLSEncryption: Sendable {
     }
 
     /// Before the handlers that the channel has already; called on its event loop.
-    public func encrypt(_ channel: any Channel) throws {
+    package func encrypt(_ channel: any Channel) throws {
         try encrypt(channel, at: Self.front(of: channel))
     }
 
     /// The same for clients that begin with an encryption, while others are served in the clear.
-    public func encryptIfWanted(_ channel: any Channel) throws {
+    package func encryptIfWanted(_ channel: any Channel) throws {
         try channel.pipeline.syncOperations.addHandler(
             FirstByteHandler { [self] handler in try encrypt(channel, at: .after(handler)) },
             position: Self.front(of: channel))

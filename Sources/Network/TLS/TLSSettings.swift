@@ -1,19 +1,19 @@
 /// What an operator says of the encryption of a port.
-public struct TLSSettings: Sendable, Equatable {
+package struct TLSSettings: Sendable, Equatable {
     /// A file with certificates, as PEM or PKCS #12.
-    public struct Store: Sendable, Equatable {
-        public var path: String
+    package struct Store: Sendable, Equatable {
+        package var path: String
         /// Of the whole file in PKCS #12, of the key in PEM; empty for none.
-        public var password: String
+        package var password: String
 
-        public init(path: String, password: String = "") {
+        package init(path: String, password: String = "") {
             self.path = path
             self.password = password
         }
     }
 
     /// Whether clients show who they are by a certificate.
-    public enum ClientCertificates: String, Sendable, CaseIterable {
+    package enum ClientCertificates: String, Sendable, CaseIterable {
         /// They are not asked.
         case none
         /// Who has none is served as well; one that nobody trusted has signed is refused.
@@ -21,19 +21,19 @@ public struct TLSSettings: Sendable, Equatable {
         case need
     }
 
-    public enum Version: String, Sendable, CaseIterable, Comparable {
+    package enum Version: String, Sendable, CaseIterable, Comparable {
         case tls10 = "TLSv1"
         case tls11 = "TLSv1.1"
         case tls12 = "TLSv1.2"
         case tls13 = "TLSv1.3"
 
-        public static func < (a: Version, b: Version) -> Bool {
+        package static func < (a: Version, b: Version) -> Bool {
             allCases.firstIndex(of: a)! < allCases.firstIndex(of: b)!
         }
     }
 
     /// As whom the server shows itself.
-    public enum Identity: Sendable, Equatable {
+    package enum Identity: Sendable, Equatable {
         /// The server's certificate and those between it and its root; `key` where it is in another file.
         case stored(Store, key: Store?)
         /// A certificate that the server makes itself, for these names and addresses, valid for so many years.
@@ -44,35 +44,35 @@ public struct TLSSettings: Sendable, Equatable {
         case anonymous
     }
 
-    public var identity: Identity
+    package var identity: Identity
     /// With `Identity.sharedKey`, further secrets whose holders are trusted while the key is rotated.
     package var secondaryKeys: [[UInt8]] = []
     /// The folder in which a certificate that the server has made stays until it expires, as `cert.pem` and `key.pem`; nil
     /// where each start makes another.
-    public var madeIdentityFolder: String?
+    package var madeIdentityFolder: String?
     /// Who signs the other side's certificates. With nil, a dialer trusts the system's CAs, and a listener cannot ask for
     /// certificates.
-    public var authorities: Store?
+    package var authorities: Store?
     /// A CA certificate in PEM that is trusted beside `authorities`, if those are set.
     package var extraAuthority: String?
     /// What is asked of a client's certificate besides.
-    public var clientLimits = ClientLimits()
+    package var clientLimits = ClientLimits()
     /// Spoken on top of it, by their names in ALPN (RFC 7301), the best first.
-    public var protocols: [String] = []
-    public var clientCertificates = ClientCertificates.need
+    package var protocols: [String] = []
+    package var clientCertificates = ClientCertificates.need
     /// Whether the certificate of a dialed server must be valid for its host, besides being signed by a trusted CA.
-    public var verifiesHostName: Bool = true
-    public var versions = Version.tls12...Version.tls13
+    package var verifiesHostName: Bool = true
+    package var versions = Version.tls12...Version.tls13
     /// For versions before 1.3, whose own are always offered; nil for what is thought safe now. Names that are not in
     /// `CipherSuites` are passed over.
-    public var cipherSuites: [String]?
+    package var cipherSuites: [String]?
 
-    public init(identity: Identity, authorities: Store?) {
+    package init(identity: Identity, authorities: Store?) {
         self.identity = identity
         self.authorities = authorities
     }
 
-    public init(identity: Store, authorities: Store?) {
+    package init(identity: Store, authorities: Store?) {
         self.init(identity: .stored(identity, key: nil), authorities: authorities)
     }
 
@@ -89,20 +89,20 @@ public struct TLSSettings: Sendable, Equatable {
 }
 
 /// Which certificates of clients are refused although somebody trusted has signed them.
-public struct ClientLimits: Sendable, Equatable {
+package struct ClientLimits: Sendable, Equatable {
     /// A listener that trusts one of these does not start. If a changed file makes it trust one, it refuses every client.
     package var forbiddenAuthorities: ForbiddenAuthorities?
     /// Names of which a certificate must have one; empty for any.
-    public var hostNames: [String] = []
+    package var hostNames: [String] = []
     /// The same of the common name in its subject.
-    public var commonNames: [String] = []
+    package var commonNames: [String] = []
 
-    public init() {}
+    package init() {}
 }
 
 /// Why a port cannot be encrypted as its operator wants it.
-public struct TLSFailure: Error, CustomStringConvertible, Equatable {
-    public let description: String
+package struct TLSFailure: Error, CustomStringConvertible, Equatable {
+    package let description: String
 
     /// The other side has closed the connection without TLS's closing message.
     package static let closed: TLSFailure = TLSFailure(description: "the connection was closed")

@@ -3,7 +3,7 @@ extension COS418 {
     /// that it expects.
     ///
     /// They are the first 2,000 numbers of Go's `rand.Intn(5)` after `rand.Seed(8053172852482175524)`.
-    public static var assignmentDelays: String {
+    package static var assignmentDelays: String {
         digits.filter(\.isNumber).map(String.init).joined(separator: " ")
     }
 

@@ -15,12 +15,12 @@ import GlobalSnapshot
 /// d is the next number of a list, drawn whenever a packet is sent, token or marker; the list begins again
 /// when it is used up. Names sort as strings. After the last event the clock ticks on until every snapshot is
 /// complete. Pieces are collected outside the links, so that only tokens and markers take their turns.
-public struct COS418 {
+package struct COS418 {
     /// Why a run could not be carried out, in a sentence that names the file and line where there is one.
-    public struct Fault: Error, Hashable, CustomStringConvertible {
-        public let message: String
-        public init(message: String) { self.message = message }
-        public var description: String { message }
+    package struct Fault: Error, Hashable, CustomStringConvertible {
+        package let message: String
+        package init(message: String) { self.message = message }
+        package var description: String { message }
     }
 
     private typealias Server = RecordedProcess<ChandyLamport, CountedTokens>
@@ -48,7 +48,7 @@ public struct COS418 {
     private var outputs: [Server.Output] = []
 
     /// Carries out the events and returns each snapshot as the text of a `.snap` file, in order of its number.
-    public static func run(topology: String, events: String, delays: String = assignmentDelays) throws(Fault)
+    package static func run(topology: String, events: String, delays: String = assignmentDelays) throws(Fault)
         -> [String]
     {
         var run = try COS418(topology: topology, delays: delays)

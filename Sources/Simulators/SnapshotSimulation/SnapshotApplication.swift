@@ -2,7 +2,7 @@ import Automata
 import GlobalSnapshot
 
 /// An application of which something is neither made nor lost, so that every snapshot can be counted.
-public protocol SnapshotApplication: ReplayedApplication, Hashable, Sendable {
+package protocol SnapshotApplication: ReplayedApplication, Hashable, Sendable {
     /// Takes something out to send it away, chosen by `draw`; `nil` when there is nothing.
     mutating func take(_ draw: UInt64) -> Payload?
     mutating func receive(_ content: Payload)
@@ -11,24 +11,24 @@ public protocol SnapshotApplication: ReplayedApplication, Hashable, Sendable {
 }
 
 /// Passes tokens that have names, so that one which is lost is not made up for by one which is doubled.
-public struct TokenApplication: SnapshotApplication {
+package struct TokenApplication: SnapshotApplication {
     /// In ascending order.
     private var tokens: [UInt64]
 
-    public init(tokens: [UInt64]) { self.tokens = tokens.sorted() }
+    package init(tokens: [UInt64]) { self.tokens = tokens.sorted() }
 
-    public var state: Payload { Payload(tokens.map(String.init).joined(separator: " ")) }
+    package var state: Payload { Payload(tokens.map(String.init).joined(separator: " ")) }
 
-    public mutating func take(_ draw: UInt64) -> Payload? {
+    package mutating func take(_ draw: UInt64) -> Payload? {
         guard !tokens.isEmpty else { return nil }
         return Payload(String(tokens.remove(at: Int(draw % UInt64(tokens.count)))))
     }
 
-    public mutating func receive(_ content: Payload) {
+    package mutating func receive(_ content: Payload) {
         tokens = (tokens + Self.numbers(content)).sorted()
     }
 
-    public mutating func replay(_ event: RunEvent) -> Bool {
+    package mutating func replay(_ event: RunEvent) -> Bool {
         switch event.kind {
         case .received(_, let payload):
             receive(Transfer(payload).content)
@@ -48,30 +48,30 @@ public struct TokenApplication: SnapshotApplication {
         payload.description.split(separator: " ").compactMap { UInt64($0) }
     }
 
-    public static func inventory(states: [Payload], contents: [Payload]) -> [UInt64] {
+    package static func inventory(states: [Payload], contents: [Payload]) -> [UInt64] {
         (states + contents).flatMap(numbers).sorted()
     }
 }
 
 /// An account at each process, and transfers between them: the example of the paper's introduction, where a
 /// snapshot taken carelessly counts money in transit twice or not at all.
-public struct BankApplication: SnapshotApplication {
+package struct BankApplication: SnapshotApplication {
     private var balance: UInt64
 
-    public init(balance: UInt64) { self.balance = balance }
+    package init(balance: UInt64) { self.balance = balance }
 
-    public var state: Payload { Payload(String(balance)) }
+    package var state: Payload { Payload(String(balance)) }
 
-    public mutating func take(_ draw: UInt64) -> Payload? {
+    package mutating func take(_ draw: UInt64) -> Payload? {
         guard balance > 0 else { return nil }
         let amount = draw % balance + 1
         balance -= amount
         return Payload(String(amount))
     }
 
-    public mutating func receive(_ content: Payload) { balance += Self.amount(content) }
+    package mutating func receive(_ content: Payload) { balance += Self.amount(content) }
 
-    public mutating func replay(_ event: RunEvent) -> Bool {
+    package mutating func replay(_ event: RunEvent) -> Bool {
         switch event.kind {
         case .received(_, let payload):
             receive(Transfer(payload).content)
@@ -88,55 +88,55 @@ public struct BankApplication: SnapshotApplication {
 
     private static func amount(_ payload: Payload) -> UInt64 { UInt64(payload.description) ?? 0 }
 
-    public static func inventory(states: [Payload], contents: [Payload]) -> [UInt64] {
+    package static func inventory(states: [Payload], contents: [Payload]) -> [UInt64] {
         [(states + contents).reduce(0) { $0 + amount($1) }]
     }
 }
 
 /// Such an application as a snapshot algorithm wraps it: asked to pass something on, it sends what the draw chooses.
-public struct PassingApplication<Application: SnapshotApplication>: RecordedApplication {
-    public struct Pass: Hashable, Sendable {
+package struct PassingApplication<Application: SnapshotApplication>: RecordedApplication {
+    package struct Pass: Hashable, Sendable {
         let draw: UInt64
         let receiver: ProcessID
 
-        public init(_ draw: UInt64, to receiver: ProcessID) {
+        package init(_ draw: UInt64, to receiver: ProcessID) {
             self.draw = draw
             self.receiver = receiver
         }
     }
 
-    public private(set) var application: Application
+    package private(set) var application: Application
     /// Messages so far, by channel from this process.
     private var sent: [ProcessID: UInt64] = [:]
 
-    public init(_ application: Application) { self.application = application }
+    package init(_ application: Application) { self.application = application }
 
-    public var state: Payload { application.state }
+    package var state: Payload { application.state }
 
-    public mutating func handle(_ pass: Pass) -> [(content: Payload, receiver: ProcessID)] {
+    package mutating func handle(_ pass: Pass) -> [(content: Payload, receiver: ProcessID)] {
         guard let content = application.take(pass.draw) else { return [] }
         sent[pass.receiver, default: 0] += 1
         return [(Transfer(number: sent[pass.receiver] ?? 0, content: content).payload, pass.receiver)]
     }
 
-    public mutating func receive(_ content: Payload, from sender: ProcessID) {
+    package mutating func receive(_ content: Payload, from sender: ProcessID) {
         application.receive(Transfer(content).content)
     }
 }
 
 /// What an application sends, with a number by which the run can follow it through a channel that does not
 /// keep order.
-public struct Transfer {
+package struct Transfer {
     /// Counts what was sent through the channel, from 1.
     let number: UInt64
-    public let content: Payload
+    package let content: Payload
 
     init(number: UInt64, content: Payload) {
         self.number = number
         self.content = content
     }
 
-    public init(_ payload: Payload) {
+    package init(_ payload: Payload) {
         let parts = payload.description.split(separator: ":", maxSplits: 1)
         number = parts.first.flatMap { UInt64($0) } ?? 0
         content = Payload(parts.count > 1 ? String(parts[1]) : "")

@@ -3,8 +3,8 @@ import GlobalSnapshot
 import Simulation
 
 /// Carries out one run in the simulator, and judges every snapshot that was taken in it.
-public enum SnapshotRun {
-    public static func run(_ options: SnapshotRunOptions) -> SnapshotRunOutcome {
+package enum SnapshotRun {
+    package static func run(_ options: SnapshotRunOptions) -> SnapshotRunOutcome {
         let tokens: (inout SeededRandom, Int) -> TokenApplication = { random, index in
             let count = random.below(5) + (index == 0 ? 1 : 0)
             return TokenApplication(tokens: (0..<count).map { UInt64(index) * 100 + $0 })

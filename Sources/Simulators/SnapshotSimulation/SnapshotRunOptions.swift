@@ -12,22 +12,22 @@ package enum SnapshotFlaw: String, Hashable, Sendable, CaseIterable {
 }
 
 /// One simulated run with snapshots. Everything that is not said here is drawn from the seed.
-public struct SnapshotRunOptions: Hashable, Sendable {
-    public enum Algorithm: String, Hashable, Sendable, CaseIterable { case chandyLamport, laiYang }
-    public enum Application: String, Hashable, Sendable, CaseIterable { case tokens, bank }
+package struct SnapshotRunOptions: Hashable, Sendable {
+    package enum Algorithm: String, Hashable, Sendable, CaseIterable { case chandyLamport, laiYang }
+    package enum Application: String, Hashable, Sendable, CaseIterable { case tokens, bank }
 
-    public var seed: UInt64
-    public var algorithm: Algorithm
-    public var application: Application
+    package var seed: UInt64
+    package var algorithm: Algorithm
+    package var application: Application
     /// How many processes ask for snapshots, at about the same time.
-    public var initiators: Int
-    public var collection: SnapshotSettings.Collection = .flooding
+    package var initiators: Int
+    package var collection: SnapshotSettings.Collection = .flooding
     /// A process crashes in the middle.
-    public var hasDeparture = false
+    package var hasDeparture = false
     package var flaw: SnapshotFlaw?
-    public var keeping: Trace.Keeping = .hashOnly
+    package var keeping: Trace.Keeping = .hashOnly
 
-    public init(seed: UInt64, algorithm: Algorithm, application: Application, initiators: Int) {
+    package init(seed: UInt64, algorithm: Algorithm, application: Application, initiators: Int) {
         self.seed = seed
         self.algorithm = algorithm
         self.application = application
@@ -39,20 +39,20 @@ public struct SnapshotRunOptions: Hashable, Sendable {
 }
 
 /// What a run was, and what was wrong with it.
-public struct SnapshotRunOutcome: Hashable, Sendable {
-    public var hash = StableHash()
-    public var violation: String?
-    public var events = 0
-    public var processes = 0
+package struct SnapshotRunOutcome: Hashable, Sendable {
+    package var hash = StableHash()
+    package var violation: String?
+    package var events = 0
+    package var processes = 0
     /// Distinct snapshots that were complete, each with its witness.
-    public var snapshots = 0
-    public var aborted = 0
+    package var snapshots = 0
+    package var aborted = 0
     /// Swaps of neighbours, over all witnesses.
-    public var swaps = 0
+    package var swaps = 0
     /// Messages recorded in channels, over all snapshots.
-    public var messagesInChannels = 0
+    package var messagesInChannels = 0
     /// The last lines of the trace, where it was kept.
-    public var trace: [String] = []
+    package var trace: [String] = []
 }
 
 extension SnapshotTopology {

@@ -4,15 +4,15 @@ import Simulation
 
 /// Many runs, each drawn from its seed: both algorithms, both applications, one to five initiators, and now
 /// and then a process that crashes in the middle.
-public struct SnapshotSweep {
-    public var total = SnapshotRunOutcome()
-    public var runs = 0
+package struct SnapshotSweep {
+    package var total = SnapshotRunOutcome()
+    package var runs = 0
     /// Of runs in which something was wrong.
-    public var failures: [(seed: UInt64, violation: String)] = []
+    package var failures: [(seed: UInt64, violation: String)] = []
 
-    public init() {}
+    package init() {}
 
-    public static func options(seed: UInt64) -> SnapshotRunOptions {
+    package static func options(seed: UInt64) -> SnapshotRunOptions {
         // Five and two have no factor in common with four, so that every combination comes.
         var options = SnapshotRunOptions(
             seed: seed, algorithm: seed % 2 == 0 ? .laiYang : .chandyLamport,
@@ -23,7 +23,7 @@ public struct SnapshotSweep {
     }
 
     /// Returns whether all went well. `say` is given a line for each failure and one at the end.
-    public mutating func run(count: Int, from first: UInt64 = 1, say: (String) -> Void) -> Bool {
+    package mutating func run(count: Int, from first: UInt64 = 1, say: (String) -> Void) -> Bool {
         for seed in first..<first + UInt64(count) {
             let outcome = SnapshotRun.run(Self.options(seed: seed))
             runs += 1

@@ -10,13 +10,13 @@ import WriteAheadLog
 /// The backup holds what the store held at its last durable point, and behind that what stands in the log. All that the member
 /// had accepted counts, also entries that it did not know to be chosen: a client may have been told of them. The store stays
 /// as it is.
-public enum DirectoryBackup {
+package enum DirectoryBackup {
     /// Calls `write` with the bytes of the backup, in order. Throws what that throws, and `ServerError`. The backup is
     /// the state of that one member, and no quorum is asked.
     ///
     /// - Parameter logDirectory: where the member's log lies; nil where it lies below the data directory.
     /// - Parameter endSlot: leaves out the WAL entry at this slot and all later ones, of a stopped member.
-    public static func write(
+    package static func write(
         of path: String, logDirectory: String? = nil, before endSlot: UInt64? = nil,
         to write: ([UInt8]) throws -> Void
     ) throws {

@@ -8,25 +8,25 @@ import WriteAheadLog
 /// The cluster is formed as every other when its first members are started, all of which have to be restored from the
 /// same backup: that is part of the cluster's id. Keys, revisions, leases and the history that was not compacted are
 /// what they were; `NewBeginning` says what is not.
-public struct Restoration: Sendable {
+package struct Restoration: Sendable {
     /// What a store was filled with.
-    public struct Contents: Sendable {
-        public var revision: Int64
+    package struct Contents: Sendable {
+        package var revision: Int64
         /// As many as whoever filled it counts them.
-        public var entries: UInt64
+        package var entries: UInt64
         /// What tells it from everything else.
-        public var digest: UInt64
+        package var digest: UInt64
 
-        public init(revision: Int64, entries: UInt64, digest: UInt64) {
+        package init(revision: Int64, entries: UInt64, digest: UInt64) {
             self.revision = revision
             self.entries = entries
             self.digest = digest
         }
     }
 
-    public let contents: Contents
-    public let clusterID: UInt64
-    public let memberID: UInt64
+    package let contents: Contents
+    package let clusterID: UInt64
+    package let memberID: UInt64
 
     /// What an empty volume may hold.
     private static let innocent = ["lost+found"]
@@ -40,7 +40,7 @@ public struct Restoration: Sendable {
     ///   - read: the next bytes of the backup, none at its end.
     ///
     /// Throws `CheckpointError` for what is no whole backup, and `ServerError`.
-    public static func restore(
+    package static func restore(
         _ options: ServerOptions, reading read: () throws -> [UInt8]
     ) throws -> Restoration {
         try restore(options) { store in
@@ -63,7 +63,7 @@ public struct Restoration: Sendable {
     }
 
     /// The same with what `fill` puts into the empty store.
-    public static func restore(
+    package static func restore(
         _ options: ServerOptions, filling fill: (any OrderedStore) throws -> Contents
     ) throws -> Restoration {
         // What is wrong with the options is said before anything is made.

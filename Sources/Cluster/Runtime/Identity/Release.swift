@@ -1,7 +1,7 @@
 /// The number of a release. Each release has another one, by which operators and members tell them apart.
-public struct Release: Hashable, Sendable, Comparable, CustomStringConvertible {
+package struct Release: Hashable, Sendable, Comparable, CustomStringConvertible {
     /// That of this program; the first heading of CHANGELOG.md has it as well.
-    public static let current = Release(0, 6, 0)
+    package static let current = Release(0, 6, 0)
 
     let major: UInt16
     let minor: UInt16
@@ -13,9 +13,9 @@ public struct Release: Hashable, Sendable, Comparable, CustomStringConvertible {
         self.patch = patch
     }
 
-    public var description: String { "\(major).\(minor).\(patch)" }
+    package var description: String { "\(major).\(minor).\(patch)" }
 
-    public static func < (one: Release, other: Release) -> Bool { one.number < other.number }
+    package static func < (one: Release, other: Release) -> Bool { one.number < other.number }
 
     /// In 48 bits.
     var number: UInt64 { UInt64(major) << 32 | UInt64(minor) << 16 | UInt64(patch) }

@@ -15,15 +15,15 @@ import NIOPosix
 ///
 /// The id is the cluster's to give: under the address of a process that was removed another one may come back, and it is
 /// never taken for the earlier one. Until it has an id the process writes nothing down and takes part in nothing.
-public enum Joining {
+package enum Joining {
     /// Who a process is in a cluster that runs.
-    public struct Place: Hashable, Sendable {
+    package struct Place: Hashable, Sendable {
         let clusterID: UInt64
         let own: ProcessID
         let members: [Identity.Member]
     }
 
-    public enum Finding: Hashable, Sendable {
+    package enum Finding: Hashable, Sendable {
         case place(Place)
         /// The cluster runs, and none of its members has the addresses of this process.
         case unknownThere
@@ -35,7 +35,7 @@ public enum Joining {
     /// `ServerError.badOptions`.
     ///
     /// - Parameter unreached: is told in a sentence of each that could not be asked.
-    public static func look(_ options: ServerOptions, unreached: (String) -> Void = { _ in }) throws
+    package static func look(_ options: ServerOptions, unreached: (String) -> Void = { _ in }) throws
         -> Finding
     {
         let own: [String] = try options.advertisePeerURLs.map { try PeerURL($0).description }

@@ -2,11 +2,11 @@ import NIOCore
 
 /// Encrypts the connections between members whose URLs say `https`, by whatever means. What it adds stands nearest to the
 /// socket, before the handlers that the channel has already; it is asked on the channel's event loop.
-public struct PeerEncryption: Sendable {
+package struct PeerEncryption: Sendable {
     /// Of a connection that another member has made.
-    public var listening: @Sendable (any Channel) throws -> Void
+    package var listening: @Sendable (any Channel) throws -> Void
     /// Of one that this process makes to `host`, a name or an address.
-    public var dialling: @Sendable (_ channel: any Channel, _ host: String) throws -> Void
+    package var dialling: @Sendable (_ channel: any Channel, _ host: String) throws -> Void
 
     /// Whether `http` URLs are dialed like `https` URLs.
     package var ignoresScheme: Bool = false
@@ -15,7 +15,7 @@ public struct PeerEncryption: Sendable {
     /// Whether `listening` applies to `http` listeners too. It must then let plaintext pass.
     package var listensOnHTTP: Bool = false
 
-    public init(
+    package init(
         listening: @escaping @Sendable (any Channel) throws -> Void,
         dialling: @escaping @Sendable (_ channel: any Channel, _ host: String) throws -> Void
     ) {

@@ -6,57 +6,57 @@ import Automata
 ///     report(.info, "sending a checkpoint at \(slot, as: "slot") to \(member: receiver)")
 ///
 /// A member stands in the sentence with its name and its id, as soon as its name is known.
-public struct LogLine: Sendable, ExpressibleByStringInterpolation {
+package struct LogLine: Sendable, ExpressibleByStringInterpolation {
     enum Piece: Sendable {
         case text(String)
         case member(ProcessID)
     }
 
     private(set) var pieces: [Piece]
-    public private(set) var fields: [LogField]
+    package private(set) var fields: [LogField]
 
-    public init(_ text: String) {
+    package init(_ text: String) {
         pieces = [.text(text)]
         fields = []
     }
 
-    public init(stringLiteral text: String) { self.init(text) }
+    package init(stringLiteral text: String) { self.init(text) }
 
-    public init(stringInterpolation: StringInterpolation) {
+    package init(stringInterpolation: StringInterpolation) {
         pieces = stringInterpolation.pieces
         fields = stringInterpolation.fields
     }
 
     /// The same line with a value that is not in its sentence.
-    public func with(_ name: String, _ value: LogField.Value) -> LogLine {
+    package func with(_ name: String, _ value: LogField.Value) -> LogLine {
         var line = self
         line.fields.append(LogField(name: name, value: value))
         return line
     }
 
-    public static func + (first: LogLine, second: LogLine) -> LogLine {
+    package static func + (first: LogLine, second: LogLine) -> LogLine {
         var line = first
         line.pieces += second.pieces
         line.fields += second.fields
         return line
     }
 
-    public struct StringInterpolation: StringInterpolationProtocol {
+    package struct StringInterpolation: StringInterpolationProtocol {
         fileprivate var pieces: [Piece] = []
         fileprivate var fields: [LogField] = []
 
-        public init(literalCapacity: Int, interpolationCount: Int) {}
+        package init(literalCapacity: Int, interpolationCount: Int) {}
 
-        public mutating func appendLiteral(_ literal: String) { pieces.append(.text(literal)) }
+        package mutating func appendLiteral(_ literal: String) { pieces.append(.text(literal)) }
 
-        public mutating func appendInterpolation(_ value: some Any) { pieces.append(.text("\(value)")) }
+        package mutating func appendInterpolation(_ value: some Any) { pieces.append(.text("\(value)")) }
 
-        public mutating func appendInterpolation(_ value: some Any, as name: String) {
+        package mutating func appendInterpolation(_ value: some Any, as name: String) {
             pieces.append(.text("\(value)"))
             fields.append(LogField(name: name, value: LogField.Value(value)))
         }
 
-        public mutating func appendInterpolation(member id: ProcessID, as name: String = "member-id") {
+        package mutating func appendInterpolation(member id: ProcessID, as name: String = "member-id") {
             pieces.append(.member(id))
             fields.append(LogField(name: name, value: .text(hex(id.rawValue))))
         }
@@ -64,8 +64,8 @@ public struct LogLine: Sendable, ExpressibleByStringInterpolation {
 }
 
 /// A value that a line names.
-public struct LogField: Hashable, Sendable {
-    public enum Value: Hashable, Sendable {
+package struct LogField: Hashable, Sendable {
+    package enum Value: Hashable, Sendable {
         case text(String)
         case number(Int64)
         case flag(Bool)
@@ -82,24 +82,24 @@ public struct LogField: Hashable, Sendable {
         }
     }
 
-    public var name: String
-    public var value: Value
+    package var name: String
+    package var value: Value
 
-    public init(name: String, value: Value) {
+    package init(name: String, value: Value) {
         self.name = name
         self.value = value
     }
 }
 
 /// A line as it goes to the log.
-public struct LogRecord: Sendable {
-    public var level: ServerOptions.LogLevel
-    public var message: String
-    public var fields: [LogField]
+package struct LogRecord: Sendable {
+    package var level: ServerOptions.LogLevel
+    package var message: String
+    package var fields: [LogField]
     /// `Runtime/PeerLink.swift:142`.
-    public var caller: String
+    package var caller: String
 
-    public init(level: ServerOptions.LogLevel, message: String, fields: [LogField] = [], caller: String) {
+    package init(level: ServerOptions.LogLevel, message: String, fields: [LogField] = [], caller: String) {
         self.level = level
         self.message = message
         self.fields = fields

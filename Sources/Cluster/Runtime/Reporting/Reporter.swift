@@ -2,25 +2,25 @@ import Automata
 import Synchronization
 
 /// From which level on lines are written, for whoever writes some; it may change at any time.
-public final class LogThreshold: Sendable {
+package final class LogThreshold: Sendable {
     private let value: Atomic<Int>
 
-    public init(_ level: ServerOptions.LogLevel) { value = Atomic(level.rawValue) }
+    package init(_ level: ServerOptions.LogLevel) { value = Atomic(level.rawValue) }
 
-    public var level: ServerOptions.LogLevel {
+    package var level: ServerOptions.LogLevel {
         get { ServerOptions.LogLevel(rawValue: value.load(ordering: .relaxed))! }
         set { value.store(newValue.rawValue, ordering: .relaxed) }
     }
 }
 
 /// Where every part of a server says what happens. Any thread.
-public struct Reporter: Sendable {
+package struct Reporter: Sendable {
     private let threshold: LogThreshold
     private let log: @Sendable (LogRecord) -> Void
     /// What the members are called.
     let names = MemberNames()
 
-    public init(
+    package init(
         from threshold: LogThreshold = LogThreshold(.debug),
         log: @escaping @Sendable (LogRecord) -> Void = { _ in }
     ) {
@@ -28,7 +28,7 @@ public struct Reporter: Sendable {
         self.log = log
     }
 
-    public func callAsFunction(
+    package func callAsFunction(
         _ level: ServerOptions.LogLevel, _ line: @autoclosure () -> LogLine, file: String = #fileID,
         at number: Int = #line
     ) {

@@ -22,7 +22,7 @@ func isRefusal(_ error: any Error) -> Bool {
 
 /// What an operator is told about a socket that failed: the reason in the system's words, without the types that
 /// carried it here.
-public func reason(of error: any Error) -> String {
+package func reason(of error: any Error) -> String {
     switch error {
     case let error as NIOConnectionError:
         if let failure = error.connectionErrors.first {

@@ -1,22 +1,22 @@
 /// Who may do what, as far as an operator says it and not a document of the catalog.
-public struct AccessSettings: Sendable {
+package struct AccessSettings: Sendable {
     /// Without it everybody may do everything.
-    public var isOn = false
+    package var isOn = false
     /// Whether what no rule is about is allowed.
-    public var allowsByDefault = true
+    package var allowsByDefault = true
     /// Whether a right of its own is needed to list keys (`enable_key_list_policy`).
-    public var listsNeedRight = false
+    package var listsNeedRight = false
     /// The secret of a token that may do everything, which is created at most once; empty for none.
-    public var managementToken = ""
+    package var managementToken = ""
     /// Of this process itself: `default` for clients that show none.
-    public var ownTokens: [String: String] = [:]
+    package var ownTokens: [String: String] = [:]
     /// Tells, once, up to which index the first token was lost, so that another first one may be made.
-    public var takeReset: @Sendable () -> UInt64? = { nil }
+    package var takeReset: @Sendable () -> UInt64? = { nil }
 
     /// Whether client agents get certificates (`auto_encrypt.allow_tls`).
     package var issuesAgentCertificates: Bool = false
 
-    public init() {}
+    package init() {}
 
     var policy: String { !isOn || allowsByDefault ? "allow" : "deny" }
 }

@@ -2,22 +2,22 @@ import Coordination
 import Endpoints
 
 /// Recognizes Consul's administrators, the tokens with `acl = "write"`, which can grant themselves anything.
-public struct ConsulAdministrators: AdministratorCheck {
+package struct ConsulAdministrators: AdministratorCheck {
     static let name: String = "consul"
 
     private let access: AccessDesk
     private let requiresCertificates: Bool
 
-    public init(_ settings: ConsulSettings) {
+    package init(_ settings: ConsulSettings) {
         access = AccessDesk(settings.access, datacenter: settings.datacenter)
         requiresCertificates = settings.requiresCertificates
     }
 
-    public var api: String { Self.name }
+    package var api: String { Self.name }
 
-    public func isSecured(in view: any OrderedReader) -> Bool { access.settings.isOn || requiresCertificates }
+    package func isSecured(in view: any OrderedReader) -> Bool { access.settings.isOn || requiresCertificates }
 
-    public func administrator(with secret: String, in view: any OrderedReader) throws -> String? {
+    package func administrator(with secret: String, in view: any OrderedReader) throws -> String? {
         guard access.settings.isOn, AccessToken.isCredential(secret) else { return nil }
         let reader = CatalogReader(view)
         // The initial management token is stored only with the first request to Consul's API.

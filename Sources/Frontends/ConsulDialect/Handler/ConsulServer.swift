@@ -7,35 +7,35 @@ import NIOCore
 import NIOPosix
 import Synchronization
 
-public struct ConsulSettings: Sendable {
+package struct ConsulSettings: Sendable {
     /// What this process is called among the nodes.
-    public var nodeName = "default"
-    public var datacenter = "dc1"
-    public var access = AccessSettings()
+    package var nodeName = "default"
+    package var datacenter = "dc1"
+    package var access = AccessSettings()
     /// Whether every HTTP listener demands a client certificate, which secures the API without ACLs.
-    public var requiresCertificates: Bool = false
+    package var requiresCertificates: Bool = false
     /// The settings in force, which the Autopilot configuration shows until a client stores one.
     package var autopilot: @Sendable () -> AutopilotSettings = { AutopilotSettings() }
     /// Nil where the service does not tell it.
     package var formation: @Sendable () -> ClusterFormation? = { nil }
-    public var authorizer: ClusterAuthorizer = ClusterAuthorizer()
+    package var authorizer: ClusterAuthorizer = ClusterAuthorizer()
     /// What is served below `/ui/`.
     package var console: (any WebApplication)?
     /// Which checks may run programs, with the rights of this process.
-    public enum Scripts: Sendable { case none, fromFiles, all }
-    public var scripts = Scripts.none
+    package enum Scripts: Sendable { case none, fromFiles, all }
+    package var scripts = Scripts.none
     /// Whom to ask for names of other domains, in their order.
-    public var nameServers: [SocketAddress] = []
+    package var nameServers: [SocketAddress] = []
     /// For `agent/self`. A listener that is off has -1.
     package var ports: (http: Int, https: Int, dns: Int) = (-1, -1, -1)
     /// If set, this member keeps its own node in line with it.
     package var node: NodeSettings?
     package var dns: DNSSettings = DNSSettings()
     /// Whoever writes the log tells them.
-    public let logReaders = LogReaders()
+    package let logReaders = LogReaders()
     package var log: @Sendable (String) -> Void = { _ in }
     /// Ends the process, as an operator would.
-    public var stop: @Sendable () -> Void = {}
+    package var stop: @Sendable () -> Void = {}
     package var actions: AgentActions = AgentActions()
     /// Owns the services and checks of this server's node. Without it, they are only in the catalog and do not run.
     package var localAgent: LocalAgent?
@@ -44,18 +44,18 @@ public struct ConsulSettings: Sendable {
     /// Whether the server port admits only client agents that have the key or a certificate.
     package var protectsServerPort: Bool = false
     /// Of a key, and of the operations of a transaction together.
-    public var maxBodyBytes = 512 << 10
-    public var requestLimits: RequestLimits = RequestLimits()
+    package var maxBodyBytes = 512 << 10
+    package var requestLimits: RequestLimits = RequestLimits()
 
-    public init() {}
+    package init() {}
 }
 
 /// Serves Consul's clients over a coordination service.
 ///
 /// A process makes one of it and adds its handlers to each connection. Connections of the same event loop share an endpoint.
-public final class ConsulServer: Sendable {
+package final class ConsulServer: Sendable {
     /// The version of Consul whose behaviour is offered.
-    public static let version = MemberNodes.version
+    package static let version = MemberNodes.version
 
     let service: any CoordinationService
     let agents: AgentMonitor = AgentMonitor()
@@ -88,7 +88,7 @@ public final class ConsulServer: Sendable {
     private let quorumTimer: Mutex<RepeatedTask?> = Mutex(nil)
 
     /// - Parameter background: runs large reads; the process's own pool unless given.
-    public init(
+    package init(
         service: any CoordinationService, settings: ConsulSettings = ConsulSettings(),
         background: NIOThreadPool = .singleton
     ) {
@@ -105,7 +105,7 @@ public final class ConsulServer: Sendable {
     }
 
     /// Adds what serves a client; called on the channel's event loop.
-    public func configure(_ channel: any Channel) throws {
+    package func configure(_ channel: any Channel) throws {
         let endpoint = endpoint(on: channel.eventLoop)
         try channel.pipeline.syncOperations.addHandler(ReadAhead())
         // What a header repeats of a request comes from its path, where nothing is let in that could end a line: looking
@@ -118,7 +118,7 @@ public final class ConsulServer: Sendable {
     }
 
     /// Tells the time by which sessions end, while this process leads, and fails blocking queries while it has no quorum.
-    public func tellTime(on eventLoop: any EventLoop) {
+    package func tellTime(on eventLoop: any EventLoop) {
         let endpoint = endpoint(on: eventLoop)
         let task = eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(50), delay: .milliseconds(50)) {
             _ in endpoint.tellTime()
@@ -132,10 +132,10 @@ public final class ConsulServer: Sendable {
     }
 
     /// Whoever waits for a change is answered with what there is.
-    public func drain() { endpoints.each { $0.drain() } }
+    package func drain() { endpoints.each { $0.drain() } }
 
     /// Ends the requests that are open and closes the doors to the service; returns when it is done.
-    public func stop() async {
+    package func stop() async {
         timekeeper.withLock { $0?.cancel() }
         quorumTimer.withLock { $0?.cancel() }
         isStopped.withLock { $0 = true }

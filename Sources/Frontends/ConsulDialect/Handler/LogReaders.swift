@@ -3,8 +3,8 @@ import NIOCore
 import Synchronization
 
 /// Clients that follow the server's log, as `consul monitor` does. Any thread.
-public final class LogReaders: Sendable {
-    public enum Level: Comparable, Sendable {
+package final class LogReaders: Sendable {
+    package enum Level: Comparable, Sendable {
         case debug, info, warning, error
 
         init?(name: String) {
@@ -29,10 +29,10 @@ public final class LogReaders: Sendable {
 
     private let readers = Mutex([ObjectIdentifier: Reader]())
 
-    public init() {}
+    package init() {}
 
     /// - Parameter line: without its end.
-    public func tell(_ level: Level, _ line: (_ asJSON: Bool) -> String) {
+    package func tell(_ level: Level, _ line: (_ asJSON: Bool) -> String) {
         for reader in readers.withLock({ $0.values }) where level >= reader.level {
             let bytes = Array((line(reader.wantsJSON) + "\n").utf8)
             reader.connection.eventLoop.execute {

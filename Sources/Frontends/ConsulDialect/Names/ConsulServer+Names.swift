@@ -12,7 +12,7 @@ extension ConsulServer {
     /// Answers by what this process has applied, and by what other name servers say; nil where nobody waits for an answer.
     ///
     /// - Parameter isWhole: whether there is room for more than a packet has.
-    public func answer(
+    package func answer(
         toQuestion packet: [UInt8], on loop: any EventLoop, isWhole: Bool
     ) -> EventLoopFuture<[UInt8]?> {
         answer(toQuestion: packet, on: loop, isWhole: isWhole, by: nil, token: access.tokens.dns)

@@ -3,15 +3,15 @@ import Listening
 import NIOCore
 
 /// Answers a question, with more than a packet has room for where that is said; nil where nobody waits for an answer.
-public typealias NameSource =
+package typealias NameSource =
     @Sendable (
         _ question: [UInt8], _ loop: any EventLoop, _ isWhole: Bool
     ) -> EventLoopFuture<[UInt8]?>
 
 /// Answers questions that come in packets.
-public final class NamePacketHandler: ChannelInboundHandler {
-    public typealias InboundIn = AddressedEnvelope<ByteBuffer>
-    public typealias OutboundOut = AddressedEnvelope<ByteBuffer>
+package final class NamePacketHandler: ChannelInboundHandler {
+    package typealias InboundIn = AddressedEnvelope<ByteBuffer>
+    package typealias OutboundOut = AddressedEnvelope<ByteBuffer>
 
     private let source: NameSource
     private let limiter: ResourceLimiter? = ResourceLimiter.current
@@ -19,9 +19,9 @@ public final class NamePacketHandler: ChannelInboundHandler {
     private var pendingCount: Int = 0
     private var pending: [String: Int] = [:]
 
-    public init(_ source: @escaping NameSource) { self.source = source }
+    package init(_ source: @escaping NameSource) { self.source = source }
 
-    public func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let packet = unwrapInboundIn(data)
         let (channel, client) = (context.channel, packet.remoteAddress)
         let address = client.ipAddress ?? ""
@@ -46,10 +46,10 @@ public final class NamePacketHandler: ChannelInboundHandler {
 }
 
 /// Answers questions that come over a connection, each behind its length.
-public final class NameStreamHandler: ChannelDuplexHandler {
-    public typealias InboundIn = ByteBuffer
-    public typealias OutboundIn = ByteBuffer
-    public typealias OutboundOut = ByteBuffer
+package final class NameStreamHandler: ChannelDuplexHandler {
+    package typealias InboundIn = ByteBuffer
+    package typealias OutboundIn = ByteBuffer
+    package typealias OutboundOut = ByteBuffer
 
     private static let patience = TimeAmount.seconds(30)
     /// Queries that begin together. Further ones wait until these have their responses.
@@ -63,9 +63,9 @@ public final class NameStreamHandler: ChannelDuplexHandler {
     private var isReadPaused: Bool = false
     private var isResumeScheduled: Bool = false
 
-    public init(_ source: @escaping NameSource) { self.source = source }
+    package init(_ source: @escaping NameSource) { self.source = source }
 
-    public func channelActive(context: ChannelHandlerContext) {
+    package func channelActive(context: ChannelHandlerContext) {
         meter = ConnectionMeter.of(context.channel)
         meter?.setInput(.incomplete)
         wait(context)
@@ -79,7 +79,7 @@ public final class NameStreamHandler: ChannelDuplexHandler {
         end = context.eventLoop.scheduleTask(in: Self.patience) { channel.close(promise: nil) }
     }
 
-    public func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         received.writeImmutableBuffer(unwrapInboundIn(data))
         beginQueries(context)
     }
@@ -131,22 +131,22 @@ public final class NameStreamHandler: ChannelDuplexHandler {
         if let meter { meter.yield(then: resume) } else { context.eventLoop.assumeIsolated().execute(resume) }
     }
 
-    public func read(context: ChannelHandlerContext) {
+    package func read(context: ChannelHandlerContext) {
         isReadPaused = hasCompleteQuery
         if !isReadPaused { context.read() }
     }
 
-    public func channelWritabilityChanged(context: ChannelHandlerContext) {
+    package func channelWritabilityChanged(context: ChannelHandlerContext) {
         scheduleResume(context)
         context.fireChannelWritabilityChanged()
     }
 
-    public func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    package func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event is ClientListener.Draining { context.close(promise: nil) }
         context.fireUserInboundEventTriggered(event)
     }
 
-    public func channelInactive(context: ChannelHandlerContext) {
+    package func channelInactive(context: ChannelHandlerContext) {
         end?.cancel()
         context.fireChannelInactive()
     }

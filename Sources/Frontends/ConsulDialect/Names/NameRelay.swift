@@ -4,13 +4,13 @@ import NIOCore
 import NIOPosix
 
 /// Asks other name servers what this one does not know.
-public struct NameRelay: Sendable {
+package struct NameRelay: Sendable {
     /// In the order in which they are asked.
     let servers: [SocketAddress]
     private var patience: TimeAmount = .seconds(2)
     private var skipsErrors: Bool = false
 
-    public init(servers: [SocketAddress]) { self.servers = servers }
+    package init(servers: [SocketAddress]) { self.servers = servers }
 
     /// Also tries the next server after any response other than NOERROR and NXDOMAIN.
     package init(recursors: [SocketAddress], _ settings: DNSSettings) {
@@ -22,7 +22,7 @@ public struct NameRelay: Sendable {
     /// What the first that answers says; nil where none does.
     ///
     /// - Parameter isWhole: whether the answer may have more than a packet has room for.
-    public func ask(_ question: [UInt8], isWhole: Bool, on loop: any EventLoop) -> EventLoopFuture<[UInt8]?> {
+    package func ask(_ question: [UInt8], isWhole: Bool, on loop: any EventLoop) -> EventLoopFuture<[UInt8]?> {
         // Each query has a socket of its own while it waits.
         let limiter = ResourceLimiter.current
         guard limiter?.beginRecursorQuery() ?? true else { return loop.makeSucceededFuture(nil) }

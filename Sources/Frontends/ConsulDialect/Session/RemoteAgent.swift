@@ -1,13 +1,13 @@
 import Coordination
 
 /// How a server recognizes the requests that a client agent sends or forwards.
-public enum RemoteAgent {
+package enum RemoteAgent {
     /// Which node it is the agent of.
-    public static let nodeHeader = "X-Synod-Agent"
+    package static let nodeHeader = "X-Synod-Agent"
     /// By which token it may speak for the node.
-    public static let tokenHeader = "X-Synod-Agent-Token"
+    package static let tokenHeader = "X-Synod-Agent-Token"
     /// Says `on` where the agent runs programs as checks.
-    public static let scriptsHeader = "X-Synod-Agent-Scripts"
+    package static let scriptsHeader = "X-Synod-Agent-Scripts"
     /// Shows that the agent knows the `encrypt` key, on a connection that uses certificates.
     package static let keyHeader: String = "X-Synod-Agent-Key"
     /// The hosts in the agent's `retry_join`, separated by commas, while it knows no cluster.
@@ -21,7 +21,7 @@ public enum RemoteAgent {
     /// The server adds it to the requests of an agent that has to show a token in place of a certificate.
     static let unverifiedHeader: String = "X-Synod-Agent-Unverified"
     /// The check that says whether it is there; as that of a member, on which sessions depend.
-    public static let check = MemberNodes.check
+    package static let check = MemberNodes.check
 
     /// Nodes that have such an agent, or had one.
     static func nodes(

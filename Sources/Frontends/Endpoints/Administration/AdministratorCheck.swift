@@ -2,7 +2,7 @@ import Coordination
 
 /// Tells `ClusterAuthorizer` whether one API is secured, and recognizes its administrators on the ports of
 /// the other APIs. Called on any thread.
-public protocol AdministratorCheck: Sendable {
+package protocol AdministratorCheck: Sendable {
     /// The API's name, as in `--apis`.
     var api: String { get }
 
@@ -20,7 +20,7 @@ public protocol AdministratorCheck: Sendable {
 
 extension AdministratorCheck {
     /// An API whose secrets have no user name takes its own name for one, as in `consul:TOKEN`.
-    public func administrator(named name: String, password: String, in view: any OrderedReader) throws
+    package func administrator(named name: String, password: String, in view: any OrderedReader) throws
         -> String?
     {
         try administrator(with: name == api ? password : "\(name):\(password)", in: view)
@@ -28,11 +28,11 @@ extension AdministratorCheck {
 }
 
 /// The check of an API that is secured by its settings and has no secret that works on another API's port.
-public struct SecuredWithoutSecrets: AdministratorCheck {
-    public let api: String
+package struct SecuredWithoutSecrets: AdministratorCheck {
+    package let api: String
 
-    public init(api: String) { self.api = api }
+    package init(api: String) { self.api = api }
 
-    public func isSecured(in view: any OrderedReader) -> Bool { true }
-    public func administrator(with secret: String, in view: any OrderedReader) -> String? { nil }
+    package func isSecured(in view: any OrderedReader) -> Bool { true }
+    package func administrator(with secret: String, in view: any OrderedReader) -> String? { nil }
 }

@@ -3,12 +3,12 @@ import NIOCore
 import Synchronization
 
 /// One administrative request or login, for the server log. It never holds a secret.
-public struct AuditEvent: Sendable {
-    public let api: String
+package struct AuditEvent: Sendable {
+    package let api: String
     /// The operation and its object, such as `add user "bob"`.
-    public package(set) var action: String
-    public package(set) var caller: String
-    public let address: String
+    package package(set) var action: String
+    package package(set) var caller: String
+    package let address: String
 
     package static let anonymous: String = "an unauthenticated client"
 
@@ -42,13 +42,13 @@ public struct AuditEvent: Sendable {
 ///
 /// Any client can cause a failure, so failures are rate-limited. The next one that is logged says how many
 /// were left out. An administrator's successful operations are always logged.
-public final class AuditLog: Sendable {
-    public struct Entry: Sendable {
-        public let event: AuditEvent
+package final class AuditLog: Sendable {
+    package struct Entry: Sendable {
+        package let event: AuditEvent
         /// The reason why the request was refused or failed; nil if it succeeded.
-        public let failure: String?
+        package let failure: String?
         /// The number of rate-limited entries that were left out before this one.
-        public let omitted: Int
+        package let omitted: Int
     }
 
     /// Admits a fixed number of entries in each second.
@@ -81,7 +81,7 @@ public final class AuditLog: Sendable {
     private let writeDenial: (@Sendable (Entry) -> Void)?
     private let denials: Mutex<EntryLimit> = Mutex(EntryLimit(1000))
 
-    public init(write: @escaping @Sendable (Entry) -> Void = { _ in }) {
+    package init(write: @escaping @Sendable (Entry) -> Void = { _ in }) {
         (self.write, writeDenial) = (write, nil)
     }
 

@@ -8,7 +8,7 @@ import Coordination
 /// An operation that exposes all data never shows a caller more than it could read anyway, unless it is an
 /// administrator. So neither an application's certificate nor an open cluster suffices for such an operation while
 /// another API is secured, or while an ACL restricts a znode or a Chubby node.
-public struct ClusterAuthorizer: Sendable {
+package struct ClusterAuthorizer: Sendable {
     /// The verdict of the API that received the request, by its own authentication.
     package enum Standing: Sendable {
         /// The API is secured and permits the operation to this caller.
@@ -29,13 +29,13 @@ public struct ClusterAuthorizer: Sendable {
     }
 
     private let checks: [any AdministratorCheck]
-    public let audit: AuditLog
-    public let traffic: ClientTraffic
+    package let audit: AuditLog
+    package let traffic: ClientTraffic
     /// False with ZooKeeper's `skipACL`, under which a znode's ACL protects nothing.
     package var enforcesZnodeACLs: Bool = true
 
     /// Without checks no API is secured.
-    public init(
+    package init(
         checks: [any AdministratorCheck] = [], audit: AuditLog = AuditLog(),
         traffic: ClientTraffic = ClientTraffic()
     ) {

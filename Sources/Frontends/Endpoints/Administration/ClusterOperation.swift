@@ -1,7 +1,7 @@
 /// An operation that affects the whole cluster or a whole member, whichever API's port it arrives on.
 ///
 /// A handler that offers one must call `ClusterAuthorizer.authorize` first.
-public enum ClusterOperation: String, Sendable {
+package enum ClusterOperation: String, Sendable {
     case backup = "a backup or snapshot"
     /// It holds only Consul's state.
     case consulSnapshot = "a Consul snapshot"

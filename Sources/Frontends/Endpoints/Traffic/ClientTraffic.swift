@@ -11,7 +11,7 @@ package enum ClientAPI: String, CaseIterable, Sendable { case etcd, zookeeper, c
 ///
 /// A frontend asks `admits` for each request that may be refused. It must not ask for one that keeps a session, a lease or
 /// a health check alive, or that ends one.
-public final class ClientTraffic: Sendable {
+package final class ClientTraffic: Sendable {
     private final class Counters: Sendable {
         let requests: Atomic<Int> = Atomic(0)
         let refusals: Atomic<Int> = Atomic(0)
@@ -35,7 +35,7 @@ public final class ClientTraffic: Sendable {
     }
 
     /// Limits nothing and records no origins.
-    public convenience init() { self.init(recordsOrigins: false) }
+    package convenience init() { self.init(recordsOrigins: false) }
 
     /// Every client starts with a full bucket again.
     package func replaceLimits(by limits: [RateLimit]) {

@@ -2,15 +2,15 @@ import CCrypto
 import FoundationEssentials
 
 /// Signs and judges JSON Web Tokens (RFC 7519) by one method (RFC 7518, section 3; RFC 8037 for `EdDSA`).
-public final class WebTokenKey: @unchecked Sendable {
+package final class WebTokenKey: @unchecked Sendable {
     /// Why keys cannot be used.
-    public struct Failure: Error, CustomStringConvertible, Equatable {
-        public let description: String
+    package struct Failure: Error, CustomStringConvertible, Equatable {
+        package let description: String
     }
 
     private enum Family { case secret, rsa, pss, ecdsa, eddsa }
 
-    public static let methods = [
+    package static let methods = [
         "HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384",
         "ES512", "EdDSA",
     ]
@@ -25,7 +25,7 @@ public final class WebTokenKey: @unchecked Sendable {
     /// - Parameters:
     ///   - privateKey: what the file holds: a key in PEM, or the secret itself for the methods whose names begin with `HS`. Without
     ///     it tokens are judged and not made.
-    public init(method: String, publicKey: [UInt8]?, privateKey: [UInt8]?) throws(Failure) {
+    package init(method: String, publicKey: [UInt8]?, privateKey: [UInt8]?) throws(Failure) {
         guard Self.methods.contains(method) else {
             throw Failure(
                 description:

@@ -2,29 +2,29 @@ import Coordination
 import Endpoints
 
 /// Recognizes etcd's administrators, the users with the role `root`, by their tokens.
-public struct EtcdAdministrators: AdministratorCheck {
+package struct EtcdAdministrators: AdministratorCheck {
     static let name: String = "etcd"
 
     private let requiresCertificates: Bool
     private let tokens: TokenKeeper
 
-    public init(_ settings: AccessSettings) {
+    package init(_ settings: AccessSettings) {
         requiresCertificates = settings.requiresCertificates
         tokens = TokenKeeper(settings.tokens)
     }
 
-    public var api: String { Self.name }
+    package var api: String { Self.name }
 
-    public func isSecured(in view: any OrderedReader) throws -> Bool {
+    package func isSecured(in view: any OrderedReader) throws -> Bool {
         try requiresCertificates || Self.isAuthenticationEnabled(in: view)
     }
 
     /// Whether `etcdctl auth enable` is in effect.
-    public static func isAuthenticationEnabled(in view: any OrderedReader) throws -> Bool {
+    package static func isAuthenticationEnabled(in view: any OrderedReader) throws -> Bool {
         try UserReader(view).rules().areEnabled
     }
 
-    public func administrator(with secret: String, in view: any OrderedReader) throws -> String? {
+    package func administrator(with secret: String, in view: any OrderedReader) throws -> String? {
         let users = UserReader(view)
         var book = AccessBook()
         try book.turn(to: users)
@@ -36,7 +36,7 @@ public struct EtcdAdministrators: AdministratorCheck {
         } catch is EtcdFault { return nil }
     }
 
-    public func administrator(named name: String, password: String, in view: any OrderedReader) throws
+    package func administrator(named name: String, password: String, in view: any OrderedReader) throws
         -> String?
     {
         let users = UserReader(view)

@@ -9,12 +9,12 @@ import Synchronization
 import TLS
 
 /// From which level on the process writes its log, which operators may change while it runs.
-public struct LogSwitch: Sendable {
+package struct LogSwitch: Sendable {
     let level: @Sendable () -> String
     /// False when there is no such level.
     let change: @Sendable (String) -> Bool
 
-    public init(
+    package init(
         level: @escaping @Sendable () -> String = { "info" },
         change: @escaping @Sendable (String) -> Bool = { $0 == "info" }
     ) {
@@ -28,10 +28,10 @@ public struct LogSwitch: Sendable {
 ///
 /// A process makes one of it and gives `makeService` and `configureHTTP1` to its `GRPCServer`. Connections of
 /// the same event loop share an endpoint.
-public final class EtcdServer: Sendable {
+package final class EtcdServer: Sendable {
     /// The version of etcd whose behaviour is offered. Clients decide by it what they may ask for, and some
     /// read it as three integers.
-    public static let version = "3.7.1"
+    package static let version = "3.7.1"
     /// The major and minor version, on which the members of an etcd cluster agree.
     package static let apiVersion: String = "3.7"
     static let clusterVersion: String = apiVersion + ".0"
@@ -54,7 +54,7 @@ public final class EtcdServer: Sendable {
     private let quorumTimer: Mutex<RepeatedTask?> = Mutex(nil)
 
     /// - Parameter background: runs large reads, hashes and snapshots; the process's own pool unless given.
-    public init(
+    package init(
         service: any CoordinationService, access: AccessSettings = AccessSettings(),
         log: LogSwitch = LogSwitch(),
         tracer: SpanRecorder? = nil, authorizer: ClusterAuthorizer = ClusterAuthorizer(),
@@ -82,7 +82,7 @@ public final class EtcdServer: Sendable {
     }
 
     /// What serves the calls of a connection; called on its event loop.
-    public func makeService(for connection: any GRPCConnection) -> any GRPCService {
+    package func makeService(for connection: any GRPCConnection) -> any GRPCService {
         let name =
             access.takesCertificates
             ? connection.clientCertificate.flatMap(CertificateSubject.commonName) : nil
@@ -92,7 +92,7 @@ public final class EtcdServer: Sendable {
     }
 
     /// Adds what serves HTTP/1.1 to a channel that has NIO's codecs; called on its event loop.
-    public func configureHTTP1(_ channel: any Channel, isEncrypted: Bool = false) throws {
+    package func configureHTTP1(_ channel: any Channel, isEncrypted: Bool = false) throws {
         try addPages(to: channel, .all, isEncrypted)
     }
 
@@ -102,7 +102,7 @@ public final class EtcdServer: Sendable {
     }
 
     /// As `configureHTTP1`, for a listener that serves the operators' pages and no calls.
-    public func configureMetrics(_ channel: any Channel, isEncrypted: Bool = false) throws {
+    package func configureMetrics(_ channel: any Channel, isEncrypted: Bool = false) throws {
         try addPages(to: channel, .operators, isEncrypted)
     }
 
@@ -119,10 +119,10 @@ public final class EtcdServer: Sendable {
 
     /// Ends streams, once the calls that can be answered are: the process is about to stop, and its `GRPCServer`
     /// drains. What comes meanwhile is served.
-    public func drain() { endpoints.each { $0.drain() } }
+    package func drain() { endpoints.each { $0.drain() } }
 
     /// Ends the calls that are open and closes the doors to the service; returns when it is done.
-    public func stop() async {
+    package func stop() async {
         quorumTimer.withLock { $0?.cancel() }
         await endpoints.eachInTurn { $0.close() }
         await tracer?.finish()

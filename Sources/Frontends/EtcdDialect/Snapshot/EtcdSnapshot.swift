@@ -5,13 +5,13 @@ import Glibc
 import SwiftProtobuf
 
 /// Why a file is no snapshot of an etcd.
-public enum EtcdSnapshotError: Error, CustomStringConvertible, Equatable {
+package enum EtcdSnapshotError: Error, CustomStringConvertible, Equatable {
     case unreadable(String, Int32)
     case damaged(String)
     /// It is whole, but another one than was written.
     case hashDiffers
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .unreadable(let path, let code): "cannot read \(path): \(String(cString: strerror(code)))"
         case .damaged(let reason): "a damaged etcd snapshot: \(reason)"
@@ -23,14 +23,14 @@ public enum EtcdSnapshotError: Error, CustomStringConvertible, Equatable {
 
 /// A file that `etcdctl snapshot save` has written, of an etcd or of a Synod; or the store's file of an etcd that does not
 /// run, which has no checksum behind it.
-public final class EtcdSnapshot {
-    public struct Summary: Equatable, Sendable {
+package final class EtcdSnapshot {
+    package struct Summary: Equatable, Sendable {
         /// CRC-32C of all entries, as `etcdctl snapshot status` has it.
-        public var hash: UInt32
-        public var revision: Int64
+        package var hash: UInt32
+        package var revision: Int64
         /// Entries of all buckets.
-        public var entries: Int
-        public var bytes: Int
+        package var entries: Int
+        package var bytes: Int
     }
 
     /// Events that go into the store together.
@@ -41,15 +41,15 @@ public final class EtcdSnapshot {
 
     private let file: BoltFile
     /// What tells it from every other.
-    public private(set) var digest: UInt64 = 0
+    package private(set) var digest: UInt64 = 0
 
     /// Whether a file begins as one; whoever reads it finds out more.
-    public static func isOne(_ beginning: [UInt8]) -> Bool {
+    package static func isOne(_ beginning: [UInt8]) -> Bool {
         beginning.count >= 20 && beginning[16..<20].elementsEqual([0xED, 0xDA, 0x0C, 0xED])
     }
 
     /// - Parameter checksHash: whether the checksum must be there, and right.
-    public init(_ path: String, checksHash: Bool = true) throws {
+    package init(_ path: String, checksHash: Bool = true) throws {
         file = try BoltFile(path, trailingBytes: checksHash ? Self.digestBytes : 0)
         let content = checksHash ? file.bytes.dropLast(Self.digestBytes) : file.bytes[...]
         let digest = StreamDigest()
@@ -76,7 +76,7 @@ public final class EtcdSnapshot {
     ///   - marksCompacted: nothing below can be read then, so that watchers begin anew.
     ///
     /// Returns the revision, and how many events there are.
-    public func fill(
+    package func fill(
         _ store: some OrderedStore, bump: Int64 = 0, marksCompacted: Bool = false
     ) throws -> (revision: Int64, events: Int) {
         var history = HistoryImport()
@@ -135,7 +135,7 @@ public final class EtcdSnapshot {
         max(lastEvent, try compactRevision(), try metaRevision(SnapshotBucket.revisionKey))
     }
 
-    public func summary() throws -> Summary {
+    package func summary() throws -> Summary {
         var hash = CRC32C()
         var summary = Summary(hash: 0, revision: 0, entries: 0, bytes: file.usedBytes)
         for (name, bucket) in try file.buckets() {

@@ -2,7 +2,7 @@ import Synchronization
 import Tracing
 
 /// What somebody did, from when to when, in the form in which OpenTelemetry has it (opentelemetry-proto, trace/v1).
-public final class RecordedSpan: Span {
+package final class RecordedSpan: Span {
     private struct State {
         var name: String
         var attributes = SpanAttributes()
@@ -12,7 +12,7 @@ public final class RecordedSpan: Span {
         var hasEnded = false
     }
 
-    public let context: ServiceContext
+    package let context: ServiceContext
     private let own: TraceParent
     private let parent: TraceParent?
     private let kind: SpanKind
@@ -36,23 +36,23 @@ public final class RecordedSpan: Span {
         state = Mutex(State(name: name))
     }
 
-    public var isRecording: Bool { finish != nil }
+    package var isRecording: Bool { finish != nil }
 
-    public var operationName: String {
+    package var operationName: String {
         get { state.withLock { $0.name } }
         set { state.withLock { $0.name = newValue } }
     }
 
-    public var attributes: SpanAttributes {
+    package var attributes: SpanAttributes {
         get { state.withLock { $0.attributes } }
         set { state.withLock { $0.attributes = newValue } }
     }
 
-    public func setStatus(_ status: SpanStatus) { state.withLock { $0.status = status } }
-    public func addEvent(_ event: SpanEvent) { state.withLock { $0.events.append(event) } }
-    public func addLink(_ link: SpanLink) { state.withLock { $0.links.append(link) } }
+    package func setStatus(_ status: SpanStatus) { state.withLock { $0.status = status } }
+    package func addEvent(_ event: SpanEvent) { state.withLock { $0.events.append(event) } }
+    package func addLink(_ link: SpanLink) { state.withLock { $0.links.append(link) } }
 
-    public func recordError<Instant: TracerInstant>(
+    package func recordError<Instant: TracerInstant>(
         _ error: any Error, attributes: SpanAttributes, at instant: @autoclosure () -> Instant
     ) {
         var attributes = attributes
@@ -60,7 +60,7 @@ public final class RecordedSpan: Span {
         addEvent(SpanEvent(name: "exception", at: instant(), attributes: attributes))
     }
 
-    public func end<Instant: TracerInstant>(at instant: @autoclosure () -> Instant) {
+    package func end<Instant: TracerInstant>(at instant: @autoclosure () -> Instant) {
         guard let finish else { return }
         let state = state.withLock { state in
             defer { state.hasEnded = true }

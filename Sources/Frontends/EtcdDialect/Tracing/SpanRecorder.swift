@@ -6,17 +6,17 @@ import Synchronization
 import Tracing
 
 /// Has spans sent to an OpenTelemetry collector (OTLP over gRPC), some at a time.
-public final class SpanRecorder: Tracer {
-    public struct Settings: Sendable {
-        public var host = "localhost"
-        public var port = 4317
+package final class SpanRecorder: Tracer {
+    package struct Settings: Sendable {
+        package var host = "localhost"
+        package var port = 4317
         /// What the collector is told of this process.
-        public var service = "etcd"
-        public var instance = ""
+        package var service = "etcd"
+        package var instance = ""
         /// Of a million calls whose client says nothing of a trace; one that does decides for its own.
-        public var samplesPerMillion: UInt32 = 0
+        package var samplesPerMillion: UInt32 = 0
 
-        public init() {}
+        package init() {}
     }
 
     private static let path = "/opentelemetry.proto.collector.trace.v1.TraceService/Export"
@@ -44,7 +44,7 @@ public final class SpanRecorder: Tracer {
     private let state = Mutex(State())
 
     /// - Parameter notice: takes a sentence when spans are lost, once for each stretch of time in which some are.
-    public init(
+    package init(
         _ settings: Settings, on group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton,
         notice: @escaping @Sendable (String) -> Void = { _ in }
     ) {
@@ -60,7 +60,7 @@ public final class SpanRecorder: Tracer {
 
     // MARK: Tracer
 
-    public func startSpan<Instant: TracerInstant>(
+    package func startSpan<Instant: TracerInstant>(
         _ operationName: String, context: @autoclosure () -> ServiceContext, ofKind kind: SpanKind,
         at instant: @autoclosure () -> Instant, function: String, file fileID: String, line: UInt
     ) -> RecordedSpan {
@@ -75,7 +75,7 @@ public final class SpanRecorder: Tracer {
         }
     }
 
-    public func extract<Carrier, Extract: Extractor>(
+    package func extract<Carrier, Extract: Extractor>(
         _ carrier: Carrier, into context: inout ServiceContext, using extractor: Extract
     ) where Extract.Carrier == Carrier {
         context.traceParent = extractor.extract(key: TraceParent.header, from: carrier).flatMap {
@@ -83,14 +83,14 @@ public final class SpanRecorder: Tracer {
         }
     }
 
-    public func inject<Carrier, Inject: Injector>(
+    package func inject<Carrier, Inject: Injector>(
         _ context: ServiceContext, into carrier: inout Carrier, using injector: Inject
     ) where Inject.Carrier == Carrier {
         guard let parent = context.traceParent else { return }
         injector.inject(parent.text, forKey: TraceParent.header, into: &carrier)
     }
 
-    public func forceFlush() { send() }
+    package func forceFlush() { send() }
 
     /// Sends what is left, as long as the collector is quick to take it.
     func finish() async {

@@ -6,7 +6,7 @@ import NIOCore
 extension ZooKeeperServer {
     /// Disconnects the clients whose sessions this member cannot confirm, and those of a cluster that hands over to its standby.
     /// Begins to serve reads alone whenever there is no quorum, if the operator wants that.
-    public func lookAfterQuorum(on eventLoop: any EventLoop) {
+    package func lookAfterQuorum(on eventLoop: any EventLoop) {
         let interval: TimeAmount = QuorumMonitor.tickInterval
         keep(
             eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [self] _ in

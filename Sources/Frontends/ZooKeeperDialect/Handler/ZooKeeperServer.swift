@@ -10,9 +10,9 @@ import Synchronization
 ///
 /// A process makes one of it and adds its handlers to each connection. Connections of the same event loop share an
 /// endpoint.
-public final class ZooKeeperServer: Sendable {
+package final class ZooKeeperServer: Sendable {
     /// The version of Apache ZooKeeper whose behaviour is offered; some clients decide by it what they may ask for.
-    public static let version = "3.9.5"
+    package static let version = "3.9.5"
 
     let service: any CoordinationService
     let settings: ZooKeeperSettings
@@ -30,7 +30,7 @@ public final class ZooKeeperServer: Sendable {
     let quorum: QuorumMonitor
 
     /// - Parameter background: runs large reads; the process's own pool unless given.
-    public init(
+    package init(
         service: any CoordinationService, settings: ZooKeeperSettings = ZooKeeperSettings(),
         installation: Installation = Installation(), background: NIOThreadPool = .singleton
     ) {
@@ -45,7 +45,7 @@ public final class ZooKeeperServer: Sendable {
     }
 
     /// Adds what serves a client; called on the channel's event loop.
-    public func configure(_ channel: any Channel) throws {
+    package func configure(_ channel: any Channel) throws {
         if let address = channel.remoteAddress?.ipAddress {
             guard addresses.enter(address) else {
                 log.note(
@@ -64,7 +64,7 @@ public final class ZooKeeperServer: Sendable {
     ///
     /// - Parameter servesClients: false for a member without a ZooKeeper listener. It leaves
     ///   `/zookeeper/config` alone, so that a cluster that does not use the API stores nothing for it.
-    public func lookAfterTree(on eventLoop: any EventLoop, servesClients: Bool = true) {
+    package func lookAfterTree(on eventLoop: any EventLoop, servesClients: Bool = true) {
         let endpoint = endpoint(on: eventLoop)
         let interval = TimeAmount.milliseconds(settings.collectionInterval)
         let task = eventLoop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: interval) { [lists] _ in
@@ -78,10 +78,10 @@ public final class ZooKeeperServer: Sendable {
     func keep(_ task: RepeatedTask) { tasks.withLock { $0.append(task) } }
 
     /// What has arrived is served, and connections end.
-    public func drain() { endpoints.each { $0.drain() } }
+    package func drain() { endpoints.each { $0.drain() } }
 
     /// Ends the connections that are open and closes the doors to the service; returns when it is done.
-    public func stop() async {
+    package func stop() async {
         for task in tasks.withLock({ $0 }) { task.cancel() }
         await endpoints.eachInTurn { $0.close() }
     }

@@ -3,11 +3,11 @@ import Coordination
 
 /// The data directory of an Apache ZooKeeper from 3.4 on: its newest snapshot that is whole, and the transactions behind
 /// that. The files are only read, and the whole tree is in memory meanwhile, as it was in that server's.
-public struct ApacheData {
+package struct ApacheData {
     /// The latest zxid that clients can have seen.
-    public private(set) var revision: Int64 = 0
+    package private(set) var revision: Int64 = 0
     /// Sentences for the operator.
-    public private(set) var notices: [String] = []
+    package private(set) var notices: [String] = []
     /// The latest time of a replayed transaction, by ZooKeeper's clock.
     package private(set) var lastWriteUnixMilliseconds: Int64 = 0
     private var tree = ApacheTree()
@@ -15,7 +15,7 @@ public struct ApacheData {
     /// Throws `ApacheDataError`.
     ///
     /// - Parameter logDirectory: where the server kept its transaction logs. If that is not known, `directory` must have them.
-    public init(directory: String, logDirectory: String?) throws {
+    package init(directory: String, logDirectory: String?) throws {
         let snapshots = try ApacheFile.all("snapshot", in: directory)
         let logs = try ApacheFile.all("log", in: logDirectory ?? directory)
         guard !snapshots.isEmpty || !logs.isEmpty else {
@@ -172,7 +172,7 @@ public struct ApacheData {
     /// Fills an empty store. Throws `ApacheDataError`, and what the store throws.
     ///
     /// - Returns: how many nodes there are, and what tells these data from all others.
-    public mutating func fill(_ store: any OrderedStore) throws -> (nodes: Int, digest: UInt64) {
+    package mutating func fill(_ store: any OrderedStore) throws -> (nodes: Int, digest: UInt64) {
         var importer = TreeImport()
         var ended = tree.lostOwners
         try store.write { transaction in

@@ -3,8 +3,8 @@ import CZlib
 import Glibc
 
 /// Why the data of an Apache ZooKeeper are not taken over.
-public struct ApacheDataError: Error, CustomStringConvertible {
-    public let description: String
+package struct ApacheDataError: Error, CustomStringConvertible {
+    package let description: String
 
     init(_ description: String) { self.description = description }
 }

@@ -1,23 +1,23 @@
 import Synchronization
 
 /// What operators are told of a server that it cannot see itself: where it was put, and how it was started.
-public struct Installation: Sendable {
+package struct Installation: Sendable {
     /// Stands behind the version of Apache's server whose behaviour is offered, as in `3.9.5-synod-0.1.0`.
-    public var release = "synod"
+    package var release = "synod"
     /// 0 where nobody is listened to.
-    public var clientPort = 0
+    package var clientPort = 0
     /// For encrypted connections alone; 0 as well.
-    public var secureClientPort = 0
+    package var secureClientPort = 0
     /// Where the server keeps what it has applied, and its log. Shown, and looked into for their sizes.
-    public var dataDirectory = ""
-    public var logDirectory = ""
+    package var dataDirectory = ""
+    package var logDirectory = ""
     /// Ticks, as Apache's servers are given them; 0 where nobody has said.
-    public var initLimit = 0
-    public var syncLimit = 0
+    package var initLimit = 0
+    package var syncLimit = 0
     /// The text of the file from which the server was started.
-    public var initialConfiguration = ""
+    package var initialConfiguration = ""
 
-    public init() {}
+    package init() {}
 }
 
 /// What a server keeps for its operators alone.

@@ -1,33 +1,33 @@
 import Paxos
 
 /// A run of the scheduler that keeps Paxos undecided, delivery by delivery, to watch.
-public struct UndecidedRun {
-    public struct Sent {
-        public let number: Int
-        public let to: Int
-        public let label: String
+package struct UndecidedRun {
+    package struct Sent {
+        package let number: Int
+        package let to: Int
+        package let label: String
     }
 
-    public struct Delivery {
-        public let process: Int
+    package struct Delivery {
+        package let process: Int
         /// The number of the message that was delivered; nil where the process began.
-        public let received: Int?
-        public let sentence: String
-        public let sent: [Sent]
-        public let state: String
-        public let decides: Bool
+        package let received: Int?
+        package let sentence: String
+        package let sent: [Sent]
+        package let state: String
+        package let decides: Bool
         /// What a quorum has accepted at one ballot by then, which is the only thing that can still be decided; nil
         /// while there is no such value.
-        public let settledOn: Bool?
+        package let settledOn: Bool?
     }
 
-    public private(set) var deliveries: [Delivery] = []
+    package private(set) var deliveries: [Delivery] = []
     /// What the scheduler counted.
-    public let lines: [String]
+    package let lines: [String]
     /// Undecided for so long, safe, and decided afterwards where that was asked for.
-    public let isAsClaimed: Bool
+    package let isAsClaimed: Bool
 
-    public init(processes: Int, deliveries count: Int, seed: UInt64, omega: Bool) {
+    package init(processes: Int, deliveries count: Int, seed: UInt64, omega: Bool) {
         let report = AdversaryReport(
             processes: processes, deliveries: count, seed: seed, omega: omega, watches: true)
         lines = report.lines

@@ -2,7 +2,7 @@ import SpaceTime
 
 /// The phases of the protocols, so that each has the same colour in every diagram.
 extension [RunNotes.Phase] {
-    public static let paxos: Self = [
+    package static let paxos: Self = [
         .init("phase 1", ["prepare", "promise"]), .init("phase 2", ["accept", "accepted"]),
         .init("refusal", ["nack"]), .init("learning", ["chosen"]),
     ]

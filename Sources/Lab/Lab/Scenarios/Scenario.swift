@@ -3,8 +3,8 @@ import SpaceTime
 import TextForms
 
 /// A parameter of a scenario, with what it is when nobody says otherwise.
-public struct ScenarioParameter: Hashable, Sendable {
-    public enum Value: Hashable, Sendable {
+package struct ScenarioParameter: Hashable, Sendable {
+    package enum Value: Hashable, Sendable {
         case number(Int, ClosedRange<Int>)
         case choice(String, [String])
         /// Numbers of processes, from 1.
@@ -12,9 +12,9 @@ public struct ScenarioParameter: Hashable, Sendable {
         case flag
     }
 
-    public let name: String
-    public let value: Value
-    public let meaning: String
+    package let name: String
+    package let value: Value
+    package let meaning: String
 
     init(_ name: String, _ value: Value, _ meaning: String) {
         self.name = name
@@ -24,9 +24,9 @@ public struct ScenarioParameter: Hashable, Sendable {
 }
 
 /// A run to look at, made by the production cores under a scheduler that draws from a seed.
-public struct Scenario: Sendable {
+package struct Scenario: Sendable {
     /// What the parameters are in one run.
-    public struct Setting: Sendable {
+    package struct Setting: Sendable {
         fileprivate var numbers: [String: Int] = [:]
         fileprivate var texts: [String: String] = [:]
         fileprivate var lists: [String: [Int]] = [:]
@@ -39,15 +39,15 @@ public struct Scenario: Sendable {
         var random: SeededRandom { SeededRandom(seed: UInt64(number("seed"))) }
     }
 
-    public struct Outcome: Sendable {
-        public let run: SpaceTimeRun
+    package struct Outcome: Sendable {
+        package let run: SpaceTimeRun
         /// What the scenario promises was seen.
-        public let isKept: Bool
+        package let isKept: Bool
     }
 
-    public let name: String
-    public let abstract: String
-    public let parameters: [ScenarioParameter]
+    package let name: String
+    package let abstract: String
+    package let parameters: [ScenarioParameter]
     let body: @Sendable (Setting) -> Outcome
     private var verdicts: (kept: String, broken: String)?
     private var concepts: [RunNotes.Concept] = []
@@ -78,7 +78,7 @@ public struct Scenario: Sendable {
     }
 
     /// Throws `ScenarioError` for a parameter that the scenario does not have, or a value that it cannot take.
-    public func run(_ given: [String: String] = [:]) throws -> Outcome {
+    package func run(_ given: [String: String] = [:]) throws -> Outcome {
         var setting = Setting()
         for parameter in parameters {
             try Self.set(parameter, given[parameter.name], in: &setting)
@@ -169,7 +169,7 @@ public struct Scenario: Sendable {
     }
 }
 
-public struct ScenarioError: Error, Hashable, Sendable, CustomStringConvertible {
-    public let description: String
-    public init(_ description: String) { self.description = description }
+package struct ScenarioError: Error, Hashable, Sendable, CustomStringConvertible {
+    package let description: String
+    package init(_ description: String) { self.description = description }
 }

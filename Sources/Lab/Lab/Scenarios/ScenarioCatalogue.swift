@@ -1,8 +1,8 @@
 import TextForms
 
 /// Every scenario.
-public enum ScenarioCatalogue {
-    public static let scenarios: [Scenario] = [
+package enum ScenarioCatalogue {
+    package static let scenarios: [Scenario] = [
         SnapshotScenario.tokens.saying("every token counted once", or: "tokens miscounted", see: .snapshots),
         SnapshotScenario.bank.saying("the sum is right", or: "the sum is wrong", see: .snapshots),
         SynodScenario.duel.saying(
@@ -25,7 +25,7 @@ public enum ScenarioCatalogue {
             "membership is accurate", or: "a member was misjudged", see: [.gossip], phases: .swim),
     ]
 
-    public static func scenario(_ name: String) throws -> Scenario {
+    package static func scenario(_ name: String) throws -> Scenario {
         guard let found = scenarios.first(where: { $0.name == name }) else {
             let names = scenarios.map(\.name)
             if let meant = NearestName.of(name, in: names) {

@@ -18,21 +18,21 @@ import TextForms
 /// | `/concepts/PAGE` | a page of `docs/concepts` |
 ///
 /// `format=text|json|shiviz|svg|html` gives either run as a file.
-public struct LabSite: Sendable {
-    public struct Answer: Sendable {
-        public let status: Int
+package struct LabSite: Sendable {
+    package struct Answer: Sendable {
+        package let status: Int
         /// The media type.
-        public let type: String
-        public let body: String
+        package let type: String
+        package let body: String
     }
 
     /// States that are looked at for what can still happen.
     private let statesLimit: Int
 
-    public init(statesLimit: Int) { self.statesLimit = statesLimit }
+    package init(statesLimit: Int) { self.statesLimit = statesLimit }
 
     /// `isInterrupted` is asked while the checker looks. Query and path are decoded.
-    public func answer(
+    package func answer(
         path: String, query: [String: String], isInterrupted: @escaping @Sendable () -> Bool = { false }
     ) -> Answer {
         let page = answer(PageRequest(path: path, query: query, isInterrupted: isInterrupted))

@@ -1,8 +1,8 @@
 import ModelChecking
 
 /// A model of the catalogue, whatever its states are.
-public struct CheckableModel: Sendable {
-    public let name: String
+package struct CheckableModel: Sendable {
+    package let name: String
     let values: ParameterValues
     /// What somebody might expect of it and it does not promise.
     package let notPromised: [String]
@@ -29,42 +29,42 @@ public struct CheckableModel: Sendable {
     package var parameters: [(name: String, value: ParameterValue)] { values.all }
 
     /// As it would be asked for on the command line.
-    public var title: String { values.text.isEmpty ? name : "\(name) \(values.text)" }
+    package var title: String { values.text.isEmpty ? name : "\(name) \(values.text)" }
 
     /// A run in which somebody chooses every step.
-    public func steer() -> any Steering { begin() }
+    package func steer() -> any Steering { begin() }
 
     /// Checks it and says what came of it.
-    public func run(_ options: CheckOptions = CheckOptions()) -> CheckReport { check(options) }
+    package func run(_ options: CheckOptions = CheckOptions()) -> CheckReport { check(options) }
 }
 
 /// What a check found, in words.
-public struct CheckReport: Sendable {
-    public enum Verdict: Sendable, Hashable {
+package struct CheckReport: Sendable {
+    package enum Verdict: Sendable, Hashable {
         case holds
         /// The name of the property.
         case violated(String)
         case boundReached(String)
     }
 
-    public let verdict: Verdict
-    public let distinctStates: Int
+    package let verdict: Verdict
+    package let distinctStates: Int
     /// Of random walks: how often a state was visited, known or not.
-    public let visits: Int?
-    public let transitions: Int
-    public let depth: Int
+    package let visits: Int?
+    package let transitions: Int
+    package let depth: Int
     /// Whether a bound only ended the look at infinite runs, after every state had been looked at.
-    public let allStatesHold: Bool
-    public let bytes: Int
-    public let bytesPerState: Double
+    package let allStatesHold: Bool
+    package let bytes: Int
+    package let bytesPerState: Double
     /// The counterexample, an element of two lines a step; empty when there is none.
-    public let trace: [String]
+    package let trace: [String]
     /// The same step by step, with what each changes.
-    public let steps: [TraceStep]
+    package let steps: [TraceStep]
     /// Of a lasso: the number of the step, counted from 1, to whose state the last step comes back.
-    public let cycleStart: Int?
+    package let cycleStart: Int?
     /// The names of the properties.
-    public let properties: [String]
+    package let properties: [String]
 
     init<M: Model>(_ result: CheckResult<M>, of model: M) {
         verdict =

@@ -2,14 +2,14 @@ import ModelChecking
 
 /// Numbers of states that independent tools found for the same models. A checker that misses a state, or
 /// takes one for two, does not hit them.
-public struct KnownCounts: Sendable {
-    public let model: String
-    public let parameters: [String: ParameterValue]
-    public let distinctStates: Int
+package struct KnownCounts: Sendable {
+    package let model: String
+    package let parameters: [String: ParameterValue]
+    package let distinctStates: Int
     /// `nil` where only the number of states is known.
-    public let depth: Int?
+    package let depth: Int?
     /// Who found it.
-    public let source: String
+    package let source: String
 
     private init(
         _ model: String, _ parameters: [String: ParameterValue], _ distinctStates: Int, depth: Int? = nil,
@@ -22,7 +22,7 @@ public struct KnownCounts: Sendable {
         self.source = source
     }
 
-    public static let all: [KnownCounts] = [
+    package static let all: [KnownCounts] = [
         paxos(1, 1, 1, 25, depth: 9, from: "TLC, tlaplus/Examples MCPaxos"),
         paxos(3, 2, 0, 73, depth: 9, from: "TLC"),
         paxos(3, 1, 1, 1681, depth: 17, from: "TLC"),
@@ -110,7 +110,7 @@ public struct KnownCounts: Sendable {
     }
 
     /// Whether a report shows these numbers and that everything holds.
-    public func agrees(with report: CheckReport) -> Bool {
+    package func agrees(with report: CheckReport) -> Bool {
         report.verdict == .holds && report.distinctStates == distinctStates
             && depth ?? report.depth == report.depth
     }

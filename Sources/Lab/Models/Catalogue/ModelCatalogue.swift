@@ -5,32 +5,32 @@ import TextForms
 ///
 /// A model that is no `Participant` stands here for one of two reasons: others have published its number of
 /// states, or the production core would have too many.
-public enum ModelCatalogue {
+package enum ModelCatalogue {
     /// A model family: a name, its parameters, and how they make a model.
-    public struct Entry: Sendable {
-        public let name: String
-        public let summary: String
-        public let parameters: [Parameter]
+    package struct Entry: Sendable {
+        package let name: String
+        package let summary: String
+        package let parameters: [Parameter]
         /// Throws when the values do not fit together.
         let make: @Sendable (ParameterValues) throws(CatalogueError) -> CheckableModel
     }
 
-    public static let entries: [Entry] = [
+    package static let entries: [Entry] = [
         lamportPaxos, lamportVoting, twoPhaseCommit, actorPaxos, abdRegister, singleCopyRegister,
         chandyLamport, laiYang, paxos, benOr, causalOrder, multicast, cell, durableGroup, gossip,
     ]
 
-    public static subscript(name: String) -> Entry? { entries.first { $0.name == name } }
+    package static subscript(name: String) -> Entry? { entries.first { $0.name == name } }
 
     /// The model `name` with `values` for its parameters; those that are not named have their standard.
-    public static func model(
+    package static func model(
         _ name: String, _ values: [String: ParameterValue] = [:]
     ) throws(CatalogueError) -> CheckableModel {
         return try check(name: name).make(ParameterValues(values, for: check(name: name)))
     }
 
     /// The same with values as they are typed. A flag is `yes`, or left out.
-    public static func model(
+    package static func model(
         _ name: String, typed: [String: String]
     ) throws(CatalogueError) -> CheckableModel {
         let entry = try check(name: name)
@@ -57,8 +57,8 @@ public enum ModelCatalogue {
 }
 
 /// Why there is no such model.
-public struct CatalogueError: Error, Hashable, Sendable, CustomStringConvertible {
-    public let message: String
-    public init(_ message: String) { self.message = message }
-    public var description: String { message }
+package struct CatalogueError: Error, Hashable, Sendable, CustomStringConvertible {
+    package let message: String
+    package init(_ message: String) { self.message = message }
+    package var description: String { message }
 }

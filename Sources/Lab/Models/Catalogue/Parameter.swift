@@ -1,7 +1,7 @@
 extension ModelCatalogue {
     /// Something that may be said on the command line about a model: `--name VALUE`, or `--name` alone.
-    public struct Parameter: Sendable {
-        public enum Kind: Sendable, Hashable {
+    package struct Parameter: Sendable {
+        package enum Kind: Sendable, Hashable {
             /// N
             case number(ClosedRange<Int>)
             /// N,N,… with so many numbers
@@ -12,11 +12,11 @@ extension ModelCatalogue {
             case flag
         }
 
-        public let name: String
-        public let meaning: String
-        public let kind: Kind
+        package let name: String
+        package let meaning: String
+        package let kind: Kind
         /// `nil` when it may be left out and means something then that no value says.
-        public let standard: ParameterValue?
+        package let standard: ParameterValue?
 
         init(_ name: String, _ meaning: String, _ kind: Kind, standard: ParameterValue? = nil) {
             self.name = name
@@ -26,7 +26,7 @@ extension ModelCatalogue {
         }
 
         /// As in a usage text.
-        public var form: String {
+        package var form: String {
             switch kind {
             case .number: "--\(name) N"
             case .numbers: "--\(name) N,N,…"
@@ -77,7 +77,7 @@ extension ModelCatalogue {
 }
 
 /// The value of a parameter. In Swift it is written as a number, a list of numbers, a word or `true`.
-public enum ParameterValue: Hashable, Sendable, ExpressibleByIntegerLiteral, ExpressibleByArrayLiteral,
+package enum ParameterValue: Hashable, Sendable, ExpressibleByIntegerLiteral, ExpressibleByArrayLiteral,
     ExpressibleByStringLiteral
 {
     case number(Int)
@@ -86,12 +86,12 @@ public enum ParameterValue: Hashable, Sendable, ExpressibleByIntegerLiteral, Exp
     /// Of a flag.
     case said
 
-    public init(integerLiteral number: Int) { self = .number(number) }
-    public init(arrayLiteral numbers: Int...) { self = .numbers(numbers) }
-    public init(stringLiteral word: String) { self = .word(word) }
+    package init(integerLiteral number: Int) { self = .number(number) }
+    package init(arrayLiteral numbers: Int...) { self = .numbers(numbers) }
+    package init(stringLiteral word: String) { self = .word(word) }
 
     /// As on the command line; empty for a flag.
-    public var text: String {
+    package var text: String {
         switch self {
         case .number(let number): "\(number)"
         case .numbers(let numbers): numbers.map(String.init).joined(separator: ",")

@@ -3,7 +3,7 @@ import NIOCore
 import NIOPosix
 
 /// One call of this process to somebody else's server: HTTP/2 on a connection of its own, one message each way.
-public enum GRPCRequest {
+package enum GRPCRequest {
     package struct Answer: Sendable {
         package let status: GRPCStatus
         /// Its first 64 KiB.
@@ -11,7 +11,7 @@ public enum GRPCRequest {
     }
 
     /// How the call ended, which is made in the clear. Fails where there was no end within the limit.
-    public static func send(
+    package static func send(
         _ message: [UInt8], to path: String, host: String, port: Int, on group: any EventLoopGroup,
         within limit: TimeAmount
     ) -> EventLoopFuture<GRPCStatus> {

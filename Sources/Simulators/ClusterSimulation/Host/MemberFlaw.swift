@@ -1,5 +1,5 @@
 /// A deliberate error at the boundary between a member and its host. Tests show that the judges catch each.
-public enum MemberFlaw: String, Hashable, Sendable, CaseIterable {
+package enum MemberFlaw: String, Hashable, Sendable, CaseIterable {
     /// Promises and acceptances are answered before they are durable.
     case answersBeforeDurable
     /// Reads are answered without asking a quorum.

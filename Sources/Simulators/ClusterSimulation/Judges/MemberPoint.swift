@@ -1,5 +1,5 @@
 /// A place that a run can come by and that is worth coming by.
-public enum MemberPoint: String, Hashable, Sendable, CaseIterable {
+package enum MemberPoint: String, Hashable, Sendable, CaseIterable {
     case tornTail = "torn tail repaired"
     case rolledBackToSnapshot = "member rolled back to a snapshot of its disk"
     case rolledBackToCopy = "member rolled back to a copy of its files"

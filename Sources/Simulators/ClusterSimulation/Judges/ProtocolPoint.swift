@@ -1,6 +1,6 @@
 /// A place in the replica's protocol where an error once was, or would cost much. A sweep of runs that stress
 /// the protocol says how often they came by each.
-public enum ProtocolPoint: String, Hashable, Sendable, CaseIterable {
+package enum ProtocolPoint: String, Hashable, Sendable, CaseIterable {
     case segmentBegun = "segment of a log begun"
     case segmentKept = "file of a segment kept to be used anew"
     case startedBehindStore = "started with the state machine ahead of what the log says is chosen"

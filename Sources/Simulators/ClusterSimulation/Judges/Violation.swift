@@ -1,6 +1,6 @@
 /// A rule that was broken, and how.
-public struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
-    public enum Rule: String, Hashable, Sendable {
+package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
+    package enum Rule: String, Hashable, Sendable {
         /// Two processes applied different entries in one slot, or one applied a slot out of turn.
         case agreement
         /// A process accepts, proposes or takes for chosen what it must not by the definition of Paxos.
@@ -25,13 +25,13 @@ public struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case liveness
     }
 
-    public let rule: Rule
-    public let detail: String
+    package let rule: Rule
+    package let detail: String
 
     init(_ rule: Rule, _ detail: String) {
         self.rule = rule
         self.detail = detail
     }
 
-    public var description: String { "\(rule.rawValue): \(detail)" }
+    package var description: String { "\(rule.rawValue): \(detail)" }
 }

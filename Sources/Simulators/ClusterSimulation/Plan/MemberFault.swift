@@ -6,7 +6,7 @@ import Simulation
 /// shrinker and the command line all read that table.
 ///
 /// A row never changes, and its key path captures nothing, so threads may share it.
-public struct MemberFault: Hashable, @unchecked Sendable {
+package struct MemberFault: Hashable, @unchecked Sendable {
     /// How a fault strikes that the run itself brings about.
     struct Strike {
         /// The mean time between two; nil when the run has none.
@@ -16,19 +16,19 @@ public struct MemberFault: Hashable, @unchecked Sendable {
     }
 
     /// As on a command line.
-    public let name: String
+    package let name: String
     /// Takes the fault out of a run, whose other parts stay as they were drawn.
     let remove: (inout MemberPlan) -> Void
     var strike: Strike?
     var count: (title: String, path: KeyPath<SimulatedCluster<MemberHost>.Counts, Int>)?
 
-    public static func named(_ name: String) -> MemberFault? { all.first { $0.name == name } }
+    package static func named(_ name: String) -> MemberFault? { all.first { $0.name == name } }
 
-    public static func == (a: MemberFault, b: MemberFault) -> Bool { a.name == b.name }
-    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
+    package static func == (a: MemberFault, b: MemberFault) -> Bool { a.name == b.name }
+    package func hash(into hasher: inout Hasher) { hasher.combine(name) }
 
     /// The rows of every simulation, then those that only members have.
-    public static let all = Fault<MemberHost>.all.map(MemberFault.init) + ofMembers
+    package static let all = Fault<MemberHost>.all.map(MemberFault.init) + ofMembers
 
     private static let ofMembers: [MemberFault] = [
         MemberFault(name: "full-stores", remove: { $0.fillsStores = false }),

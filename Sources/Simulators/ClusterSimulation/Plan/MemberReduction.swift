@@ -3,24 +3,24 @@ import Simulation
 
 /// What a run of members is without, of all that its seed draws. The rest stays as it was drawn, so that a seed and its
 /// reduction name one run as a seed does.
-public struct MemberReduction: Hashable, Sendable {
+package struct MemberReduction: Hashable, Sendable {
     /// In the order of the table.
-    public private(set) var without: [MemberFault] = []
+    package private(set) var without: [MemberFault] = []
     /// Clients ask for no more than so many things while faults strike.
-    public var operations: Int?
+    package var operations: Int?
     /// No more than so many faults strike.
-    public var strikes: Int?
+    package var strikes: Int?
     /// Faults strike for no longer than this.
-    public var milliseconds: Int?
+    package var milliseconds: Int?
 
-    public init() {}
+    package init() {}
 
-    public mutating func leaveOut(_ fault: MemberFault) {
+    package mutating func leaveOut(_ fault: MemberFault) {
         without = MemberFault.all.filter { $0 == fault || without.contains($0) }
     }
 
     /// As it stands on a command line behind the seed; empty when nothing is left out.
-    public var arguments: String {
+    package var arguments: String {
         var parts: [String] = []
         let left = MemberFault.all.filter { !without.contains($0) }
         if left.count < without.count {
@@ -41,7 +41,7 @@ public struct MemberReduction: Hashable, Sendable {
     private static var none: String { "none" }
 
     /// The kinds that a list names, as a command line has it; nil when one of them is none.
-    public static func faults(in list: String) -> [MemberFault]? {
+    package static func faults(in list: String) -> [MemberFault]? {
         if list == none { return [] }
         let faults = list.split(separator: ",").map { MemberFault.named(String($0)) }
         return faults.contains(nil) ? nil : faults.compactMap { $0 }

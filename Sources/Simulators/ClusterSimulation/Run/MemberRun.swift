@@ -39,33 +39,33 @@ import Simulation
 ///
 /// A run that stresses the protocol also demands progress of a spared quorum within 30 election timeouts,
 /// 20 delays of applying and 3 s, and that a leader keeps its lead while its links are full.
-public struct MemberRun {
-    public struct Options: Sendable {
-        public var seed: UInt64
+package struct MemberRun {
+    package struct Options: Sendable {
+        package var seed: UInt64
         /// With a number of voters the run stresses the protocol. Without one the seed draws the number,
         /// and the run stresses clients and stores.
-        public var processes: Int?
+        package var processes: Int?
         /// A run that stresses the protocol has `FaultMix.restless` instead of the mix that its seed draws.
-        public var isRestless = false
-        public var flaw: MemberFlaw?
+        package var isRestless = false
+        package var flaw: MemberFlaw?
         /// What of its faults and operations the run is without.
-        public var reduction = MemberReduction()
-        public var keeping: Trace.Keeping = .hashOnly
+        package var reduction = MemberReduction()
+        package var keeping: Trace.Keeping = .hashOnly
 
-        public init(seed: UInt64) { self.seed = seed }
+        package init(seed: UInt64) { self.seed = seed }
     }
 
-    public struct Outcome: Sendable {
-        public let violation: Violation?
+    package struct Outcome: Sendable {
+        package let violation: Violation?
         /// Names the run: the same for the same seed, always.
-        public let hash: StableHash
-        public let statistics: MemberStatistics
+        package let hash: StableHash
+        package let statistics: MemberStatistics
         /// How much clients had asked for, how many faults had struck and how long, when the run failed or faults stopped.
         let operations: Int
         let strikes: Int
         let milliseconds: Int
         /// As much of the trace as was asked for.
-        public let trace: [String]
+        package let trace: [String]
     }
 
     enum Wake {
@@ -140,7 +140,7 @@ public struct MemberRun {
     var lastLeading = Ballot.none
     private var struck = TimeSpan.zero
 
-    public static func run(_ options: Options) -> Outcome {
+    package static func run(_ options: Options) -> Outcome {
         var violation: Violation?
         var run: MemberRun
         do { run = try MemberRun(options) } catch { preconditionFailure("\(error)") }

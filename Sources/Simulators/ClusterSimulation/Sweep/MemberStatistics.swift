@@ -3,7 +3,7 @@ import Coordination
 import Simulation
 
 /// Something that runs count beside the faults of the table and the points, under the title that is printed.
-public enum RunCount: String, Hashable, Sendable, CaseIterable {
+package enum RunCount: String, Hashable, Sendable, CaseIterable {
     case events
     case requests
     case answered
@@ -47,30 +47,30 @@ public enum RunCount: String, Hashable, Sendable, CaseIterable {
 }
 
 /// How much has happened in one run of members or in many.
-public struct MemberStatistics: Hashable, Sendable {
-    public var runs = 0
-    public var virtualMilliseconds: UInt64 = 0
-    public var points: [MemberPoint: Int] = [:]
-    public var protocolPoints: [ProtocolPoint: Int] = [:]
+package struct MemberStatistics: Hashable, Sendable {
+    package var runs = 0
+    package var virtualMilliseconds: UInt64 = 0
+    package var points: [MemberPoint: Int] = [:]
+    package var protocolPoints: [ProtocolPoint: Int] = [:]
     /// The longest time that a spared quorum took to get on, in tenths of an election timeout.
-    public var longestShelterTenths = 0
+    package var longestShelterTenths = 0
     private var counts: [RunCount: Int] = [:]
     private var faults: [MemberFault: Int] = [:]
 
-    public init() {}
+    package init() {}
 
-    public internal(set) subscript(count: RunCount) -> Int {
+    package internal(set) subscript(count: RunCount) -> Int {
         get { counts[count, default: 0] }
         set { counts[count] = newValue }
     }
 
     /// How often the fault has struck; nil when its row counts nothing.
-    public func strikes(of fault: MemberFault) -> Int? {
+    package func strikes(of fault: MemberFault) -> Int? {
         fault.count == nil ? nil : faults[fault, default: 0]
     }
 
     /// Every counter under its title, in the order in which they are shown.
-    public var counters: [(title: String, total: Int)] {
+    package var counters: [(title: String, total: Int)] {
         RunCount.allCases.map { ($0.rawValue, self[$0]) }
             + MemberFault.all.compactMap { fault in fault.count.map { ($0.title, faults[fault, default: 0]) }
             }
@@ -117,7 +117,7 @@ public struct MemberStatistics: Hashable, Sendable {
         }
     }
 
-    public static func += (a: inout MemberStatistics, b: MemberStatistics) {
+    package static func += (a: inout MemberStatistics, b: MemberStatistics) {
         a.runs += b.runs
         a.virtualMilliseconds += b.virtualMilliseconds
         a.counts.merge(b.counts, uniquingKeysWith: +)
@@ -128,7 +128,7 @@ public struct MemberStatistics: Hashable, Sendable {
     }
 
     /// The points that runs of one kind look for. Runs that stress the protocol come by few of the members'.
-    public func pointTotals(ofProtocolRuns: Bool) -> [(title: String, total: Int)] {
+    package func pointTotals(ofProtocolRuns: Bool) -> [(title: String, total: Int)] {
         let shared: [MemberPoint] = [.tornTail, .logFailed, .logFoundNoRoom]
         let ofMembers = MemberPoint.allCases.filter {
             !ofProtocolRuns || shared.contains($0) || points[$0] != nil
@@ -140,14 +140,14 @@ public struct MemberStatistics: Hashable, Sendable {
     }
 
     /// The counters and points that runs which stress clients and stores should have come by, and have not.
-    public var missed: [String] {
+    package var missed: [String] {
         let ofProtocolRuns = [RunCount.shelters, .pressed].map(\.rawValue)
         return (counters + pointTotals(ofProtocolRuns: false))
             .filter { $0.total == 0 && !ofProtocolRuns.contains($0.title) }.map(\.title)
     }
 
     /// One counter a line, with its total and its mean for a run; then the points.
-    public func table(ofProtocolRuns: Bool) -> String {
+    package func table(ofProtocolRuns: Bool) -> String {
         func decimal(_ tenths: Int) -> String { "\(tenths / 10).\(tenths % 10)" }
         let hours = decimal(Int(virtualMilliseconds / 360_000))
         var lines = ["runs \(runs), virtual time \(virtualMilliseconds / 1_000) s (\(hours) h)"]

@@ -1,29 +1,29 @@
 import Simulation
 
 /// Runs of members for consecutive seeds: what failed, and how much was seen.
-public struct MemberSweep {
-    public struct Options: Sendable {
-        public var seeds = 1
-        public var firstSeed: UInt64 = 1
+package struct MemberSweep {
+    package struct Options: Sendable {
+        package var seeds = 1
+        package var firstSeed: UInt64 = 1
         /// As in `MemberRun.Options`.
-        public var processes: Int?
-        public var isRestless = false
-        public var flaw: MemberFlaw?
-        public var reduction = MemberReduction()
-        public var stopsAtFailure = true
+        package var processes: Int?
+        package var isRestless = false
+        package var flaw: MemberFlaw?
+        package var reduction = MemberReduction()
+        package var stopsAtFailure = true
         /// Whether a run that fails is made smaller.
-        public var shrinks = true
+        package var shrinks = true
         /// Lines of the trace of a failing run.
-        public var lastLines = 60
+        package var lastLines = 60
         /// The whole trace of every run is printed.
-        public var printsTrace = false
-        public var willRun: (@Sendable (_ seed: UInt64, _ reduction: MemberReduction) -> Void)?
-        public var isInterrupted: @Sendable () -> Bool = { false }
+        package var printsTrace = false
+        package var willRun: (@Sendable (_ seed: UInt64, _ reduction: MemberReduction) -> Void)?
+        package var isInterrupted: @Sendable () -> Bool = { false }
 
-        public init() {}
+        package init() {}
 
         /// What to type to see one run with its trace.
-        public func replay(_ seed: UInt64, _ reduction: MemberReduction) -> String {
+        package func replay(_ seed: UInt64, _ reduction: MemberReduction) -> String {
             let words = [
                 processes == nil ? "synod simulate members" : "synod simulate", "--seed \(seed)",
                 processes.map { "--processes \($0)" }, flaw.map { "--flaw \($0.rawValue)" },
@@ -34,20 +34,20 @@ public struct MemberSweep {
     }
 
     /// How many further runs a failure costs at most.
-    public static var shrinkingRuns: Int { MemberShrinker.runLimit }
+    package static var shrinkingRuns: Int { MemberShrinker.runLimit }
 
     /// A sweep of so many seeds that comes by less than everything has failed.
-    public static let seedsThatSeeAll = 1_000
+    package static let seedsThatSeeAll = 1_000
 
     private let options: Options
-    public private(set) var statistics = MemberStatistics()
-    public private(set) var failures: [(seed: UInt64, violation: Violation)] = []
-    public private(set) var wasInterrupted = false
+    package private(set) var statistics = MemberStatistics()
+    package private(set) var failures: [(seed: UInt64, violation: Violation)] = []
+    package private(set) var wasInterrupted = false
 
-    public init(_ options: Options) { self.options = options }
+    package init(_ options: Options) { self.options = options }
 
     /// True when every promise was kept.
-    public mutating func run(say: (String) -> Void) -> Bool {
+    package mutating func run(say: (String) -> Void) -> Bool {
         for offset in 0..<UInt64(options.seeds) {
             if options.isInterrupted() {
                 wasInterrupted = true

@@ -8,32 +8,32 @@ import Simulation
 /// their money, the network loses and is cut, the applications are slow, and whoever has a snapshot takes the bank back to it.
 ///
 /// Every snapshot of the whole bank, and the bank at the end, must hold what it began with.
-public struct ProgramRun {
-    public struct Options: Hashable, Sendable {
-        public var seed: UInt64
-        public var keeping = Trace.Keeping.hashOnly
+package struct ProgramRun {
+    package struct Options: Hashable, Sendable {
+        package var seed: UInt64
+        package var keeping = Trace.Keeping.hashOnly
         /// Instead of other faults a branch crashes, and one more while all go back for its sake. All crashes that are
         /// possible then are counted from 0: each branch at the first step of the return, each at the second, and so on.
-        public var interruption: Int?
+        package var interruption: Int?
         package var flaw: RecoverableProcess.Flaw?
 
-        public init(seed: UInt64) { self.seed = seed }
+        package init(seed: UInt64) { self.seed = seed }
     }
 
-    public struct Outcome: Hashable, Sendable {
-        public var hash = StableHash()
-        public var events = 0
-        public var crashes = 0
-        public var exclusions = 0
-        public var snapshots = 0
-        public var failedSnapshots = 0
-        public var returns = 0
-        public var failedReturns = 0
-        public var messagesInChannels = 0
+    package struct Outcome: Hashable, Sendable {
+        package var hash = StableHash()
+        package var events = 0
+        package var crashes = 0
+        package var exclusions = 0
+        package var snapshots = 0
+        package var failedSnapshots = 0
+        package var returns = 0
+        package var failedReturns = 0
+        package var messagesInChannels = 0
         /// Snapshots for which a run was constructed in which they occur.
-        public var witnesses = 0
-        public var violation: String?
-        public var trace: [String] = []
+        package var witnesses = 0
+        package var violation: String?
+        package var trace: [String] = []
     }
 
     /// The application of one branch.
@@ -77,7 +77,7 @@ public struct ProgramRun {
     /// For the witnesses, as long as nobody has come or gone since all were there.
     private var history: ProgramHistory?
 
-    public static func run(_ options: Options) -> Outcome {
+    package static func run(_ options: Options) -> Outcome {
         var run = ProgramRun(options)
         return run.finished()
     }

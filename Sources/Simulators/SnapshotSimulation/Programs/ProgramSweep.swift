@@ -2,14 +2,14 @@ import Automata
 import RollbackRecovery
 
 /// Many runs of a program that goes back to its snapshots, each drawn from its seed.
-public struct ProgramSweep {
-    public private(set) var total = ProgramRun.Outcome()
-    public private(set) var runs = 0
-    public var interruptions = Interruptions.none
+package struct ProgramSweep {
+    package private(set) var total = ProgramRun.Outcome()
+    package private(set) var runs = 0
+    package var interruptions = Interruptions.none
     package var flaw: RecoverableProcess.Flaw?
 
     /// Which crashes there are while a program goes back, as `ProgramRun.Options.interruption` counts them.
-    public enum Interruptions: Hashable, Sendable {
+    package enum Interruptions: Hashable, Sendable {
         /// Those that the seeds draw among other faults.
         case none
         case one(Int)
@@ -17,10 +17,10 @@ public struct ProgramSweep {
         case every
     }
 
-    public init() {}
+    package init() {}
 
     /// Returns whether all went well. `say` is given a line for each failure and one at the end.
-    public mutating func run(count: Int, from first: UInt64 = 1, say: (String) -> Void) -> Bool {
+    package mutating func run(count: Int, from first: UInt64 = 1, say: (String) -> Void) -> Bool {
         var isWell = true
         for seed in first..<first + UInt64(count) {
             switch interruptions {

@@ -4,7 +4,7 @@ import NIOCore
 import NIOHTTP1
 
 /// What a listener for operators offers.
-public enum AdminOffer: Sendable {
+package enum AdminOffer: Sendable {
     /// `/commands` and `/metrics`.
     case all
     case metrics
@@ -15,7 +15,7 @@ extension ZooKeeperServer {
     private static let patience = TimeAmount.seconds(30)
 
     /// Adds what serves an operator's requests over HTTP; called on the channel's event loop.
-    public func configureAdmin(_ channel: any Channel, _ offer: AdminOffer, isEncrypted: Bool = false) throws
+    package func configureAdmin(_ channel: any Channel, _ offer: AdminOffer, isEncrypted: Bool = false) throws
     {
         // Who says no more still reads.
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)

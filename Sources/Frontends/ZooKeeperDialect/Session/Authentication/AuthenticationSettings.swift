@@ -1,31 +1,31 @@
 import Coordination
 
 /// By what clients may prove who they are beside digests, and what is asked of them.
-public struct AuthenticationSettings: Sendable {
+package struct AuthenticationSettings: Sendable {
     /// Of users who are known by SASL's DIGEST-MD5, by their names.
-    public var passwords: [String: String] = [:]
+    package var passwords: [String: String] = [:]
     /// One of them, whom no access list binds. (`superUser`.)
-    public var superUser: String?
+    package var superUser: String?
     /// The other SASL superusers (`superUser.SUFFIX`).
     package var moreSuperUsers: [String] = []
     /// Nil unless SASL's GSSAPI mechanism is offered.
     package var kerberos: (login: KerberosLogin, mapping: PrincipalMapping)?
     package var digestAlgorithm = DigestAlgorithm()
     /// Whether there is a port on which clients may show certificates.
-    public var takesCertificates = false
+    package var takesCertificates = false
     /// The name in the certificate of whom no access list binds. (`X509AuthenticationProvider.superUser`.)
-    public var certificateSuperUser: String?
+    package var certificateSuperUser: String?
     /// A client may ask for nothing before it is known by one of these schemes; none binds nobody.
-    public var requiredSchemes: [String] = []
+    package var requiredSchemes: [String] = []
 
-    public init() {}
+    package init() {}
 
     var offersSASL: Bool { kerberos != nil || !passwords.isEmpty }
 
     func isSuperUser(_ name: String) -> Bool { name == superUser || moreSuperUsers.contains(name) }
 
     /// Schemes by which a client can be known here.
-    public var schemes: [String] {
+    package var schemes: [String] {
         ["ip", "digest"] + (offersSASL ? ["sasl"] : []) + (takesCertificates ? ["x509"] : [])
     }
 

@@ -3,18 +3,18 @@ import Endpoints
 import TextForms
 
 /// Recognizes ZooKeeper's superusers by a secret of the form `NAME:PASSWORD`.
-public struct ZooKeeperAdministrators: AdministratorCheck {
+package struct ZooKeeperAdministrators: AdministratorCheck {
     static let name: String = "zookeeper"
 
     private let settings: ZooKeeperSettings
 
-    public init(_ settings: ZooKeeperSettings) { self.settings = settings }
+    package init(_ settings: ZooKeeperSettings) { self.settings = settings }
 
-    public var api: String { Self.name }
+    package var api: String { Self.name }
 
-    public func isSecured(in view: any OrderedReader) -> Bool { settings.isSecured }
+    package func isSecured(in view: any OrderedReader) -> Bool { settings.isSecured }
 
-    public func administrator(with secret: String, in view: any OrderedReader) -> String? {
+    package func administrator(with secret: String, in view: any OrderedReader) -> String? {
         let bytes = Array(secret.utf8)
         guard let colon = bytes.firstIndex(of: UInt8(ascii: ":")) else { return nil }
         let name = "superuser \(AuditEvent.quoted(bytes: bytes[..<colon]))"
@@ -38,7 +38,7 @@ extension ZooKeeperSettings {
     /// Whether the operator has configured any authentication. An ACL on a node does not count: any client
     /// can set one, and could lock the operator out of the cluster that way. `ClusterAuthorizer` still keeps such a
     /// node out of an anonymous backup.
-    public var isSecured: Bool {
+    package var isSecured: Bool {
         superDigest != nil || authentication.takesCertificates || authentication.offersSASL
             || !authentication.requiredSchemes.isEmpty
     }
