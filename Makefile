@@ -59,6 +59,11 @@ lab: ## Build only the lab and serve its pages; LAB="--listen HOST:PORT"
 build: bootstrap ## Build .build/debug/synod, which is not optimized
 	$(SWIFT_BUILD) $(QUICK) --product synod
 
+programs: build ## Also build synod-lab and synod-sim beside it
+	$(SWIFT_BUILD) $(QUICK) --product synod-lab
+	$(SWIFT_BUILD) $(QUICK) --product synod-sim
+	$(SIMULATED_LIBC) -o .build/debug/libsimulated.so
+
 release: bootstrap ## Build the optimized .build/release/synod
 	$(RELEASE_BUILD) --product synod
 
