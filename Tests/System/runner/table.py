@@ -32,6 +32,7 @@ AREAS = {
     "docs": "the manual and the help",
     "benchmarks": "the benchmark programs",
     "tooling": "the project's own tools",
+    "release": "the tests that need the optimized build, which `make test-release` runs",
     "long": "the stages that `make test` leaves to `make long-tests`",
 }
 
