@@ -42,7 +42,7 @@ struct MemberHost: SimulatedProcess {
         var spotsProtocolPoints = false
         /// Nil in a run without a `DivergencePlan`.
         var origins: StoreOrigins?
-        /// Nil if the members have no `VoteMemory`.
+        /// Nil in a run with a `MemberFlaw`, whose members have no `VoteMemory`.
         var voteFiles: VoteFiles?
     }
 

@@ -113,7 +113,7 @@ package struct MemberRun {
     var tailDamage: [ProcessID: [LogDamage.Kind]] = [:]
     var unmounted: UnmountedDisks = UnmountedDisks()
     var rollbacks: Rollbacks = Rollbacks()
-    /// Nil if the members have no `VoteMemory`.
+    /// Nil in a run with a `MemberFlaw`. A `VoteMemory` would stop some flawed members before a checker sees the flaw.
     let voteFiles: VoteFiles?
     var areFaultsOver: Bool = false
     let disks: DiskNames
@@ -199,7 +199,7 @@ package struct MemberRun {
         (self.origins, lineage) = (origins, origins.map(LineageChecker.init))
         trials = plan.makesTrialStarts ? TrialSchedule(seed: options.seed, plan) : nil
         roster = MemberRoster(plan)
-        let voteFiles: VoteFiles? = plan.rollbacks == nil || options.flaw != nil ? nil : VoteFiles()
+        let voteFiles: VoteFiles? = options.flaw == nil ? VoteFiles() : nil
         self.voteFiles = voteFiles
         let names = DiskNames(seed: options.seed)
         for process in plan.processes { _ = names.disk(of: process) }

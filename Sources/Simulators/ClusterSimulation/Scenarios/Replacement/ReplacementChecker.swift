@@ -190,7 +190,7 @@ final class ReplacementChecker {
         }
     }
 
-    /// A vote moves only from a silent disk to one that answers, and only if every voter can tell the two apart.
+    /// A vote moves only from a silent disk to one that answers.
     private func onProposed(_ next: Configuration, by leader: ScenarioMember) throws {
         let current: Configuration = leader.core!.replica.configuration
         let seen: Leadership = leader.observed.leadership
@@ -201,7 +201,6 @@ final class ReplacementChecker {
                     throw Violation(.invariant, "\(leader) replaces the disk of \(voter), \(problem)")
                 }
             }
-            try require(!members.contains(where: \.isOlderRelease), "although a voter has an older release")
             try require(
                 seen.voted[current.disk(of: voter)].map { scheduler.now.since($0) * 2 > timeout } ?? true,
                 "which is still answering")

@@ -23,7 +23,6 @@ extension ReplacementScenario {
     func recover() throws {
         areFaultsOver = true
         scheduler.healNetwork()
-        try upgrade()
         let kept: ScenarioMember = scheduler.random.element(members.filter { $0.id == replaced })
         for member: ScenarioMember in members {
             member.side = 0

@@ -7,8 +7,8 @@ import Simulation
 
 /// Three voters and their learners, whose disks and stores are replaced under network partitions and restarts.
 ///
-/// Unlike in the main run, the old and the new disks of a voter can run at the same time, a new disk's clock can be
-/// behind, and voters can have an older release. Some runs have a quota, and in some the learners' stores diverge.
+/// Unlike in the main run, the old and the new disks of a voter can run at the same time, and a new disk's clock can be
+/// behind. Some runs have a quota, and in some the learners' stores diverge.
 final class ReplacementScenario {
     static let electionTimeout: TimeSpan = .milliseconds(250)
     static let key: [UInt8] = [1]
@@ -23,6 +23,9 @@ final class ReplacementScenario {
     /// The only voter that gets new disks, so that a quorum always keeps its own.
     let replaced: ProcessID
     private let hasDivergence: Bool
+    private var silencesNewDisks: Bool = false
+    /// The peers of the replaced voter consider their connection to it incomplete, so none of them restores its vote.
+    private var isReplacedDisconnected: Bool = false
     private var isWriting: Bool = true
     var areFaultsOver: Bool = false
 
@@ -43,7 +46,7 @@ final class ReplacementScenario {
         memberSettings.limits.quotaBytes = scheduler.random.chance(250_000) ? 100 : 0
         memberSettings.disarmsNoSpace = true
         for id: ProcessID in ids { addDisk(for: id) }
-        if scheduler.random.chance(400_000) { members[scheduler.random.index(3)].isOlderRelease = true }
+        silencesNewDisks = scheduler.random.chance(400_000)
     }
 
     func run() throws {
@@ -79,10 +82,14 @@ final class ReplacementScenario {
     }
 
     var versions: [MemberVersions] {
-        (first.voters + first.learners).map { id in
-            let isOlder: Bool = members.contains { $0.id == id && $0.isOlderRelease }
-            return MemberVersions(id, CommandVersions(), supportsDiskReplacement: !isOlder)
+        (first.voters + first.learners).map {
+            MemberVersions($0, CommandVersions(), supportsDiskReplacement: true)
         }
+    }
+
+    /// This includes stopped peers, because a connection to a silent peer can stay open for a long time.
+    func connectedPeers(of id: ProcessID) -> [ProcessID] {
+        (first.voters + first.learners).filter { $0 != id && !(isReplacedDisconnected && $0 == replaced) }
     }
 
     /// Every process with the receiver's ID gets the message.
@@ -146,14 +153,11 @@ final class ReplacementScenario {
             // The earlier disks go on in a duplicate process, or come back later.
             for disk: ScenarioMember in disks where scheduler.random.coin() { restart(disk, within: 3_000) }
             let new: ScenarioMember = addDisk(for: replaced)
-            new.isOlderRelease = disks[0].isOlderRelease
             try new.start()
-            if members.contains(where: \.isOlderRelease), scheduler.random.coin() {
-                try silenceBeforeUpgrade(disks + [new])
-            }
+            if silencesNewDisks, scheduler.random.coin() { try silenceBeforeReplacement(disks + [new]) }
         case 5, 6: restart(scheduler.random.element(disks), within: 3_000)
         case 7: isWriting.toggle()
-        case 8: try upgrade()
+        case 8: break
         case 10, 11:
             for learner: ScenarioMember in members
             where first.isLearner(learner.id) && scheduler.random.chance(700_000) {
@@ -168,14 +172,15 @@ final class ReplacementScenario {
         }
     }
 
-    /// An older voter delays the replacement until the new disk has gone silent. In an idle cluster it is still up to date.
-    private func silenceBeforeUpgrade(_ disks: [ScenarioMember]) throws {
+    /// Delays the replacement until the new disk has gone silent. In an idle cluster that disk is still up to date.
+    private func silenceBeforeReplacement(_ disks: [ScenarioMember]) throws {
         isWriting = false
+        try setReplacedDisconnected(true)
         for disk: ScenarioMember in disks.dropLast() { disk.stop() }
         try scheduler.run(for: scheduler.span(upTo: 600))
         disks.last?.stop()
         try scheduler.run(for: scheduler.span(upTo: 1_500))
-        try upgrade()
+        try setReplacedDisconnected(false)
         try scheduler.run(for: scheduler.span(upTo: 400))
         for disk: ScenarioMember in disks { disk.after(scheduler.span(upTo: 1_000), disk.start) }
     }
@@ -186,12 +191,9 @@ final class ReplacementScenario {
         member.after(scheduler.span(upTo: milliseconds), member.start)
     }
 
-    func upgrade() throws {
-        for member: ScenarioMember in members where member.isOlderRelease {
-            member.isOlderRelease = false
-            restart(member, within: 100)
-        }
-        for member: ScenarioMember in members { try member.tell(.understood(versions)) }
+    private func setReplacedDisconnected(_ isDisconnected: Bool) throws {
+        isReplacedDisconnected = isDisconnected
+        for member: ScenarioMember in members { try member.tell(.reached(connectedPeers(of: member.id))) }
     }
 
     /// An outvoted member asks one peer after another for a checkpoint. A peer that is exiting may still send one.

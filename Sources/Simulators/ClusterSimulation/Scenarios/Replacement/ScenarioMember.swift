@@ -17,8 +17,6 @@ final class ScenarioMember: CustomStringConvertible {
     var wal: [ReplicaRecord] = []
     /// The store that a start finds: empty, or the checkpoint that replaced an outvoted store.
     var initialStore = MemoryStore()
-    /// A release before 0.4 neither restores votes nor tells two disks of a member apart.
-    var isOlderRelease: Bool = false
     var hasWrongDigests: Bool = false
     /// The slot at which the member stopped because it was outvoted, until its store is replaced.
     var outvotedAt: Slot?
@@ -58,7 +56,7 @@ final class ScenarioMember: CustomStringConvertible {
         stop()
         scheduler.note("\(self) starts")
         var own: MemberCore.Settings = scenario.memberSettings
-        (own.firstNumber, own.restoresVotes) = (scheduler.random.next() >> 1 + 1, !isOlderRelease)
+        own.firstNumber = scheduler.random.next() >> 1 + 1
         store = initialStore.copy()
         core = try store.read { (reader: any OrderedReader) in
             let applied = try AppliedState(from: reader)
@@ -71,8 +69,7 @@ final class ScenarioMember: CustomStringConvertible {
         }
         scenario.checker.onStarting(self)
         try tell(.start)
-        // A connection to a silent peer can stay open for a long time.
-        try tell(.reached((scenario.first.voters + scenario.first.learners).filter { $0 != id }))
+        try tell(.reached(scenario.connectedPeers(of: id)))
         try tell(.understood(scenario.versions))
         beat()
     }
