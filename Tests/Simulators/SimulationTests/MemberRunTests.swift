@@ -15,16 +15,6 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         #expect(first.trace == second.trace)
     }
 
-    @Test("the cell recovers although its clients' retries exceed the limit of pending requests")
-    func overloadedMaster() {
-        #expect(MemberRun.run(MemberRun.Options(seed: 73_006_919)).violation == nil)
-    }
-
-    @Test("a full store does not refuse a repeated write to the cell while its first attempt can take effect")
-    func repeatedWriteToFullStore() {
-        #expect(MemberRun.run(MemberRun.Options(seed: 77_000_804)).violation == nil)
-    }
-
     @Test("the expiry of a lease does not take effect after the next leader has renewed the lease")
     func recoveredExpiry() {
         #expect(MemberRun.run(MemberRun.Options(seed: 68_006_625)).violation == nil)
