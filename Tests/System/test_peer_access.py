@@ -13,6 +13,7 @@ from harness.admin import admin, run
 from harness.api_writes import make_authority
 from harness.secured import Mix, Secured
 from harness.servers import Cluster, Member, free_port, until
+from harness.session import Session
 from test_store_comparison import crc32c
 from test_store_repair import FLAGS, GOOD, change_balance, drop_first_entries, flush, log, wait_for_balance
 
@@ -20,7 +21,7 @@ PATIENCE = 90
 REFUSAL = "this server has no peer credentials. Run synod admin member add"
 GREETING, GREETING_ANSWER, ALIVE, ROSTER = 1, 2, 10, 14
 PURPOSES = {"messages": 1, "checkpoint": 2, "bulk": 4, "reverse connection": 6, "checkpoint request": 7, "admin request": 9}
-NOT_A_MEMBER, UNCONFIRMED = 4, 10
+WELCOME, NOT_A_MEMBER, UNCONFIRMED = 0, 4, 10
 
 
 def newcomer(cluster, *flags, name=None):
@@ -60,6 +61,30 @@ def test_a_server_joins_a_secured_cluster_only_after_an_administrator_has_added_
         admin(cluster.members[0], "member", "add", second.name, second.peer_url)
         second.start()
         wait_until_ready(second)
+
+
+def test_a_znode_acl_alone_keeps_other_servers_out():
+    with Secured(Mix(), size=3, flags=FLAGS) as cluster:
+        first = cluster.members[0]
+        receiver, sender = (int(member.gateway.status()["header"]["member_id"]) for member in cluster.members[:2])
+        _, cluster_id, formation = struct.unpack_from("<BQQ", greet(first, 5))
+
+        def pose_as_a_member():
+            return greet(first, PURPOSES["admin request"], cluster_id, sender, receiver, formation, 8)[1]
+
+        assert pose_as_a_member() == WELCOME
+        session = Session(f"127.0.0.1:{cluster.ports['zookeeper']}")
+        session.ask("create", "/private", b"secret", [(31, ("digest", "ann:" + "A" * 27 + "="))], 0)
+        session.close()
+        first.gateway.put("after", "the znode")
+        assert pose_as_a_member() == UNCONFIRMED
+        stranger = newcomer(cluster)
+        assert_refused(stranger)
+        _, answer = cluster.ask("etcd", "POST", "/v3/cluster/member/add", {"peerURLs": [stranger.peer_url]})
+        assert "an ACL restricts a znode" in str(answer)
+        admin(first, "member", "add", stranger.name, stranger.peer_url)
+        stranger.start()
+        wait_until_ready(stranger)
 
 
 def test_an_ensemble_without_reconfiguration_refuses_a_server(tmp_path):

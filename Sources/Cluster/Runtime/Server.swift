@@ -341,7 +341,7 @@ package final class Server: CoordinationService, @unchecked Sendable {
     /// Returns whether that server is a member already. Throws if it does not answer. Not for event loops.
     package func invite(_ url: String) throws -> Bool {
         // Any process at a learned address can pose as a member, and the caller need not be an administrator.
-        if !restrictsPeers { network.locator?.learn([url]) }
+        if network.authenticator?.admitsStrangers != false { network.locator?.learn([url]) }
         let answer: JoinAnswer = try PeerInquiry.join(
             JoinRequest(report: options.joinReport()), asking: try PeerURL(url), by: network.encryption,
             on: network.loop, within: .seconds(5)

@@ -116,10 +116,10 @@ final class MemberAdmission: Sendable {
         let wasDropped: Bool = droppedMembers.contains {
             AddressChange.haveSameAddresses($0.peerURLs, candidate.peerURLs)
         }
-        guard hasCredentials || wasDropped || network.authenticator?.isRestricted != true else {
+        guard hasCredentials || wasDropped || network.authenticator?.admitsStrangers != false else {
             let reason: String = """
-                the cluster is secured or has a fixed ensemble, and this server has no peer credentials. Run synod admin \
-                member add \(candidate.name) \(candidate.peerURLs.joined(separator: ",")) on a member and start the \
+                the cluster is secured, has ACLs or has a fixed ensemble, and this server has no peer credentials. Run \
+                synod admin member add \(candidate.name) \(candidate.peerURLs.joined(separator: ",")) on a member and start the \
                 server again, or give all servers the same --peer-secret-file or Consul encrypt key
                 """
             return refuse(candidate, reason, network)

@@ -14,6 +14,9 @@ package struct PeerAccessPolicy: Sendable {
 
     /// Whether the port is for members only. It may read the store, and is called on the peers' event loop.
     var isRestricted: @Sendable (any CoordinationService) -> Bool
+    /// Whether an ACL hides stored data from anonymous clients, which restricts the port too. It scans the store, so it is
+    /// not called on an event loop.
+    var holdsRestrictedData: @Sendable (any CoordinationService) -> Bool
     /// Called on the channel's event loop.
     var credentials: @Sendable (_ channel: any Channel, _ memberHosts: [String]) -> Credentials
     /// Whether only servers with credentials take part in a bootstrap by `JoinOptions`.
@@ -21,10 +24,12 @@ package struct PeerAccessPolicy: Sendable {
 
     package init(
         isRestricted: @escaping @Sendable (any CoordinationService) -> Bool,
+        holdsRestrictedData: @escaping @Sendable (any CoordinationService) -> Bool,
         credentials: @escaping @Sendable (any Channel, [String]) -> Credentials,
         bootstrapNeedsCredentials: Bool
     ) {
         self.isRestricted = isRestricted
+        self.holdsRestrictedData = holdsRestrictedData
         self.credentials = credentials
         self.bootstrapNeedsCredentials = bootstrapNeedsCredentials
     }

@@ -1,9 +1,10 @@
 import Automata
 import Coordination
 import NIOCore
+import NIOPosix
 
 /// Decides whether an accepted connection comes from the member that its greeting names. Used on the peers' event loop,
-/// except for `isRestricted`.
+/// except for `isRestricted` and `admitsStrangers`.
 ///
 /// While the port is restricted, such a connection carries messages, checkpoints or admin requests only if it has a
 /// member's credentials, or a key that was confirmed by *dialback* (as in XMPP, XEP-0220):
@@ -24,10 +25,32 @@ final class PeerAuthenticator: @unchecked Sendable {
     private let policy: PeerAccessPolicy
     private weak var server: Server?
     private var loggedCertificates: Set<String> = []
+    /// The connections that arrive during a scan of the store share its result.
+    private var runningScan: EventLoopFuture<Bool>?
 
     init(_ policy: PeerAccessPolicy, server: Server) { (self.policy, self.server) = (policy, server) }
 
     var isRestricted: Bool { server.map { policy.isRestricted($0) } ?? true }
+
+    /// Whether a server without credentials may receive all data. Not for event loops.
+    var admitsStrangers: Bool { !isRestricted && server.map(policy.holdsRestrictedData) == false }
+
+    /// Succeeds with true as soon as the sender is confirmed or the port is found to admit strangers.
+    func admission(after confirmation: EventLoopFuture<Bool>) -> EventLoopFuture<Bool> {
+        guard !isRestricted else { return confirmation }
+        let loop: any EventLoop = confirmation.eventLoop
+        let scan: EventLoopFuture<Bool> =
+            runningScan
+            ?? NIOThreadPool.singleton.runIfActive(eventLoop: loop) { self.admitsStrangers }.recover { _ in
+                false
+            }
+        runningScan = scan
+        scan.whenComplete { _ in self.runningScan = nil }
+        let result: EventLoopPromise<Bool> = loop.makePromise()
+        for check in [confirmation, scan] { check.whenSuccess { if $0 { result.succeed(true) } } }
+        confirmation.and(scan).map { $0 || $1 }.cascade(to: result)
+        return result.futureResult
+    }
 
     func hasCredentials(_ channel: any Channel, in network: PeerNetwork) -> Bool {
         policy.credentials(channel, network.memberHosts) == .ofMember

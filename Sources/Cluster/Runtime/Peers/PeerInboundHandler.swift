@@ -47,6 +47,8 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     private var readMeanwhile: [ByteBuffer] = []
     /// Whether the sender is known to be the member that its greeting names; nil until that has been decided.
     private var isConfirmed: Bool?
+    /// Whether the sender has been confirmed, or needs no confirmation.
+    private var isAdmitted: Bool = false
 
     /// With which this process has dialled, where it calls a member back.
     private let callBack: PeerGreeting?
@@ -260,29 +262,32 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         network.authenticator != nil && callBack == nil && greeting.purpose.isForMembers
     }
 
-    /// If not, the greeting is handled again once its sender is confirmed, or else refused. A port that is not restricted
-    /// does not wait for that, but confirms its members all the same, because it may become restricted.
+    /// If not, the greeting is handled again once its sender is admitted, or else refused. A port that is not restricted
+    /// confirms its members all the same, because it may become restricted.
     private func mayProceed(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) -> Bool {
-        guard mustAuthenticate(greeting), isConfirmed != true, let authenticator = network.authenticator
-        else {
+        guard mustAuthenticate(greeting), !isAdmitted, let authenticator = network.authenticator else {
             return true
         }
         let confirmation: EventLoopFuture<Bool> = authenticator.confirm(
             greeting, on: context.channel, in: network)
         confirmation.whenSuccess { self.isConfirmed = $0 }
-        guard isConfirmed != true, authenticator.isRestricted else { return true }
+        guard isConfirmed != true else { return true }
+        let admission: EventLoopFuture<Bool> = authenticator.admission(after: confirmation)
         phase = .dialback(waitingBytes: 0)
         // The reader is in the middle of a frame, so even an answer that is known must wait for the next turn.
         let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
         context.eventLoop.execute {
-            confirmation.whenSuccess { _ in self.afterDialback(greeting, bound.value) }
+            admission.whenSuccess {
+                self.isAdmitted = $0
+                self.afterDialback(greeting, bound.value)
+            }
         }
         return false
     }
 
     private func afterDialback(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) {
         guard case .dialback = phase else { return }
-        guard isConfirmed == true else {
+        guard isAdmitted else {
             let answer = PeerGreetingAnswer(
                 verdict: greeting.key == nil ? .strangeSender : .unconfirmed, clusterID: network.clusterID,
                 member: network.own)

@@ -87,6 +87,11 @@ package struct ClusterAuthorizer: Sendable {
             ?? true
     }
 
+    /// Whether an ACL restricts a znode or a Chubby node. It scans their metadata.
+    package func holdsRestrictedNode(_ service: any CoordinationService) -> Bool {
+        (try? service.read { view in try restrictedNode(in: view) != nil }) ?? true
+    }
+
     private func decide(
         _ operation: ClusterOperation, on api: String, hasCertificate: Bool, from origin: ClientOrigin,
         _ service: any CoordinationService,
@@ -95,10 +100,7 @@ package struct ClusterAuthorizer: Sendable {
         // An API that is the only secured one sets up its administrators by its own rules, and trusts its certificates.
         let isOwnAPIExempt: Bool = operation == .administratorSetup || hasCertificate
         let relevant = checks.filter { !isOwnAPIExempt || $0.api != api }
-        // While no API is secured, a server can join without being added, so refusing to add one would protect nothing.
-        let respectsNodeACLs: Bool =
-            operation.exposesAllData && origin.localAdministrator == nil
-            && (operation != .membership || hasCertificate)
+        let respectsNodeACLs: Bool = operation.exposesAllData && origin.localAdministrator == nil
         guard !relevant.isEmpty || respectsNodeACLs else { return .leftToAPI }
         do {
             return try service.read { view in

@@ -21,6 +21,7 @@ extension ServeSettings {
         let isAlwaysRestricted: Bool = alwaysRestrictsPeers(personality)
         return PeerAccessPolicy(
             isRestricted: { isAlwaysRestricted || authorizer.isAnyAPISecured($0) },
+            holdsRestrictedData: { authorizer.holdsRestrictedNode($0) },
             credentials: { (channel: any Channel, memberHosts: [String]) in
                 // No data of a connection arrives before SASL and the checks of the TLS listener have succeeded.
                 if requiresSASL { return .ofMember }
