@@ -14,37 +14,9 @@ import sys
 import time
 
 from harness import peers, places
+from harness.etcdctl import Ctl
 from harness.report import Report, Skip, expect
 from harness.servers import KINDS, Cluster
-
-
-class Ctl:
-    """With the certificate of that name, where clients are to have one."""
-
-    def __init__(self, path, version, cluster, name="client"):
-        self.path, self.version, self.cluster, self.name = path, version, cluster, name
-
-    @property
-    def environment(self):
-        encryption = self.cluster.encryption
-        return {**os.environ, "ETCDCTL_API": "3", **(encryption.environment(self.name) if encryption else {})}
-
-    def command(self, *arguments, endpoints=None):
-        return [self.path, f"--endpoints={endpoints or self.cluster.endpoints}", *arguments]
-
-    def __call__(self, *arguments, endpoints=None, stdin="", fails=False, timeout=30):
-        """Runs a command, expects it to succeed (or to fail), and returns what it printed."""
-        done = subprocess.run(
-            self.command(*arguments, endpoints=endpoints), input=stdin, capture_output=True, text=True,
-            timeout=timeout, env=self.environment)
-        text = done.stdout + done.stderr
-        expect((done.returncode != 0) == fails, f"{arguments}: exit code {done.returncode}: {text}")
-        return text if fails else done.stdout
-
-    def start(self, *arguments):
-        return subprocess.Popen(
-            self.command(*arguments), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            text=True, env=self.environment)
 
 
 def lines_of(process, count, timeout=10):

@@ -21,29 +21,12 @@ import sys
 import time
 
 from harness import places
+from harness.etcdctl import hash_of_all
 from harness.put_load import Load, verify
 from harness.report import Report, Skip, expect
 from harness.servers import KINDS, Cluster
 
 DOWNTIME_LIMIT = 3.0
-
-
-def hash_of_all(cluster, timeout=60, flags=()):
-    """The one HashKV of all processes, at the same revision."""
-    ctl = next(iter(places.etcdctls().values()), None)
-    if ctl is None:
-        raise Skip("no etcdctl to ask for HashKV")
-    deadline = time.monotonic() + timeout
-    while True:
-        done = subprocess.run(
-            [ctl, f"--endpoints={cluster.endpoints}", *flags, "endpoint", "hashkv", "-w", "json"],
-            capture_output=True, text=True, timeout=60, env={**os.environ, "ETCDCTL_API": "3"})
-        hashes = json.loads(done.stdout) if done.returncode == 0 else []
-        states = {(h["HashKV"]["header"]["revision"], h["HashKV"]["hash"]) for h in hashes}
-        if len(states) == 1 and len(hashes) == len(cluster.members):
-            return "revision {}, hash {}".format(*states.pop())
-        expect(time.monotonic() < deadline, f"HashKV differs: {done.stdout}{done.stderr}")
-        time.sleep(0.3)
 
 
 def kill_leaders(cluster, load, seconds, chance):

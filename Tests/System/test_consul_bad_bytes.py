@@ -7,8 +7,8 @@ import socket
 import struct
 
 import pytest
-from bad_bytes import mutated
 from harness.consul_site import Site
+from harness.mutated_streams import mutated
 
 STREAMS = int(os.environ.get("SYNOD_TEST_STREAMS", "2000"))
 # A client agent answers the requests under /v1/agent itself, and forwards the others.

@@ -11,9 +11,9 @@ import struct
 import time
 
 import pytest
-from consul_agent import Agent
 from harness import zookeeper
 from harness.consul import Agents
+from harness.consul_agent import Agent
 from harness.gateway import encode
 from harness.limited import metric
 from harness.peer_filter import PeerFilter

@@ -4,9 +4,9 @@ import json
 import signal
 
 import pytest
-from backup import fill, leases, rows
 from harness import migration
 from harness.admin import findings
+from harness.backups import fill, leases, rows
 from harness.certificates import Authority
 from harness.gateway import GatewayError, decode, encode
 from harness.migration import PATIENCE, EtcdWriters, migrate

@@ -4,12 +4,13 @@ import os
 import sys
 import time
 import traceback
+import unittest
 from concurrent.futures import ThreadPoolExecutor
 from threading import Lock
 
 
-class Skip(Exception):
-    """Raised where something that a test needs is not on this machine."""
+class Skip(unittest.SkipTest):
+    """Raised where something that a test needs is not on this machine. pytest reports the test as skipped."""
 
 
 class Report:
