@@ -293,7 +293,8 @@ def consul_rpc() -> list[Limit]:
 
 
 def consul_requests(flags: Flags) -> list[Limit]:
-    call, budget = CONSUL + "Session/ConsulCall.swift", CONSUL + "Budget/RequestBudget.swift"
+    call, budget = CONSUL + "Call/ConsulRequest.swift", CONSUL + "Budget/RequestBudget.swift"
+    router, admission = CONSUL + "Call/RequestRouter.swift", CONSUL + "Call/RequestAdmission.swift"
     body_range = "Server/ConsulAgent/AgentSecurity.swift", r"bodyBytesRange: ClosedRange<Int> = "
     least, most = literal(body_range[0], body_range[1] + "#"), literal(body_range[0], body_range[1] + r"\w+\.\.\.\(#")
     return [
@@ -310,7 +311,7 @@ def consul_requests(flags: Flags) -> list[Limit]:
             "Snapshot to save or restore, uncompressed",
             "1/8 of the memory, from 256 MiB to " + size(constant(CONSUL + "Wire/SnapshotArchive.swift", "largestBytes")),
         ),
-        Limit("Operations in a transaction", count(constant(CONSUL + "Session/TransactionCalls.swift", "mostOperations"))),
+        Limit("Operations in a transaction", count(constant(CONSUL + "Handlers/TransactionHandler.swift", "mostOperations"))),
         Limit("Results of a transaction", transaction_results()),
         Limit(
             "Data that one request loads, and its response",
@@ -323,7 +324,7 @@ def consul_requests(flags: Flags) -> list[Limit]:
             f"One row of the store, {size(constant(budget, 'bytesPerUnit'))} of it, or "
             f"{count(constant(budget, 'stepsPerUnit'))} steps of a filter or regular expression",
         ),
-        Limit("Work on the event loop, for each step of an HTTP request", f"{count(constant(call, 'handlerUnits'))} units"),
+        Limit("Work on the event loop, for each step of an HTTP request", f"{count(constant(router, 'handlerUnits'))} units"),
         Limit("Request target that is handled on the event loop", size(literal(call, r"maxEventLoopBytes:[^=]+= \(#"))),
         Limit("JSON body that is handled on the event loop", size(literal(call, r"maxEventLoopBytes:[^=]+= \([^,]+, #"))),
         Limit(
@@ -331,7 +332,7 @@ def consul_requests(flags: Flags) -> list[Limit]:
             count(flags.number("consul-max-queued-requests")),
             "consul-max-queued-requests",
         ),
-        Limit("Query parameters", count(constant(call, "maxQueryParameters"))),
+        Limit("Query parameters", count(constant(admission, "maxQueryParameters"))),
         Limit("JWKS size", size(constant(CONSUL + "Access/WebKeySet.swift", "maxBytes"))),
         Limit("JWKS keys", count(constant(CONSUL + "Access/WebKeySet.swift", "maxKeys"))),
         Limit("JWKS fetch", duration(constant(CONSUL + "Access/RemoteKeySets.swift", "timeout"))),
@@ -356,7 +357,7 @@ def consul_requests(flags: Flags) -> list[Limit]:
 
 
 def consul_state() -> list[Limit]:
-    options, sessions = CONSUL + "Session/ReadOptions.swift", CONSUL + "Session/SessionCalls.swift"
+    options, sessions = CONSUL + "Session/ReadOptions.swift", CONSUL + "Handlers/SessionHandler.swift"
     shortest, longest = literal(sessions, r"\(#\.\.\.\w+\)\.contains"), literal(sessions, r"\.\.\.#\)\.contains")
     deletions = constant(COORDINATION + "Consul/TombstoneWriter.swift", "limit")
     return [
@@ -373,7 +374,7 @@ def consul_state() -> list[Limit]:
         Limit("Deleted keys that are remembered for blocking queries", f"{count(deletions / 2)} to {count(deletions)}"),
         Limit("Session TTL", f"{duration(shortest / 1e9)} to {duration(longest / 1e9)}"),
         Limit("Lock-delay", duration(constant(COORDINATION + "Consul/CatalogRecords.swift", "longestDelay") / 1000)),
-        Limit("Size of a user event's payload", size(constant(CONSUL + "Session/EventCalls.swift", "mostPayload"))),
+        Limit("Size of a user event's payload", size(constant(CONSUL + "Handlers/EventHandler.swift", "mostPayload"))),
         Limit("User events that are kept", count(constant(COORDINATION + "Consul/CatalogEvent.swift", "mostKept"))),
     ]
 

@@ -45,7 +45,7 @@ import Testing
         let world = try ConsulWorld { $0.access.isOn = true }
         let expiries: [UInt64] = [0, Timestamp.now + 3600] + Array(1...300)
         let tokens = expiries.enumerated().map {
-            ConsulCall.newDocument(.token, "t\($0.offset)", .object(["Expires": .number($0.element)]))
+            CatalogDocument(.token, "t\($0.offset)", json: .object(["Expires": .number($0.element)]))
         }
         let port = world.service.openPort { _ in }
         port.submit(

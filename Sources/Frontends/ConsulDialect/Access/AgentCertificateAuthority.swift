@@ -31,9 +31,9 @@ package struct AgentCertificateAuthority {
         let id: String = AccessToken.newID()
         let root = try IssuedCertificate(
             subject: ("CN", "Agent CA \(id)"), .authority(domains: []), days: rootDays, issuer: nil)
-        return ConsulCall.newDocument(
+        return CatalogDocument(
             .setting, documentName,
-            .object([
+            json: .object([
                 "Certificate": .text(String(decoding: root.certificate, as: UTF8.self)),
                 "Key": .text(String(decoding: root.key, as: UTF8.self)), "ClusterID": .text(id),
             ]))

@@ -49,7 +49,7 @@ struct BindingRule {
         if !variable.isEmpty {
             members.append(.init(name: "BindVars", value: .object(["name": .text(variable)])))
         }
-        return ConsulCall.newDocument(.bindingRule, id, .members(members))
+        return CatalogDocument(.bindingRule, id, json: .members(members))
     }
 
     private func filter() throws(Filter.Fault) -> Filter? {

@@ -118,7 +118,7 @@ struct LoginMethod {
             members.append(.init(name: "TokenLocality", value: .text(method.locality)))
         }
         members.append(.init(name: "Config", value: fields.value["Config"] ?? .null))
-        return ConsulCall.newDocument(.loginMethod, method.name.lowercased(), .members(members))
+        return CatalogDocument(.loginMethod, method.name.lowercased(), json: .members(members))
     }
 
     /// What rules may ask of the token: `value.NAME` and `list.NAME`. Nil if its times, issuer or audience are wrong.

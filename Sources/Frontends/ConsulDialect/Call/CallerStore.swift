@@ -1,28 +1,70 @@
 import Coordination
 import Endpoints
 
-// Reads that a handler makes once, unlike the blocking queries of `find`.
-extension ConsulCall {
-    /// Looks at what this process has applied.
-    ///
-    /// - Parameter body: the answer; nil where it has asked for something else first.
-    func inspect(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) {
-        perform { [self] in
-            inspection = body
-            endpoint.awaitView(self)
+/// Reads the store once, with the caller's permissions and within the budget of the running handler.
+/// `QueryRunner` makes the reads that can block.
+struct CallerStore: CallScoped {
+    /// Returns the response, or nil if it has started another step that will respond.
+    typealias Inspection = (SeenCatalog) throws -> ConsulAnswer?
+
+    let call: ConsulCall
+
+    /// The state in `view` as the caller may see it.
+    func seen(_ view: any OrderedReader, within budget: RequestBudget) throws -> SeenCatalog {
+        let seen: SeenCatalog = try caller.catalog(in: view, endpoint.server.access, within: budget)
+        // A write has one handler at a time, so no other thread uses the property.
+        if request.method != .GET, !seen.rights.isUnlimited { call.caller.accessor = seen.rights.accessor }
+        return seen
+    }
+
+    /// Reads what this member has applied, without waiting.
+    func read<R>(_ body: (SeenCatalog) throws -> R) throws(ConsulFault) -> R {
+        let budget: RequestBudget = runner.budget ?? .unlimited
+        do {
+            if let view = runner.view { return try body(try seen(view, within: budget)) }
+            return try endpoint.service.read { try body(try seen($0, within: budget)) }
+        } catch let fault as ConsulFault {
+            throw fault
+        } catch is WorkAllowance.Spent {
+            throw HandlerRunner.overBudget
+        } catch {
+            endpoint.service.note(failedReading: error)
+            throw ConsulFault("the store cannot be read")
         }
     }
 
-    /// As `inspect`, once this process has applied every write that was acknowledged before the call.
-    func inspectLinearizably(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) {
-        perform { [self] in
-            inspection = body
-            endpoint.submit(.linearizableRead, for: self, tag: Self.readTag)
+    /// The caller's current permissions.
+    func rights() throws(ConsulFault) -> AccessRights {
+        guard endpoint.server.access.settings.isOn else { return .unlimited }
+        return try read(\.rights)
+    }
+
+    /// The caller's label, with the accessor ID of its token if the token exists.
+    func identifiedCaller() -> ClientLabel {
+        if caller.accessor.isEmpty, let rights: AccessRights = try? rights() {
+            call.caller.accessor = rights.accessor
+        }
+        return caller.label(at: endpoint.server)
+    }
+
+    /// Reads what this member has applied, in the event loop's next view.
+    func inspect(_ body: @escaping Inspection) {
+        runner.perform { [self] in
+            call.inspection = body
+            endpoint.awaitView(call)
+        }
+    }
+
+    /// As `inspect`, once this member has applied every write that was acknowledged before the call.
+    func inspectLinearizably(_ body: @escaping Inspection) {
+        runner.perform { [self] in
+            call.inspection = body
+            endpoint.submit(.linearizableRead, for: call, tag: ConsulCall.readTag)
         }
     }
 
     /// For a query that cannot block: `inspectLinearizably`, unless the client accepts a stale response.
-    func inspectAsRequested(_ body: @escaping (SeenCatalog) throws -> ConsulAnswer?) throws(ConsulFault) {
-        if try ReadOptions(query).isStale { inspect(body) } else { inspectLinearizably(body) }
+    func inspectAsRequested(_ body: @escaping Inspection) throws(ConsulFault) {
+        if try ReadOptions(request.query).isStale { inspect(body) } else { inspectLinearizably(body) }
     }
 }

@@ -1,22 +1,22 @@
 import Coordination
 
-// Service IDs are case-insensitive, but the state machine links a check to its service by the exact spelling.
-// That rule cannot change, because members of release 0.3 must apply each command in the same way. When a
-// service is registered again in another letter case, its checks are therefore written once more, which
-// stores the new spelling in them. Deregistering the service then removes them, and their changes wake its
-// watchers.
-extension ConsulCall {
-    typealias OutcomeHandler = (CatalogOutcome) throws -> ConsulAnswer?
+/// Keeps checks linked to a service that is registered again in another letter case.
+///
+/// Service IDs are case-insensitive, but the state machine links a check to its service by the exact spelling. That rule
+/// cannot change, because all members must apply each command in the same way. The checks are therefore written once more,
+/// which stores the new spelling in them. Deregistering the service then removes them, and their changes wake its watchers.
+struct CheckRelinker: CallScoped {
+    let call: ConsulCall
 
     /// Wraps `handler` so that it runs after the checks of the services that `command` registers are
     /// relinked.
-    func relinkingChecks(after command: CatalogCommand, then handler: @escaping OutcomeHandler)
-        -> OutcomeHandler
+    func relinkingChecks(after command: CatalogCommand, then handler: @escaping ConsulCall.OutcomeHandler)
+        -> ConsulCall.OutcomeHandler
     {
         let services = command.registeredServices
         guard !services.isEmpty else { return handler }
         return { [self] outcome in
-            let operations = try now { seen in
+            let operations = try store.read { seen in
                 try services.flatMap { try seen.all.relinkingOperations(for: $0.id, on: $0.node) }
             }
             return try relink(operations[...]) { try handler(outcome) }
@@ -29,7 +29,7 @@ extension ConsulCall {
         _ operations: ArraySlice<PlaceOperation>, then finish: @escaping () throws -> ConsulAnswer?
     ) throws -> ConsulAnswer? {
         guard let operation = operations.first else { return try finish() }
-        submit(.transaction([.place(operation)])) { [self] _ in
+        call.submit(.transaction([.place(operation)])) { [self] _ in
             try relink(operations.dropFirst(), then: finish)
         }
         endpoint.flush()

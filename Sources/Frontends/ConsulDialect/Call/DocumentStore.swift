@@ -1,19 +1,16 @@
 import Coordination
 
-// Documents of the catalog, whatever they are about.
-extension ConsulCall {
-    static func newDocument(
-        _ kind: CatalogDocument.Kind, _ name: String, _ value: JSONValue
-    ) -> CatalogDocument {
-        CatalogDocument(kind, name, text: String(decoding: value.encoded(), as: UTF8.self))
-    }
+/// Writes and lists the JSON documents that hold ACL objects, intentions, config entries and settings. It checks no
+/// permission, so the handler must do that first.
+struct DocumentStore: CallScoped {
+    let call: ConsulCall
 
-    /// Changes documents; `answer` is given the first of them as it is kept now, or nil where it is gone.
+    /// Changes documents in one command. `answer` gets the first of them as it is stored now, or nil if it is gone.
     func change(
         _ changes: [DocumentChange], refused: @escaping (DocumentRefusal) -> ConsulAnswer,
         _ answer: @escaping (CatalogDocument?, CatalogReader) throws -> ConsulAnswer
     ) {
-        submit(.changeDocuments(changes)) { [self] outcome in
+        call.submit(.changeDocuments(changes)) { [self] outcome in
             if case .refusedDocuments(let refusal) = outcome { return refused(refusal) }
             // The client may have taken its own rights away.
             return try endpoint.service.read { view in
@@ -24,26 +21,38 @@ extension ConsulCall {
         }
     }
 
-    /// Those of a kind that `shown` tells something of.
+    /// As `change`, and responds with whether the changes were made.
+    func apply(_ changes: [DocumentChange]) {
+        change(changes) { _ in
+            .json(.flag(false))
+        } _: { _, _ in
+            .json(.flag(true))
+        }
+    }
+
+    func put(_ document: CatalogDocument, index: UInt64?) { apply([.put(document, index: index)]) }
+
+    func remove(_ kind: CatalogDocument.Kind, _ name: String) { apply([.remove(kind, name, index: nil)]) }
+
+    /// Responds with the documents of a kind for which `shown` returns a value.
     func list(
         _ kind: CatalogDocument.Kind,
         _ shown: @escaping @Sendable (CatalogDocument, SeenCatalog) throws -> JSONValue?
     ) throws(ConsulFault) {
-        try find { reader, _ in
+        try queryRunner.find { reader, _ in
             let found = try reader.all.documents(kind).compactMap { try shown($0, reader) }
-            return try Self.finding(.json(.list(found)), about: kind, in: reader)
+            return try Finding(.json(.list(found)), about: kind, in: reader)
         }
     }
+}
 
-    static func finding(
-        _ answer: ConsulAnswer, about kind: CatalogDocument.Kind, in reader: SeenCatalog
-    ) throws -> Finding {
-        let index = try reader.all.documentsIndex(kind)
-        return Finding(answer: answer, index: index, changed: index, watched: kind.range)
+extension CatalogDocument {
+    init(_ kind: Kind, _ name: String, json: JSONValue) {
+        self.init(kind, name, text: String(decoding: json.encoded(), as: UTF8.self))
     }
+}
 
-    /// An answer that is told with the index of what was looked for.
-    static func absent(_ fault: ConsulFault) -> ConsulAnswer {
-        ConsulAnswer(status: fault.status, body: .text(fault.text))
-    }
+extension ConsulAnswer {
+    /// An error that is sent like any other response. In a `Finding`, it gets the index of what was looked for.
+    init(_ fault: ConsulFault) { self.init(status: fault.status, body: .text(fault.text)) }
 }

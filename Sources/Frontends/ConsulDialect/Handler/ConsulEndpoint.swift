@@ -72,7 +72,7 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     }
 
     func drain() {
-        for call in Array(waiting.values) { call.endWait() }
+        for call in Array(waiting.values) { QueryRunner(call: call).endWait() }
         flush()
     }
 
@@ -98,7 +98,7 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
             let now: Instant = Self.now
             let overdue: [ConsulCall] = readsAfterLoss.prefix { $0.deadline <= now }.map(\.call)
             readsAfterLoss.removeFirst(overdue.count)
-            for call in overdue + Array(waiting.values) { call.onQuorumLost() }
+            for call in overdue + Array(waiting.values) { QueryRunner(call: call).onQuorumLost() }
         } else {
             readsAfterLoss = []
         }
@@ -108,7 +108,11 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     /// A blocking query is not in `waiting` while it reads: when it begins, after a change, and when its wait ends.
     private func limitPendingReads() {
         for case let call as ConsulCall in shell.pendingCallers {
-            if call.isBlockingQuery { call.onQuorumLost() } else { noteLinearizableRead(of: call) }
+            if call.blockingQuery.isBlocking {
+                QueryRunner(call: call).onQuorumLost()
+            } else {
+                noteLinearizableRead(of: call)
+            }
         }
     }
 
@@ -130,14 +134,18 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
         if waiting.removeValue(forKey: watcher) != nil { shell.cancelWatch(watcher) }
     }
 
+    private func wake(_ watcher: WatcherID) {
+        if let call: ConsulCall = waiting.removeValue(forKey: watcher) { QueryRunner(call: call).onChange() }
+    }
+
     func onDeliveries(_ deliveries: [ServiceDelivery]) {
         for delivery in deliveries {
             switch delivery {
             case .answer(let token, let answer): shell.answer(token, answer)
             case .events(let watcher, let batch):
                 shell.consumed(bytes: batch.bytes, watcher)
-                if !batch.events.isEmpty { waiting.removeValue(forKey: watcher)?.onChange() }
-            case .watchCompacted(let watcher, _): waiting.removeValue(forKey: watcher)?.onChange()
+                if !batch.events.isEmpty { wake(watcher) }
+            case .watchCompacted(let watcher, _): wake(watcher)
             case .progress, .leaderLost: break
             }
         }

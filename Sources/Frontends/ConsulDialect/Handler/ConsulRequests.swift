@@ -48,7 +48,8 @@ final class ConsulRequests: HTTPRequests {
             try body.admit(total, head) { () throws(ConsulFault) in
                 var path = ""
                 if case .path(let text) = RequestTarget(head.method, head.uri) { path = text }
-                try ConsulCall(head, path: path, [], on: connection, endpoint).authorizeLargeBody(
+                let call: ConsulCall = makeCall(ConsulRequest(head, path: path, body: []), head)
+                try BodyAuthorization(call: call).authorize(
                     ConsulRoute(path: path), isSnapshotUpload: RequestBody.isSnapshotUpload(head))
             }
             return true
@@ -85,7 +86,8 @@ final class ConsulRequests: HTTPRequests {
             return connection.respond(.ok, Self.frontPage, type: "text/html; charset=utf-8")
         }
         guard let route = ConsulRoute(path: path) else { return connection.respond(.notFound, []) }
-        let call = ConsulCall(head, path: path, body.take(), on: connection, endpoint)
+        let content: [UInt8] = body.take()
+        var binaryKey: [UInt8]?
         // U+FFFD, which replaces invalid bytes, begins with 0xEF.
         if path.utf8.contains(0xEF), let bytes = RequestTarget.pathBytes(of: head.uri),
             !bytes.elementsEqual(path.utf8)
@@ -93,11 +95,16 @@ final class ConsulRequests: HTTPRequests {
             guard case .key(let key) = route else {
                 return connection.respondText(.badRequest, "The name in the request path is not valid UTF-8.")
             }
-            call.binaryKey = Array(bytes.dropFirst(path.utf8.count - key.utf8.count))
+            binaryKey = Array(bytes.dropFirst(path.utf8.count - key.utf8.count))
         }
-        call.anonymousClient = client
+        let call: ConsulCall = makeCall(
+            ConsulRequest(head, path: path, body: content, binaryKey: binaryKey), head)
         self.call = call
         call.begin(route)
+    }
+
+    private func makeCall(_ request: ConsulRequest, _ head: HTTPRequestHead) -> ConsulCall {
+        ConsulCall(request, headers: head.headers, from: client, respondingTo: .http(connection), endpoint)
     }
 
     private static let frontPage = Array(
@@ -138,7 +145,7 @@ final class ConsulRequests: HTTPRequests {
 
     /// Its answer says that the connection ends.
     func onDraining() {
-        call?.endWait()
+        if let call { QueryRunner(call: call).endWait() }
         if endpoint.server.settings.logReaders.remove(connection) { connection.endResponse() }
     }
 }

@@ -2,35 +2,6 @@ import Coordination
 import Glibc
 import HTTP
 
-// What an agent says of its machine and of itself.
-extension ConsulCall {
-    /// Of what the server logs: a level below its `--log-level` brings no more.
-    func monitor() throws(ConsulFault) {
-        let name = query.values("loglevel").first ?? ""
-        guard let level = LogReaders.Level(name: name) else {
-            throw ConsulFault(.badRequest, "Bad request: Unknown log level: \(name)")
-        }
-        // The right to read an agent is not that to read the member behind it.
-        guard agent == nil else {
-            throw ConsulFault(.notImplemented, "log streaming is not supported on a client agent")
-        }
-        auditOutcome(ConsulAnswer())
-        guard let connection = takeConnection() else { return }
-        endpoint.server.settings.logReaders.add(
-            connection, from: level, wantsJSON: query.contains("logjson"), on: endpoint.eventLoop)
-    }
-
-    func showMetrics() throws(ConsulFault) {
-        let totals: IndexContents.Totals = try now { try endpoint.server.index.totals(in: $0) }
-        let autopilot: AutopilotReport = try now { try AutopilotReport(endpoint.service.status, in: $0.all) }
-        let readings =
-            AgentMetrics.readings(of: endpoint.service, totals: totals, autopilot: autopilot)
-            + endpoint.server.writeLatencies.readings
-            + AgentMetrics.readings(of: endpoint.server.pool.counters)
-        respond(AgentMetrics.answer(readings, to: query))
-    }
-}
-
 /// The server's instruments, under the names that Consul's dashboards read.
 enum AgentMetrics {
     struct Reading {

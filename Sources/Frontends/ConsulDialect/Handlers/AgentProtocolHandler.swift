@@ -1,9 +1,12 @@
 import Coordination
 import NIOCore
 
-// `/v1/internal/agent/`: the server's side of `AgentProtocolRoute`.
-extension ConsulCall {
-    func answerAgentProtocol(_ route: AgentProtocolRoute) throws(ConsulFault) {
+/// `/v1/internal/agent/`: the server's side of `AgentProtocolRoute`. Except for `rights`, these requests read without ACLs,
+/// so a route that depends on the request's token resolves that token itself.
+struct AgentProtocolHandler: CallScoped {
+    let call: ConsulCall
+
+    func handle(_ route: AgentProtocolRoute) throws(ConsulFault) {
         switch route {
         case .heartbeat: try answerHeartbeat()
         case .node: try registerAgentNode()
@@ -12,14 +15,14 @@ extension ConsulCall {
         case .change: try applyNodeChange()
         case .rights: try showAgentRights()
         case .dns: try resolveForAgent()
-        case .certificate: try issueAgentCertificate()
+        case .certificate: try AgentCertificateHandler(call: call).issue()
         }
     }
 
     // MARK: The node
 
     private func claimedNode() throws(ConsulFault) -> CatalogNode {
-        var node: CatalogNode = try fields().node(meta: "NodeMeta")
+        var node: CatalogNode = try request.fields().node(meta: "NodeMeta")
         node.name = nodeName
         return node
     }
@@ -42,7 +45,8 @@ extension ConsulCall {
         let (settings, status): (ConsulSettings, ServiceStatus) = (
             endpoint.server.settings, endpoint.service.status
         )
-        guard !settings.protectsServerPort || !query.contains(HeartbeatReport.fallbackParameter) else {
+        guard !settings.protectsServerPort || !request.query.contains(HeartbeatReport.fallbackParameter)
+        else {
             throw ConsulFault(.forbidden, "this server accepts client agents only on its server port")
         }
         let wanted: CatalogNode = try claimedNode()
@@ -57,10 +61,10 @@ extension ConsulCall {
         report.formation = settings.formation()
         (report.datacenter, report.domain) = (settings.datacenter, settings.dns.domainText)
         (report.usesACLs, report.aclPolicy) = (settings.access.isOn, settings.access.policy)
-        try now { (seen: SeenCatalog) in
+        try store.read { (seen: SeenCatalog) in
             report.aclIndex = try seen.all.aclIndex()
             do {
-                try demandAgentToken()
+                try AgentAuthorization(call: call).demandAgentToken()
                 try demandOwnership(of: wanted, in: seen.all)
             } catch let fault as ConsulFault {
                 (report.node, report.reason) = (.refused, fault.text)
@@ -83,14 +87,14 @@ extension ConsulCall {
                 report.node = check.span > 0 ? .timed : .watched
             }
         }
-        respond(.json(report.json))
+        call.respond(.json(report.json))
     }
 
     private func registerAgentNode() throws(ConsulFault) {
         var registration = CatalogRegistration(try claimedNode())
-        let check: CatalogCheck = .heartbeat(isTimed: query.contains("timed"))
+        let check: CatalogCheck = .heartbeat(isTimed: request.query.contains("timed"))
         registration.checks = [check]
-        let isRegistered: Bool = try now { [node = registration.node] (seen: SeenCatalog) in
+        let isRegistered: Bool = try store.read { [node = registration.node] (seen: SeenCatalog) in
             try demandOwnership(of: node, in: seen.all)
             let known: CatalogCheck? = try seen.all.registeredCheck(check.id, on: nodeName)
             return try seen.all.node(nodeName)?.says(theSameAs: node) == true
@@ -99,17 +103,19 @@ extension ConsulCall {
         endpoint.server.agents.onHeartbeat(of: nodeName)
         // An update is accepted even when the store is full.
         let update: NodeChange = .update(check: check.id, status: check.status, output: check.output)
-        submit(isRegistered ? update.command(on: nodeName) : .register(registration)) { _ in ConsulAnswer() }
+        call.submit(isRegistered ? update.command(on: nodeName) : .register(registration)) { _ in
+            ConsulAnswer()
+        }
     }
 
     /// With `?keep`, the node only turns critical.
     private func removeAgentNode() throws(ConsulFault) {
         let wanted: CatalogNode = try claimedNode()
-        try now { try demandOwnership(of: wanted, in: $0.all) }
+        try store.read { try demandOwnership(of: wanted, in: $0.all) }
         let update: NodeChange = .update(
             check: RemoteAgent.check, status: CatalogCheck.critical, output: "Agent has left")
-        submit(
-            query.contains("keep")
+        call.submit(
+            request.query.contains("keep")
                 ? update.command(on: nodeName) : .deregister(node: nodeName, service: nil, check: nil)
         ) { _ in
             ConsulAnswer()
@@ -120,7 +126,7 @@ extension ConsulCall {
 
     private func showCatalogNodeState() throws(ConsulFault) {
         let node: String = nodeName
-        try find { (seen: SeenCatalog, _) in
+        try queryRunner.find { (seen: SeenCatalog, _) in
             var contents = CatalogNodeState(index: try seen.all.index(of: .node, node))
             contents.services = try seen.all.services(of: node).filter { !MemberNodes.isBuiltIn($0) }
             contents.checks = try CatalogNodeRecords(reader: seen.all, node: node).checks()
@@ -133,15 +139,15 @@ extension ConsulCall {
     /// The agent's token may remove anything from its node, and update the checks that are there. Whatever is new to a
     /// service needs the request's token.
     private func applyNodeChange() throws(ConsulFault) {
-        var change = try NodeChange(try fields())
+        var change = try NodeChange(try request.fields())
         if case .register(let service, let checks) = change {
-            try now { (seen: SeenCatalog) in
+            try store.read { (seen: SeenCatalog) in
                 let records = CatalogNodeRecords(reader: seen.all, node: nodeName)
                 guard try seen.all.node(nodeName) != nil else {
                     throw ConsulFault(.serviceUnavailable, "the node \(nodeName) is not registered")
                 }
                 func rights() throws -> AccessRights {
-                    try endpoint.server.access.rights(of: secret, in: seen.all)
+                    try endpoint.server.access.rights(of: caller.secret, in: seen.all)
                 }
                 if let service {
                     try rights().demand(registering: service, over: try records.service(service.id))
@@ -158,7 +164,7 @@ extension ConsulCall {
                 }
             }
         }
-        submit(change.command(on: nodeName)) { (outcome: CatalogOutcome) in
+        call.submit(change.command(on: nodeName)) { (outcome: CatalogOutcome) in
             guard case .done(let index) = outcome else {
                 throw ConsulFault("the catalog does not have its service")
             }
@@ -170,22 +176,24 @@ extension ConsulCall {
 
     private func showAgentRights() throws(ConsulFault) {
         let access: AccessDesk = endpoint.server.access
-        let resolved: ResolvedToken = try now { (seen: SeenCatalog) in
+        let resolved: ResolvedToken = try store.read { (seen: SeenCatalog) in
             let expiry: UInt64 =
-                access.settings.isOn && !secret.isEmpty ? try access.token(secret, in: seen.all).expires : 0
+                access.settings.isOn && !caller.secret.isEmpty
+                ? try access.token(caller.secret, in: seen.all).expires : 0
             return ResolvedToken(rights: seen.rights, expiry: expiry)
         }
-        respond(.json(resolved.json))
+        call.respond(.json(resolved.json))
     }
 
     private func resolveForAgent() throws(ConsulFault) {
-        let query = try AgentDNSQuery(try fields())
+        let question = try AgentDNSQuery(try request.fields())
         endpoint.server.answer(
-            toQuestion: query.packet, on: endpoint.eventLoop, isWhole: query.isOverTCP, by: query.settings,
-            token: secret
+            toQuestion: question.packet, on: endpoint.eventLoop, isWhole: question.isOverTCP,
+            by: question.settings,
+            token: caller.secret
         ).hop(to: endpoint.eventLoop).assumeIsolated().whenComplete {
             [self] (result: Result<[UInt8]?, any Error>) in
-            respond(ConsulAnswer(body: .raw((try? result.get()) ?? []), type: "application/dns-message"))
+            call.respond(ConsulAnswer(body: .raw((try? result.get()) ?? []), type: "application/dns-message"))
         }
     }
 }

@@ -1,14 +1,16 @@
 import Coordination
 
-// `/v1/coordinate/`: how far nodes are from each other, as somebody has measured it.
-extension ConsulCall {
+/// `/v1/coordinate/`: the network coordinates that clients have reported for nodes.
+struct CoordinateHandler: CallScoped {
     /// Of a server: as long as nobody measures, all are at the same place.
     static let coordinate = JSONValue.object([
         "Vec": .list(Array(repeating: .number(0), count: 8)), "Error": .number("1.5"),
         "Adjustment": .number(0), "Height": .number("1e-05"),
     ])
 
-    func answerDistances(_ route: OperatorRoute) throws(ConsulFault) {
+    let call: ConsulCall
+
+    func handle(_ route: OperatorRoute) throws(ConsulFault) {
         switch route {
         case .distances:
             let places = endpoint.service.status.members.map { member in
@@ -19,9 +21,9 @@ extension ConsulCall {
             let own = JSONValue.object([
                 "Datacenter": .text(datacenter), "AreaID": .text("wan"), "Coordinates": .list(places),
             ])
-            respond(.json(.list([own])))
+            call.respond(.json(.list([own])))
         case .distance(let name):
-            try find { reader, _ in
+            try queryRunner.find { reader, _ in
                 let index = try reader.all.documentsIndex(.distance)
                 let kept = try reader.node(name).flatMap {
                     try reader.all.document(.distance, $0.name.lowercased())
@@ -32,7 +34,7 @@ extension ConsulCall {
                     tells: kept == nil ? .nothing : .all)
             }
         case .distancesOfNodes:
-            try find { reader, _ in
+            try queryRunner.find { reader, _ in
                 let kept = try reader.nodes().compactMap {
                     try reader.all.document(.distance, $0.name.lowercased()).map { JSONValue.kept($0) }
                 }
@@ -46,23 +48,19 @@ extension ConsulCall {
     }
 
     private func updateDistance() throws(ConsulFault) {
-        let fields = try fields()
+        let fields = try request.fields()
         let node = try fields.text("Node") ?? ""
-        try rights().demand(.write, .node, node)
-        guard try now({ try $0.all.node(node) }) != nil else { throw ConsulFault("No such node \"\(node)\"") }
+        try store.rights().demand(.write, .node, node)
+        guard try store.read({ try $0.all.node(node) }) != nil else {
+            throw ConsulFault("No such node \"\(node)\"")
+        }
         guard let place = Distance(fields.value["Coord"] ?? .null) else {
             throw ConsulFault(.badRequest, "invalid coordinate")
         }
         let value = JSONValue.object([
             "Node": .text(node), "Segment": .text(try fields.text("Segment") ?? ""), "Coord": place.json,
         ])
-        keep(Self.newDocument(.distance, node.lowercased(), value), index: nil)
-    }
-
-    /// From where the client wants to be told what is near.
-    var nearness: Nearness {
-        let name = query.values("near").first ?? ""
-        return Nearness(node: name == "_agent" ? nodeName : name)
+        documents.put(CatalogDocument(.distance, node.lowercased(), json: value), index: nil)
     }
 }
 

@@ -1,17 +1,19 @@
 import Coordination
 import Serf
 
-// `/v1/event/`: what clients tell each other.
-extension ConsulCall {
+/// `/v1/event/`: user events. An event is stored before it is gossiped.
+struct EventHandler: CallScoped {
     private static let mostPayload = 512
     /// The event by which `consul exec` reaches the agents.
     private static let execEvent: String = "_rexec"
 
+    let call: ConsulCall
+
     func fire(_ name: String) throws(ConsulFault) {
         guard !name.isEmpty else { throw ConsulFault(.badRequest, "Missing name") }
         var event = CatalogEvent(name: name, chance: .random(in: 0...UInt64.max))
-        event.payload = body
-        func filter(_ parameter: String) -> String { query.values(parameter).first ?? "" }
+        event.payload = request.body
+        func filter(_ parameter: String) -> String { request.query.values(parameter).first ?? "" }
         (event.nodeFilter, event.serviceFilter, event.tagFilter) =
             (filter("node"), filter("service"), filter("tag"))
         guard event.tagFilter.isEmpty || !event.serviceFilter.isEmpty else {
@@ -20,24 +22,24 @@ extension ConsulCall {
         for (kind, text) in [
             ("node", event.nodeFilter), ("service", event.serviceFilter), ("tag", event.tagFilter),
         ] {
-            try charge(units: Pattern.compilationUnits(of: text))
+            try runner.charge(units: Pattern.compilationUnits(of: text))
             do { _ = try Pattern(text) } catch { throw ConsulFault("Invalid \(kind) filter: \(error.text)") }
         }
-        guard body.count <= Self.mostPayload else {
+        guard request.body.count <= Self.mostPayload else {
             throw ConsulFault(
                 "1 error occurred:\n\t* error broadcasting event to segment \"\": user event exceeds configured limit of "
                     + "\(Self.mostPayload) bytes before encoding\n\n")
         }
-        try rights().demand(.write, .event, name)
+        try store.rights().demand(.write, .event, name)
         // HashiCorp's agent has already told its client the ID.
         let chosenID = UniqueID(filter("id"))
         guard
             event.gossiped(as: event.id).isWithinLimit
-                || gossip?.members.contains(where: \.isClientAgent) != true
+                || endpoint.server.gossip?.members.contains(where: \.isClientAgent) != true
         else {
             throw ConsulFault("user event exceeds the limit of \(UserEvent.maxBytes) bytes after encoding")
         }
-        submit(.fire(event)) { [gossip] outcome in
+        call.submit(.fire(event)) { [gossip = endpoint.server.gossip] outcome in
             guard case .event(let event) = outcome else { throw ConsulFault(unexpected: outcome) }
             gossip?.fire(event.gossiped(as: chosenID ?? event.id))
             return .json(Self.json(event, time: 0))
@@ -45,14 +47,14 @@ extension ConsulCall {
     }
 
     /// Those that are for this node.
-    func showEvents() throws(ConsulFault) {
-        let name = query.values("name").first ?? ""
+    func list() throws(ConsulFault) {
+        let name = request.query.values("name").first ?? ""
         let node = nodeName
         // HashiCorp's watch drops its index after an error, and relies on a restarted agent having forgotten its events.
         // A client that keeps its index still gets those that it has missed.
-        let known = Int64(clamping: try ReadOptions(query).index)
-        let serverStart: Int64? = agent == nil ? endpoint.server.eventIndexAtStart : nil
-        try find { reader, _ in
+        let known = Int64(clamping: try ReadOptions(request.query).index)
+        let serverStart: Int64? = caller.agent == nil ? endpoint.server.eventIndexAtStart : nil
+        try queryRunner.find { reader, _ in
             let start: Int64 = try serverStart ?? reader.all.node(node)?.created ?? .max
             let hiddenThrough: Int64 = min(start, known > 0 ? known : .max)
             let services = try reader.all.services(of: node)

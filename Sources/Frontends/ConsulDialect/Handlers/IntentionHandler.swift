@@ -1,8 +1,10 @@
 import Coordination
 
-// `/v1/connect/intentions`: which services may speak to which.
-extension ConsulCall {
+/// `/v1/connect/intentions`: which services may connect to which. A pair of services has at most one intention.
+struct IntentionHandler: CallScoped {
     private static let everybody = "*"
+
+    let call: ConsulCall
 
     /// The more exactly both are named, the more it counts.
     private static func precedence(_ source: String, _ destination: String) -> Int {
@@ -22,14 +24,16 @@ extension ConsulCall {
         if case .text(let text)? = value[name] { text } else { "" }
     }
 
-    func answerIntentions(_ route: OperatorRoute) throws(ConsulFault) {
-        let pair = (query.values("source").first ?? "", query.values("destination").first ?? "")
-        switch (route, method) {
+    func handle(_ route: OperatorRoute) throws(ConsulFault) {
+        let pair = (
+            request.query.values("source").first ?? "", request.query.values("destination").first ?? ""
+        )
+        switch (route, request.method) {
         case (.intentions, .GET): try showIntentions()
         case (.intentions, _): try putIntention(pair, isNew: true)
         case (.exactIntention, .PUT): try putIntention(pair, isNew: false)
         case (.exactIntention, .GET):
-            try rights().demand(.read, .intentions, pair.1)
+            try store.rights().demand(.read, .intentions, pair.1)
             try showIntention { try $0.document(.intention, Self.name(pair.0, pair.1)) }
         case (.exactIntention, _):
             try removeIntention { try $0.document(.intention, Self.name(pair.0, pair.1)) }
@@ -42,14 +46,14 @@ extension ConsulCall {
     }
 
     private func showIntentions() throws(ConsulFault) {
-        let (filter, node) = (try filter(of: .null), nodeName)
-        try find { reader, _ in
+        let (filter, node) = (try queryRunner.filter(of: .null), nodeName)
+        try queryRunner.find { reader, _ in
             let found = try reader.all.documents(.intention).map(Self.json).filter { intention in
                 ["SourceName", "DestinationName"].contains { name in
                     reader.rights.allows(.read, .intentions, Self.text(intention, name))
                 }
             }
-            return try Self.finding(
+            return try Finding(
                 .json(.list(try filter.select(found, in: reader))), ofProxies: .intention, node, in: reader)
         }
     }
@@ -58,40 +62,42 @@ extension ConsulCall {
         _ document: @escaping @Sendable (CatalogReader) throws -> CatalogDocument?
     ) throws(ConsulFault) {
         let node = nodeName
-        try find { reader, _ in
+        try queryRunner.find { reader, _ in
             let answer = try document(reader.all).map { document in
                 let intention = Self.json(document)
                 try reader.rights.demand(.read, .intentions, Self.text(intention, "DestinationName"))
                 return ConsulAnswer.json(intention)
             }
-            let missing = Self.absent(ConsulFault(.notFound, "Intention not found"))
-            return try Self.finding(answer ?? missing, ofProxies: .intention, node, in: reader)
+            let missing = ConsulAnswer(ConsulFault(.notFound, "Intention not found"))
+            return try Finding(answer ?? missing, ofProxies: .intention, node, in: reader)
         }
     }
 
     private func removeIntention(
         _ document: (CatalogReader) throws -> CatalogDocument?
     ) throws(ConsulFault) {
-        guard let known = try now({ try document($0.all) }) else { return respond(.json(.flag(true))) }
-        try rights().demand(.write, .intentions, Self.text(.kept(known), "DestinationName"))
-        remove(.intention, known.name)
+        guard let known = try store.read({ try document($0.all) }) else {
+            return call.respond(.json(.flag(true)))
+        }
+        try store.rights().demand(.write, .intentions, Self.text(.kept(known), "DestinationName"))
+        documents.remove(.intention, known.name)
     }
 
     private func putIntention(_ pair: (String, String), isNew: Bool, id: String? = nil) throws(ConsulFault) {
-        let fields = try fields()
+        let fields = try request.fields()
         let source = pair.0.isEmpty ? try fields.text("SourceName") ?? "" : pair.0
         let destination = pair.1.isEmpty ? try fields.text("DestinationName") ?? "" : pair.1
         guard !source.isEmpty, !destination.isEmpty else {
             throw ConsulFault(.badRequest, "Both source and destination must be set")
         }
-        try rights().demand(.write, .intentions, destination)
+        try store.rights().demand(.write, .intentions, destination)
         let action = try fields.text("Action") ?? ""
         let permissions = fields.value["Permissions"] ?? .null
         guard ["allow", "deny"].contains(action) || action.isEmpty && permissions != .null else {
             throw ConsulFault("Action must be set to 'allow' or 'deny'")
         }
         let name = Self.name(source, destination)
-        let known = try now { try $0.all.document(.intention, name) }
+        let known = try store.read { try $0.all.document(.intention, name) }
         if isNew, let known {
             throw ConsulFault("duplicate intention found: \(source) => \(destination) (ID: \(known.alias))")
         }
@@ -114,10 +120,10 @@ extension ConsulCall {
             .init(name: "UpdatedAt", value: time),
         ]
         if permissions != .null { members.append(.init(name: "Permissions", value: permissions)) }
-        var document = Self.newDocument(.intention, name, .members(members))
+        var document = CatalogDocument(.intention, name, json: .members(members))
         document.alias = id
-        change([.put(document, index: isNew ? 0 : nil)]) { _ in
-            Self.absent(ConsulFault("a concurrent request created this intention"))
+        documents.change([.put(document, index: isNew ? 0 : nil)]) { _ in
+            ConsulAnswer(ConsulFault("a concurrent request created this intention"))
         } _: { _, _ in
             .json(isNew ? .object(["ID": .text(id)]) : .flag(true))
         }
@@ -137,8 +143,8 @@ extension ConsulCall {
     private func checkIntention(_ pair: (String, String)) throws(ConsulFault) {
         let settings = endpoint.server.access.settings
         let standard = !settings.isOn || settings.allowsByDefault
-        try rights().demand(.read, .intentions, pair.1)
-        try inspectAsRequested { reader in
+        try store.rights().demand(.read, .intentions, pair.1)
+        try store.inspectAsRequested { reader in
             let found = try Self.matching(pair.1, "DestinationName", in: reader).first {
                 [pair.0, Self.everybody].contains(Self.text($0, "SourceName"))
             }
@@ -148,15 +154,15 @@ extension ConsulCall {
     }
 
     private func matchIntentions() throws(ConsulFault) {
-        let (names, node) = (query.values("name"), nodeName)
-        guard let by = query.values("by").first, ["source", "destination"].contains(by) else {
+        let (names, node) = (request.query.values("name"), nodeName)
+        guard let by = request.query.values("by").first, ["source", "destination"].contains(by) else {
             throw ConsulFault(.badRequest, "required query parameter 'by' not set")
         }
         guard !names.isEmpty else {
             throw ConsulFault(.badRequest, "required query parameter 'name' not set")
         }
-        for name in names { try rights().demand(.read, .intentions, name) }
-        try find { reader, _ in
+        for name in names { try store.rights().demand(.read, .intentions, name) }
+        try queryRunner.find { reader, _ in
             let found = try names.map { name in
                 JSONValue.Member(
                     name: name,
@@ -164,7 +170,7 @@ extension ConsulCall {
                         try Self.matching(name, by == "source" ? "SourceName" : "DestinationName", in: reader)
                     ))
             }
-            return try Self.finding(.json(.members(found)), ofProxies: .intention, node, in: reader)
+            return try Finding(.json(.members(found)), ofProxies: .intention, node, in: reader)
         }
     }
 }

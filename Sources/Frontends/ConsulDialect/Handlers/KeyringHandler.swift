@@ -1,28 +1,32 @@
 import NIOCore
 import Serf
 
-// The parts of the HTTP API that only the gossip pool can answer.
-extension ConsulCall {
-    var gossip: SerfHost? { endpoint.server.settings.gossip?.host }
+/// `/v1/operator/keyring`: the encryption keys of the gossip pool.
+struct KeyringHandler: CallScoped {
+    let call: ConsulCall
 
-    /// `/v1/operator/keyring`
-    func answerKeyring(through host: SerfHost) throws(ConsulFault) {
-        guard let relayFactor = Int(query.values("relay-factor").first ?? "0"), (0...5).contains(relayFactor)
+    func handle() throws(ConsulFault) {
+        try store.rights().demand(request.method == .GET ? .read : .write, .keyring)
+        guard let host: SerfHost = endpoint.server.gossip, !host.encryption.keyring.keys.isEmpty else {
+            throw noKeyring()
+        }
+        guard let relayFactor = Int(request.query.values("relay-factor").first ?? "0"),
+            (0...5).contains(relayFactor)
         else {
             throw ConsulFault(.badRequest, "Invalid relay factor: Relay factor must be in range: [0, 5]")
         }
-        guard method == .GET || query.values("local-only").first != "true" else {
+        guard request.method == .GET || request.query.values("local-only").first != "true" else {
             throw ConsulFault(
                 .badRequest, "Invalid use of local-only: local-only can only be set for list requests")
         }
         let operation: KeyringOperation =
-            switch method {
+            switch request.method {
             case .GET: .list
             case .POST: .install
             case .PUT: .use
             default: .remove
             }
-        let text: String? = operation == .list ? nil : try fields().text("Key") ?? ""
+        let text: String? = operation == .list ? nil : try request.fields().text("Key") ?? ""
         let key: [UInt8]?
         do { key = try text.map(Keyring.key(fromBase64:)) } catch { throw ConsulFault("\(error)") }
         // HashiCorp's agents would apply an operation that the servers refuse, and could lose contact with them.
@@ -33,8 +37,8 @@ extension ConsulCall {
             throw ConsulFault(objection)
         }
         let datacenter: String = datacenter
-        perform { [self] in
-            respond(
+        runner.perform { [self] in
+            call.respond(
                 with: host.perform(operation, key: key, relayFactor: relayFactor).flatMapThrowing {
                     (report: KeyringReport) -> JSONValue? in
                     try report.demandSuccess(in: datacenter)
@@ -42,6 +46,22 @@ extension ConsulCall {
                 })
         }
     }
+
+    private func noKeyring() -> ConsulFault {
+        if endpoint.server.gossip == nil, endpoint.server.settings.protectsServerPort {
+            return ConsulFault(
+                "this server has no keyring, because its gossip port is closed; see ports.serf_lan")
+        }
+        let reason = "Keyring is empty (encryption not enabled)"
+        return ConsulFault(
+            "4 errors occurred:\n\t* WAN error: 1/1 nodes reported failure\n\t* \(nodeName).\(datacenter): \(reason)\n"
+                + "\t* \(datacenter) (LAN) error: 1/1 nodes reported failure\n\t* \(nodeName): \(reason)\n\n")
+    }
+}
+
+extension ConsulServer {
+    /// Nil unless this server gossips with HashiCorp's agents.
+    var gossip: SerfHost? { settings.gossip?.host }
 }
 
 extension KeyringReport {

@@ -1,22 +1,24 @@
 import Coordination
 import NIOCore
 
-// Tokens for whoever proves in another way who he is.
-extension ConsulCall {
+/// `/v1/acl/login` and `/v1/acl/logout`: exchanges a JWT for a token with the permissions of the matching binding rules.
+struct LoginHandler: CallScoped {
+    let call: ConsulCall
+
     /// - Parameter hasFetchedKeys: whether the auth method's key set has been fetched for this request.
     func logIn(hasFetchedKeys: Bool = false) throws(ConsulFault) {
-        let fields = try fields()
+        let fields = try request.fields()
         let (name, proof) = (try fields.text("AuthMethod") ?? "", try fields.text("BearerToken") ?? "")
         let meta = fields.value["Meta"].flatMap { $0 == .null || $0 == .object([:]) ? nil : $0 }
         let datacenter = datacenter
-        let document = try now { seen -> CatalogDocument? in
+        let document = try store.read { seen -> CatalogDocument? in
             guard let kept = try seen.all.document(.loginMethod, name.lowercased()) else {
                 throw ConsulFault(.forbidden, "ACL not found: auth method \"\(name)\" not found")
             }
             let method = try LoginMethod(RequestFields(.kept(kept)))
             let remote: RemoteKeySets.Entry? = method.keySource.map { endpoint.server.access.keySets[$0] }
             let keys: [String]? = remote?.trustedKeys().candidates(for: proof)
-            try charge(units: Self.signatureUnits * (keys?.count ?? 0))
+            try runner.charge(units: HandlerRunner.signatureUnits * (keys?.count ?? 0))
             let signed: TokenClaims? = method.signedClaims(of: proof, keys: keys)
             if let source = method.keySource, let remote, !hasFetchedKeys,
                 signed == nil || !remote.isFresh()
@@ -56,22 +58,22 @@ extension ConsulCall {
             return try token.document(in: seen.all)
         }
         guard let document else { return }
-        change([.put(document, index: 0)]) { _ in
-            Self.absent(ConsulFault("the login conflicted with a concurrent request; try again"))
+        documents.change([.put(document, index: 0)]) { _ in
+            ConsulAnswer(ConsulFault("the login conflicted with a concurrent request; try again"))
         } _: { document, reader in
             guard let document else { throw ConsulFault("the token was deleted by a concurrent request") }
-            return .json(try Self.token(document, in: reader))
+            return .json(try TokenHandler.json(document, in: reader))
         }
     }
 
     private func logIn(afterFetching source: RemoteKeySets.Source, of method: String) {
-        perform { [self] in
+        runner.perform { [self] in
             endpoint.server.access.keySets.refresh(source, on: endpoint.eventLoop) {
                 [log = endpoint.server.settings.log] in
                 log("cannot fetch the JWKSURL of auth method \(method): \($0)")
             }.assumeIsolated().whenSuccess { [self] in
-                guard !isOver else { return }
-                inspect { [self] _ in
+                guard !call.isOver else { return }
+                store.inspect { [self] _ in
                     try logIn(hasFetchedKeys: true)
                     return nil
                 }
@@ -82,11 +84,10 @@ extension ConsulCall {
 
     /// Only of a token that came from a login.
     func logOut() throws(ConsulFault) {
-        let secret = secret
-        guard !secret.isEmpty else { throw ConsulFault.noToken }
-        let token = try now { seen in try endpoint.server.access.token(secret, in: seen.all) }
+        guard !caller.secret.isEmpty else { throw ConsulFault.noToken }
+        let token = try store.read { seen in try endpoint.server.access.token(caller.secret, in: seen.all) }
         guard !token.method.isEmpty else { throw ConsulFault(.forbidden, "Permission denied") }
-        change([.remove(.token, token.accessor.lowercased(), index: nil)]) { _ in
+        documents.change([.remove(.token, token.accessor.lowercased(), index: nil)]) { _ in
             ConsulAnswer()
         } _: { _, _ in
             ConsulAnswer()

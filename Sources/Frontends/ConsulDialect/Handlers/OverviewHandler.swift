@@ -1,12 +1,14 @@
 import Coordination
 
-// `/v1/internal/ui/`: what pages for people show.
-extension ConsulCall {
-    func showServicesOverview() throws(ConsulFault) {
+/// `/v1/internal/ui/`: the summaries of nodes and services that user interfaces show.
+struct OverviewHandler: CallScoped {
+    let call: ConsulCall
+
+    func showServices() throws(ConsulFault) {
         let datacenter = datacenter
-        let filter = try filter(of: .object(["Name": .null, "Tags": .null, "Nodes": .null]))
+        let filter = try queryRunner.filter(of: .object(["Name": .null, "Tags": .null, "Nodes": .null]))
         let catalogIndex: CatalogIndex = endpoint.server.index
-        try find { reader, _ in
+        try queryRunner.find { reader, _ in
             let found = try ServiceSummary.all(in: reader, using: catalogIndex).map { name, summary in
                 let tags: [String] = summary.tags
                 try reader.budget.charge(steps: 16 * tags.count)
@@ -28,8 +30,8 @@ extension ConsulCall {
         }
     }
 
-    func showNodesOverview() throws(ConsulFault) {
-        try find { reader, _ in
+    func showNodes() throws(ConsulFault) {
+        try queryRunner.find { reader, _ in
             let found: [JSONValue] = try reader.nodes().map { try Self.overview(of: $0, in: reader) }
             let index = max(
                 try reader.all.nodesIndex(), try reader.all.servicesIndex(), try reader.all.checksIndex())
@@ -39,8 +41,8 @@ extension ConsulCall {
         }
     }
 
-    func showNodeOverview(_ name: String) throws(ConsulFault) {
-        try find { reader, _ in
+    func showNode(_ name: String) throws(ConsulFault) {
+        try queryRunner.find { reader, _ in
             let found: JSONValue? = try reader.node(name).map { try Self.overview(of: $0, in: reader) }
             let index: Int64 = try reader.all.index(of: .node, name)
             return Finding(

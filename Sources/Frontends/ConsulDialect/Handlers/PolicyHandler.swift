@@ -1,8 +1,10 @@
 import Coordination
 
-// Policies, roles, ways to log in and what follows from them.
-extension ConsulCall {
-    static func access(
+/// ACL policies, roles, auth methods and binding rules. The built-in management policy keeps its rules and cannot be deleted.
+struct PolicyHandler: CallScoped {
+    let call: ConsulCall
+
+    static func json(
         _ document: CatalogDocument, in reader: CatalogReader, isOfList: Bool = false
     ) throws -> JSONValue {
         switch document.kind {
@@ -20,19 +22,19 @@ extension ConsulCall {
         }
     }
 
-    func showAccess(_ kind: CatalogDocument.Kind) throws(ConsulFault) {
-        try demandAccess(.read)
-        let method = query.values("authmethod").first ?? ""
-        try list(kind) { document, reader in
-            let shown = try Self.access(document, in: reader.all, isOfList: true)
+    func list(_ kind: CatalogDocument.Kind) throws(ConsulFault) {
+        try store.demandACL(.read)
+        let method = request.query.values("authmethod").first ?? ""
+        try documents.list(kind) { document, reader in
+            let shown = try Self.json(document, in: reader.all, isOfList: true)
             return method.isEmpty || kind != .bindingRule || shown["AuthMethod"] == .text(method)
                 ? shown : nil
         }
     }
 
-    func showAccess(_ kind: CatalogDocument.Kind, named name: String) throws(ConsulFault) {
-        try demandAccess(.read)
-        try find { reader, _ in
+    func show(_ kind: CatalogDocument.Kind, named name: String) throws(ConsulFault) {
+        try store.demandACL(.read)
+        try queryRunner.find { reader, _ in
             try Self.show(try reader.all.document(kind, alias: name.lowercased()), kind, in: reader)
         }
     }
@@ -40,32 +42,32 @@ extension ConsulCall {
     private static func show(
         _ document: CatalogDocument?, _ kind: CatalogDocument.Kind, in reader: SeenCatalog
     ) throws -> Finding {
-        let answer = try document.map { ConsulAnswer.json(try access($0, in: reader.all)) }
-        let missing = kind == .policy || kind == .token ? absent(.noToken) : .nothingThere
-        return try finding(answer ?? missing, about: kind, in: reader)
+        let answer = try document.map { ConsulAnswer.json(try json($0, in: reader.all)) }
+        let missing = kind == .policy || kind == .token ? ConsulAnswer(.noToken) : .nothingThere
+        return try Finding(answer ?? missing, about: kind, in: reader)
     }
 
-    func answerAccess(_ kind: CatalogDocument.Kind, _ id: String?) throws(ConsulFault) {
+    func handle(_ kind: CatalogDocument.Kind, _ id: String?) throws(ConsulFault) {
         let name = id?.lowercased()
-        if method == .GET, let name {
-            try demandAccess(.read)
-            return try find { reader, _ in
+        if request.method == .GET, let name {
+            try store.demandACL(.read)
+            return try queryRunner.find { reader, _ in
                 try Self.show(try reader.all.document(kind, name), kind, in: reader)
             }
         }
-        try demandAccess(.write)
-        if method == .DELETE, let name {
+        try store.demandACL(.write)
+        if request.method == .DELETE, let name {
             guard name != AccessDesk.managementPolicy else {
                 throw ConsulFault("Delete operation not permitted on the builtin global-management policy")
             }
-            guard kind == .loginMethod else { return remove(kind, name) }
+            guard kind == .loginMethod else { return documents.remove(kind, name) }
             return try removeLoginMethod(name)
         }
-        let known = try now { seen in try name.flatMap { try seen.all.document(kind, $0) } }
+        let known = try store.read { seen in try name.flatMap { try seen.all.document(kind, $0) } }
         guard name == nil || known != nil || kind == .loginMethod else {
             throw ConsulFault("Cannot find \(kind) \(name ?? "")")
         }
-        let fields = try fields()
+        let fields = try request.fields()
         var document: CatalogDocument
         switch kind {
         case .policy:
@@ -81,21 +83,21 @@ extension ConsulCall {
         }
         let (isNew, title) = (name == nil, kind == .policy ? "Policy" : "Role")
         let called = try fields.text("Name") ?? ""
-        change([.put(document, index: isNew ? 0 : nil)]) { _ in
+        documents.change([.put(document, index: isNew ? 0 : nil)]) { _ in
             let text =
                 kind == .loginMethod
                 ? "Invalid Auth Method: an auth method with Name \"\(called)\" already exists"
                 : "Invalid \(title): A \(title) with Name \"\(called)\" already exists"
-            return Self.absent(ConsulFault(text))
+            return ConsulAnswer(ConsulFault(text))
         } _: { document, reader in
             guard let document else { throw ConsulFault("the object was deleted by a concurrent request") }
-            return .json(try Self.access(document, in: reader))
+            return .json(try Self.json(document, in: reader))
         }
     }
 
     /// With its rules, and with the tokens that it has given.
     private func removeLoginMethod(_ name: String) throws(ConsulFault) {
-        let changes = try now { seen in
+        let changes = try store.read { seen in
             let rules = try seen.all.documents(.bindingRule).filter { rule in
                 try BindingRule(RequestFields(.kept(rule))).method.lowercased() == name
             }
@@ -105,11 +107,7 @@ extension ConsulCall {
             return [.remove(.loginMethod, name, index: nil)]
                 + (rules + tokens).map { DocumentChange.remove($0.kind, $0.name, index: nil) }
         }
-        change(changes) { _ in
-            .json(.flag(false))
-        } _: { _, _ in
-            .json(.flag(true))
-        }
+        documents.apply(changes)
     }
 
     private func role(_ id: String, _ fields: RequestFields) throws(ConsulFault) -> CatalogDocument {
@@ -120,65 +118,24 @@ extension ConsulCall {
                 "Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed")
         }
         let description = try fields.text("Description") ?? ""
-        let grants = try now { seen in
+        let grants = try store.read { seen in
             try AccessGrants(fields, in: seen.all).members(in: seen.all)
         }
         let head: [JSONValue.Member] = [
             .init(name: "ID", value: .text(id)), .init(name: "Name", value: .text(name)),
             .init(name: "Description", value: .text(description)),
         ]
-        var document = Self.newDocument(.role, id, .members(head + grants))
+        var document = CatalogDocument(.role, id, json: .members(head + grants))
         document.alias = name.lowercased()
         return document
     }
 
     private func bindingRule(_ id: String, _ fields: RequestFields) throws(ConsulFault) -> CatalogDocument {
         let rule = try BindingRule(fields)
-        guard try now({ try $0.all.document(.loginMethod, rule.method.lowercased()) }) != nil else {
+        guard try store.read({ try $0.all.document(.loginMethod, rule.method.lowercased()) }) != nil else {
             throw ConsulFault(
                 "Invalid Binding Rule: cannot find auth method with name \"\(rule.method)\"")
         }
         return rule.document(id: id, description: try fields.text("Description") ?? "")
-    }
-
-    // MARK: Templates
-
-    private static func json(_ template: TemplatedPolicy) -> JSONValue {
-        let schema =
-            template.needsName
-            ? #"{"type":"object","properties":{"name":{"type":"string"}},"required":["name"]}"# : ""
-        return .object([
-            "TemplateName": .text(template.name), "Schema": .text(schema),
-            "Template": .text(template.rules(for: nil)), "Description": .text(template.description),
-        ])
-    }
-
-    func showTemplates() throws(ConsulFault) {
-        try demandAccess(.read)
-        respond(.json(.members(TemplatedPolicy.known.map { .init(name: $0.name, value: Self.json($0)) })))
-    }
-
-    func showTemplate(_ name: String) throws(ConsulFault) {
-        try demandAccess(.read)
-        guard let template = TemplatedPolicy.named(name) else {
-            throw ConsulFault(.notFound, "Invalid templated policy Name: \(name)")
-        }
-        respond(.json(Self.json(template)))
-    }
-
-    func preview(_ name: String) throws(ConsulFault) {
-        try demandAccess(.read)
-        guard let template = TemplatedPolicy.named(name) else {
-            throw ConsulFault(.badRequest, "template \"\(name)\" does not exist")
-        }
-        let wanted = try fields().text("Name") ?? ""
-        guard !template.needsName || !wanted.isEmpty else {
-            throw ConsulFault(.badRequest, "validation error for templated policy: Name is required")
-        }
-        let policy = AccessPolicy(
-            id: AccessToken.newID(), name: "synthetic-policy-" + AccessToken.newID().filter { $0 != "-" },
-            description: "synthetic policy generated from templated policy: \(name)",
-            rules: template.rules(for: wanted))
-        respond(.json(AccessPolicy.json(policy.document)))
     }
 }

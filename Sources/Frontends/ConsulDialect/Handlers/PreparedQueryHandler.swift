@@ -1,11 +1,13 @@
 import Coordination
 
-// `/v1/query`: questions that are kept under a name.
-extension ConsulCall {
+/// `/v1/query`: prepared queries. The token in a query is shown only to a caller with `acl:write`.
+struct PreparedQueryHandler: CallScoped {
     private static let redactedToken: String = "<hidden>"
 
-    func answerQueries(_ id: String?) throws(ConsulFault) {
-        switch (method, id) {
+    let call: ConsulCall
+
+    func handle(_ id: String?) throws(ConsulFault) {
+        switch (request.method, id) {
         case (.POST, _):
             let id = UniqueID(high: .random(in: 0...UInt64.max), low: .random(in: 0...UInt64.max))
             try keep(id, isNew: true) { .json(.object(["ID": .text("\(id)")])) }
@@ -15,7 +17,7 @@ extension ConsulCall {
         case (.DELETE, let id?):
             guard let known = UniqueID(id) else { throw Self.absent(id) }
             try demandWriting(known, nil)
-            submit(.removeQuery(known)) { outcome in
+            call.submit(.removeQuery(known)) { outcome in
                 if case .refusedQuery = outcome { throw Self.absent(id) }
                 return ConsulAnswer()
             }
@@ -26,7 +28,7 @@ extension ConsulCall {
     /// - Parameter name: that it is to have; the one that it has counts as well.
     private func demandWriting(_ id: UniqueID, _ name: String?) throws(ConsulFault) {
         guard endpoint.server.access.settings.isOn else { return }
-        try now { seen in
+        try store.read { seen in
             let known = try seen.all.queries().first { $0.id == id }?.name
             for name in [known, name].compactMap({ $0 }) {
                 // One without a name is nobody's in particular.
@@ -42,9 +44,9 @@ extension ConsulCall {
     private func keep(
         _ id: UniqueID, isNew: Bool, _ answer: @escaping () -> ConsulAnswer
     ) throws(ConsulFault) {
-        let fields = try fields()
+        let fields = try request.fields()
         if case .text(let pattern)? = fields.value["Template"]?["Regexp"] {
-            try charge(units: Pattern.compilationUnits(of: pattern))
+            try runner.charge(units: Pattern.compilationUnits(of: pattern))
         }
         let prepared = try PreparedQuery(fields)
         guard prepared.token != Self.redactedToken else {
@@ -65,14 +67,14 @@ extension ConsulCall {
         try demandWriting(id, name)
         let taken: ConsulFault = ConsulFault(
             "raft apply failed: name '\(name)' aliases an existing query name")
-        // The state machine refuses only the same spelling, as members of release 0.3 do.
-        let namesakes: [CatalogQuery] = try now { try $0.all.queries() }.filter {
+        // The state machine refuses only the same spelling.
+        let namesakes: [CatalogQuery] = try store.read { try $0.all.queries() }.filter {
             !name.isEmpty && CatalogNames.areSame($0.name, name)
         }
         guard namesakes.isEmpty || namesakes.contains(where: { $0.id == id || $0.name == name }) else {
             throw taken
         }
-        submit(.setQuery(query, isNew: isNew)) { outcome in
+        call.submit(.setQuery(query, isNew: isNew)) { outcome in
             switch outcome {
             case .refusedQuery(.absent): throw Self.absent("\(id)")
             case .refusedQuery(.nameTaken): throw taken
@@ -109,7 +111,7 @@ extension ConsulCall {
             fault.isOfRead = true
             throw fault
         }
-        try find { reader, _ in
+        try queryRunner.find { reader, _ in
             let found = try reader.queries().filter { wanted == nil || $0.id == wanted }
             guard wanted == nil || !found.isEmpty else { throw ConsulFault(.notFound, "Query not found") }
             let index = try reader.all.queriesIndex()
@@ -134,15 +136,16 @@ extension ConsulCall {
         return query
     }
 
-    func ask(_ name: String, explains: Bool) throws(ConsulFault) {
+    func execute(_ name: String, explains: Bool) throws(ConsulFault) {
         let (datacenter, own, near) = (
-            datacenter, nodeName, query.values("near").first
+            datacenter, nodeName, request.query.values("near").first
         )
-        let limit = query.values("limit").first.flatMap { Int($0) } ?? 0
+        let limit = request.query.values("limit").first.flatMap { Int($0) } ?? 0
         let consistency =
-            query.contains("stale") ? "stale" : query.contains("consistent") ? "consistent" : "leader"
+            request.query.contains("stale")
+            ? "stale" : request.query.contains("consistent") ? "consistent" : "leader"
         let access = endpoint.server.access
-        try find { reader, _ in
+        try queryRunner.find { reader, _ in
             let kept = try Self.query(name, in: reader)
             let prepared = try PreparedQuery(kept, askedAs: name, within: reader.budget)
             var members: [JSONValue.Member] = []

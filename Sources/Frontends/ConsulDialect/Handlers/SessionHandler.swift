@@ -2,12 +2,14 @@ import Automata
 import Coordination
 import TextForms
 
-// `/v1/session/`: what clients promise to be there by.
-extension ConsulCall {
-    func createSession() throws(ConsulFault) {
+/// `/v1/session/`. Creating, renewing or destroying a session needs `session:write` on its node.
+struct SessionHandler: CallScoped {
+    let call: ConsulCall
+
+    func create() throws(ConsulFault) {
         var wanted: JSONValue = .object([:])
-        if !body.isEmpty {
-            do { wanted = try JSONReader.value(in: body) } catch {
+        if !request.body.isEmpty {
+            do { wanted = try JSONReader.value(in: request.body) } catch {
                 throw ConsulFault(.badRequest, "Request decode failed: \(error)")
             }
             guard case .members = wanted else {
@@ -17,7 +19,7 @@ extension ConsulCall {
                         + "{ LockDelay interface {}; *structs.Alias }")
             }
         }
-        if receiver == nil { try RequestSchema.session.refuseUnknownFields(in: wanted) }
+        if !request.isRPC { try RequestSchema.session.refuseUnknownFields(in: wanted) }
         let fields = RequestFields(wanted)
         var session = CatalogSession(node: nodeName)
         session.name = try fields.text("Name") ?? ""
@@ -30,9 +32,9 @@ extension ConsulCall {
         case let other: throw ConsulFault("Invalid Behavior setting '\(other)'")
         }
         try takeChecks(fields, &session)
-        try rights().demand(.write, .session, session.node)
+        try store.rights().demand(.write, .session, session.node)
         let id = UniqueID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
-        submit(.createSession(id, session)) { outcome in
+        call.submit(.createSession(id, session)) { outcome in
             switch outcome {
             case .refusedSession(.noNode): throw ConsulFault("apply failed: Missing node registration")
             case .refusedSession(.noCheck(let check)):
@@ -101,40 +103,40 @@ extension ConsulCall {
         return UniqueID(text)
     }
 
-    func endSession(_ text: String) throws(ConsulFault) {
-        guard let id = try id(text, "apply failed: ") else { return respond(.json(.flag(true))) }
+    func destroy(_ text: String) throws(ConsulFault) {
+        guard let id = try id(text, "apply failed: ") else { return call.respond(.json(.flag(true))) }
         try demandWriting(id)
-        submit(.endSession(id)) { _ in .json(.flag(true)) }
+        call.submit(.endSession(id)) { _ in .json(.flag(true)) }
     }
 
     private func demandWriting(_ id: UniqueID) throws(ConsulFault) {
         guard endpoint.server.access.settings.isOn else { return }
-        try now { seen in
+        try store.read { seen in
             if let session = try seen.all.session(id) {
                 try seen.rights.demand(.write, .session, session.node)
             }
         }
     }
 
-    func renewSession(_ text: String) throws(ConsulFault) {
+    func renew(_ text: String) throws(ConsulFault) {
         let missing = ConsulFault(.notFound, "Session id '\(text)' not found")
         guard let id = try id(text) else { throw missing }
         try demandWriting(id)
         if endpoint.server.settings.authorizer.traffic.endingSessions.contains(.consul(id)) { throw missing }
-        submit(.renewSession(id)) { [isPretty] outcome in
+        call.submit(.renewSession(id)) { [isPretty = request.isPretty] outcome in
             guard case .session(let session) = outcome else { throw missing }
             return try Self.list([(id, session)], isPretty: isPretty, within: .unlimited)
         }
     }
 
-    func showSession(_ text: String) throws(ConsulFault) {
+    func show(_ text: String) throws(ConsulFault) {
         let id: UniqueID?
         do { id = try self.id(text) } catch {
             var fault = error
             fault.isOfRead = error.status == .internalServerError
             throw fault
         }
-        try find { [isPretty] reader, _ in
+        try queryRunner.find { [isPretty = request.isPretty] reader, _ in
             let session = try id.flatMap { try reader.session($0) }
             let found: [(id: UniqueID, session: CatalogSession)] =
                 if let id, let session { [(id, session)] } else { [] }
@@ -147,9 +149,9 @@ extension ConsulCall {
     }
 
     /// - Parameter node: nil for the sessions of all nodes.
-    func showSessions(of node: String?) throws(ConsulFault) {
-        let isPretty: Bool = isPretty
-        try find { reader, _ in
+    func list(of node: String?) throws(ConsulFault) {
+        let isPretty: Bool = request.isPretty
+        try queryRunner.find { reader, _ in
             let index = try reader.all.sessionsIndex()
             let list: ListResponse = ListResponse(within: reader.budget)
             try reader.visitSessions(of: node) { try list.next().session($0, $1) }

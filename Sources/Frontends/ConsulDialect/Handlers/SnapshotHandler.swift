@@ -2,17 +2,19 @@ import Coordination
 import Endpoints
 import NIOCore
 
-// `/v1/snapshot`: everything that this family's clients have put there, as a file.
-extension ConsulCall {
+/// `/v1/snapshot`: saves and restores the Consul state. Both need `acl:write`, because a snapshot contains the tokens.
+struct SnapshotHandler: CallScoped {
     /// Of the rows that one command has.
     private static let mostBytesAtOnce = 256 << 10
     /// The writes of other APIs wait while the members store one part.
     private static let mostRowsAtOnce: Int = 256
 
-    func answerSnapshot() throws(ConsulFault) {
-        try rights().demand(.write, .acl)
-        guard method == .PUT else {
-            return try find { reader, allowance in
+    let call: ConsulCall
+
+    func handle() throws(ConsulFault) {
+        try store.rights().demand(.write, .acl)
+        guard request.method == .PUT else {
+            return try queryRunner.find { reader, allowance in
                 // It would keep the event loop for long.
                 guard allowance == nil else { throw WorkAllowance.Spent() }
                 let rows = try reader.all.snapshot()
@@ -32,20 +34,20 @@ extension ConsulCall {
                     answer: answer, index: index, changed: index, watched: CatalogKind.key.range(of: []))
             }
         }
-        let (kept, body) = (NIOLoopBound(self, eventLoop: endpoint.eventLoop), body)
+        let (kept, archive) = (NIOLoopBound(self, eventLoop: endpoint.eventLoop), request.body)
         let needsTokens: Bool = endpoint.server.access.settings.isOn
-        endpoint.server.reads.submit(for: ObjectIdentifier(self)) {
+        endpoint.server.reads.submit(for: ObjectIdentifier(call)) {
             let contents = Result { () throws(SnapshotArchive.Fault) in
-                try SnapshotArchive.contents(of: body, needsTokens: needsTokens)
+                try SnapshotArchive.contents(of: archive, needsTokens: needsTokens)
             }
             kept.eventLoop.execute {
-                let call = kept.value
-                guard !call.isOver else { return }
+                let handler: SnapshotHandler = kept.value
+                guard !handler.call.isOver else { return }
                 switch contents {
-                case .success(let contents): call.restore(contents)
-                case .failure(let fault): call.fail(ConsulFault(fault.text))
+                case .success(let contents): handler.restore(contents)
+                case .failure(let fault): handler.call.fail(ConsulFault(fault.text))
                 }
-                call.endpoint.flush()
+                handler.endpoint.flush()
             }
         }
     }
@@ -68,7 +70,7 @@ extension ConsulCall {
         let part = SnapshotPart(
             of: picture, from: number, Array(rows[..<end]), isLast: end == rows.endIndex)
         guard part.isLast else {
-            return submit(.restore(part)) { [self] outcome in
+            return call.submit(.restore(part)) { [self] outcome in
                 try Self.checkRestore(outcome)
                 send(rows[end...], of: picture, from: number + UInt64(part.rows.count), contents)
                 endpoint.flush()
@@ -78,15 +80,15 @@ extension ConsulCall {
         // The handler gets the outcome of the restore, and then one for each session, lock and query.
         var pending: Int = contents.sessions.reduce(1) { $0 + $1.creation.count }
         var skipped: [String: Int] = contents.skipped
-        let handler: OutcomeHandler = { [self] outcome in
+        let handler: ConsulCall.OutcomeHandler = { [self] outcome in
             try Self.checkRestore(outcome)
             if let omission: String = Self.omission(outcome) { skipped[omission, default: 0] += 1 }
             pending -= 1
             return pending == 0 ? reportRestore(skipped) : nil
         }
         let jump = RevisionJump(toClockAt: ClientTraffic.unixMilliseconds)
-        submit(SessionRestore(nil, jump: jump)) { [self] _ in
-            submit(SessionRestore(part, jump: jump), handler)
+        call.submit(SessionRestore(nil, jump: jump)) { [self] _ in
+            call.submit(SessionRestore(part, jump: jump), handler)
             endpoint.flush()
             return nil
         }

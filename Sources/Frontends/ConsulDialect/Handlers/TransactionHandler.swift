@@ -2,31 +2,19 @@ import Coordination
 import NIOCore
 import TextForms
 
-// `/v1/txn`: several operations that take effect together.
-extension ConsulCall {
+/// `/v1/txn`. If any operation of a writing transaction is malformed or denied, nothing is submitted.
+struct TransactionHandler: CallScoped {
     private static let mostOperations = 128
     /// Larger results are not encoded on the event loop.
     private static let mostInlineBytes: Int = 256 << 10
     private static let exceedsLimit: String =
         "exceeds the limit of \(ResponseBudget.defaultLimitBytes >> 20) MiB"
 
-    /// An operation, or why it is none.
-    struct Part: Sendable {
-        var operation: TransactionOperation?
-        var fault = ""
-        var writes = false
+    let call: ConsulCall
 
-        init(_ operation: TransactionOperation) {
-            self.operation = operation
-            writes = !operation.changesNothing
-        }
-
-        init(fault: String, writes: Bool = false) { (self.fault, self.writes) = (fault, writes) }
-    }
-
-    func transact() throws(ConsulFault) {
+    func handle() throws(ConsulFault) {
         let parsed: JSONValue
-        do { parsed = try JSONReader.value(in: body) } catch {
+        do { parsed = try JSONReader.value(in: request.body) } catch {
             throw ConsulFault(.badRequest, "Failed to parse body: \(error)")
         }
         guard case .list(let elements) = parsed else {
@@ -39,24 +27,25 @@ extension ConsulCall {
                 .payloadTooLarge,
                 "Transaction contains too many operations (\(elements.count) > \(Self.mostOperations))")
         }
-        if receiver == nil {
+        if !request.isRPC {
             try RequestSchema.transaction.refuseUnknownFields(in: parsed, as: "Failed to parse body")
         }
-        var parts: [Part] = []
+        var parts: [TransactionPart] = []
         for element in elements {
             for kind in ["KV", "Node", "Service", "Check"] {
                 guard let value = element[kind], value != .null else { continue }
                 try RequestFields(kind == "KV" ? value : value[kind] ?? .null).refuseEnterpriseFields()
-                parts.append(try kind == "KV" ? Self.keyPart(value) : Self.placePart(kind, value))
+                parts.append(
+                    try kind == "KV" ? TransactionPart.key(value) : TransactionPart.place(kind, value))
             }
         }
         let writes = parts.contains(where: \.writes)
         if writes { try refuseDenied(&parts) }
         let operations = parts.compactMap(\.operation)
         guard operations.count == parts.count, writes else { return try look(parts, writes: writes) }
-        let rights = try rights()
+        let rights = try store.rights()
         try refuseOversizedResponse(of: operations)
-        submit(.transaction(operations)) { [self] outcome in
+        call.submit(.transaction(operations)) { [self] outcome in
             switch outcome {
             case .transaction(let results): return response(with: results, for: rights)
             case .responseTooLarge:
@@ -66,7 +55,7 @@ extension ConsulCall {
                         + "do not repeat it, and read the keys with GET /v1/kv")
             case .failedTransaction(let failures):
                 let errors = failures.map {
-                    ($0.operation, Self.text($0.refusal, of: operations[$0.operation]))
+                    ($0.operation, $0.refusal.message(for: operations[$0.operation]))
                 }
                 return Self.failure(.object(["Results": .null, "Errors": Self.json(errors)]))
             default: throw ConsulFault(unexpected: outcome)
@@ -78,7 +67,7 @@ extension ConsulCall {
     private func refuseOversizedResponse(of operations: [TransactionOperation]) throws(ConsulFault) {
         let readsTree: Bool = operations.contains { if case .key(.getTree) = $0 { true } else { false } }
         guard readsTree || operations.count(where: \.changesNothing) > 32,
-            case .responseTooLarge = try now({ try $0.all.outcome(of: operations) })
+            case .responseTooLarge = try store.read({ try $0.all.outcome(of: operations) })
         else { return }
         throw ConsulFault(
             .payloadTooLarge,
@@ -89,16 +78,16 @@ extension ConsulCall {
     /// Returns the response of an applied transaction, or nil if it is large and the read pool encodes it.
     private func response(with results: [TransactionResult], for rights: AccessRights) -> ConsulAnswer? {
         let datacenter = datacenter
-        let body: @Sendable () -> JSONValue = {
+        let makeBody: @Sendable () -> JSONValue = {
             .object(["Results": Self.json(results, for: rights, in: datacenter), "Errors": .null])
         }
         guard
             results.count > Self.mostOperations
                 || results.reduce(0, { $0 + $1.byteCount }) > Self.mostInlineBytes
-        else { return .json(body()) }
-        let (kept, isPretty) = (NIOLoopBound(self, eventLoop: endpoint.eventLoop), query.contains("pretty"))
-        endpoint.server.reads.submit(for: ObjectIdentifier(self), deliveringTo: endpoint.eventLoop) {
-            let encoded = body().encoded(isPretty: isPretty)
+        else { return .json(makeBody()) }
+        let (kept, isPretty) = (NIOLoopBound(call, eventLoop: endpoint.eventLoop), request.isPretty)
+        endpoint.server.reads.submit(for: ObjectIdentifier(call), deliveringTo: endpoint.eventLoop) {
+            let encoded = makeBody().encoded(isPretty: isPretty)
             kept.eventLoop.execute {
                 var answer = ConsulAnswer(body: .raw(encoded))
                 answer.type = "application/json"
@@ -110,9 +99,9 @@ extension ConsulCall {
     }
 
     /// Where anything may not be done nothing is, and only that is told.
-    private func refuseDenied(_ parts: inout [Part]) throws(ConsulFault) {
+    private func refuseDenied(_ parts: inout [TransactionPart]) throws(ConsulFault) {
         guard endpoint.server.access.settings.isOn else { return }
-        let denied = try now { seen in
+        let denied = try store.read { seen in
             try parts.indices.filter { index in
                 try parts[index].operation.map { try !seen.allows($0) } ?? false
             }
@@ -126,9 +115,9 @@ extension ConsulCall {
     }
 
     /// Nothing is to be written, as everything only reads or something is wrong already; what else fails is told as well.
-    private func look(_ parts: [Part], writes: Bool) throws(ConsulFault) {
+    private func look(_ parts: [TransactionPart], writes: Bool) throws(ConsulFault) {
         let datacenter = datacenter
-        try find { reader, allowance in
+        try queryRunner.find { reader, allowance in
             // What may not be read is left out.
             let places = try parts.indices.filter {
                 try parts[$0].operation.map { try reader.allows($0) } ?? false
@@ -147,7 +136,7 @@ extension ConsulCall {
                     "The response of the read-only transaction \(Self.exceedsLimit); read fewer keys at once")
             }
             var errors = failures.map {
-                (places[$0.operation], Self.text($0.refusal, of: operations[$0.operation]))
+                (places[$0.operation], $0.refusal.message(for: operations[$0.operation]))
             }
             errors += parts.indices.filter { !parts[$0].fault.isEmpty }.map { ($0, parts[$0].fault) }
             errors.sort { $0.0 < $1.0 }
@@ -187,7 +176,7 @@ extension ConsulCall {
             seen.map { result in
                 switch result {
                 case .key(let found):
-                    .object(["KV": json(found.key, found.record, showsValue: found.showsValue)])
+                    .object(["KV": KVReadHandler.json(found.key, found.record, showsValue: found.showsValue)])
                 case .node(let node): .object(["Node": .node(node, in: datacenter)])
                 case .service(let service): .object(["Service": .service(service, tellsNoTags: true)])
                 case .check(let check, let node, let service):

@@ -1,9 +1,20 @@
 import Coordination
 import TextForms
 
-// What clients write into transactions, and why that fails.
-extension ConsulCall {
-    static func keyPart(_ value: JSONValue) throws(ConsulFault) -> Part {
+/// One element of a transaction's body: a parsed operation, or the reason why it is invalid.
+struct TransactionPart: Sendable {
+    var operation: TransactionOperation?
+    var fault = ""
+    var writes = false
+
+    init(_ operation: TransactionOperation) {
+        self.operation = operation
+        writes = !operation.changesNothing
+    }
+
+    init(fault: String, writes: Bool = false) { (self.fault, self.writes) = (fault, writes) }
+
+    static func key(_ value: JSONValue) throws(ConsulFault) -> TransactionPart {
         let fields = RequestFields(value)
         func fault(_ text: String) -> ConsulFault {
             ConsulFault(.badRequest, "Failed to parse body: \(text)")
@@ -46,26 +57,28 @@ extension ConsulCall {
         case "check-index": operation = .checkIndex(key, index)
         case "check-session": operation = session.map { .checkSession(key, $0) }
         case "check-not-exists": operation = .checkAbsence(key)
-        default: return Part(fault: "unknown KV verb \"\(verb)\"")
+        default: return TransactionPart(fault: "unknown KV verb \"\(verb)\"")
         }
         guard let operation else {
-            return Part(
+            return TransactionPart(
                 fault: text.isEmpty ? "missing session" : "invalid session \"\(text)\"",
                 writes: verb != "check-session")
         }
         guard !key.isEmpty || verb.hasSuffix("-tree") else {
-            return Part(fault: "Must provide key", writes: !operation.changesNothing)
+            return TransactionPart(fault: "Must provide key", writes: !operation.changesNothing)
         }
-        return Part(.key(operation))
+        return TransactionPart(.key(operation))
     }
 
-    static func placePart(_ kind: String, _ value: JSONValue) throws(ConsulFault) -> Part {
+    static func place(_ kind: String, _ value: JSONValue) throws(ConsulFault) -> TransactionPart {
         let fields = RequestFields(value)
         let verbs: [String: PlaceOperation.Verb] = [
             "get": .get, "set": .set, "cas": .setAtIndex, "delete": .delete, "delete-cas": .deleteAtIndex,
         ]
         let word = try fields.text("Verb") ?? ""
-        guard let verb = verbs[word] else { return Part(fault: "unknown \(kind) verb \"\(word)\"") }
+        guard let verb = verbs[word] else {
+            return TransactionPart(fault: "unknown \(kind) verb \"\(word)\"")
+        }
         let inner = RequestFields(value[kind] ?? .null)
         let (node, place): (String, PlaceOperation.Place)
         switch kind {
@@ -79,16 +92,17 @@ extension ConsulCall {
             node = try inner.text("Node") ?? ""
             place = .check(try inner.check(), on: node)
         }
-        guard !node.isEmpty else { return Part(fault: "Must provide node", writes: verb != .get) }
+        guard !node.isEmpty else { return TransactionPart(fault: "Must provide node", writes: verb != .get) }
         let index = UInt64(max(0, try inner.number("ModifyIndex") ?? 0))
-        return Part(.place(PlaceOperation(verb, place, index: index)))
+        return TransactionPart(.place(PlaceOperation(verb, place, index: index)))
     }
+}
 
-    // MARK: Why something has failed
-
-    static func text(_ refusal: OperationRefusal, of operation: TransactionOperation) -> String {
-        switch (refusal, operation) {
-        case (.key(let refusal), .key(let operation)): return text(refusal, of: operation)
+extension OperationRefusal {
+    /// The error of a failed operation, in Consul's words.
+    func message(for operation: TransactionOperation) -> String {
+        switch (self, operation) {
+        case (.key(let refusal), .key(let operation)): return Self.message(refusal, of: operation)
         case (.noNode, _): return "Missing node registration"
         case (.noService, _): return "Missing service registration"
         case (_, .place(let operation)):
@@ -98,13 +112,13 @@ extension ConsulCall {
                 case .service(let service, let node): "service \"\(service.id)\" on node \"\(node)\""
                 case .check(let check, let node): "check \"\(check.id)\" on node \"\(node)\""
                 }
-            guard refusal == .staleIndex else { return "\(name) doesn't exist" }
+            guard self == .staleIndex else { return "\(name) doesn't exist" }
             return "failed to \(operation.verb == .deleteAtIndex ? "delete" : "set") \(name), index is stale"
-        default: return "\(refusal)"
+        default: return "\(self)"
         }
     }
 
-    private static func text(_ refusal: KeyRefusal, of operation: KeyOperation) -> String {
+    private static func message(_ refusal: KeyRefusal, of operation: KeyOperation) -> String {
         let check =
             switch operation {
             case .checkIndex: "failed to check index, "

@@ -18,7 +18,7 @@ extension ConsulStateImport {
         let id: String = try identifier("ID", in: fields)
         let members: [JSONValue.Member] =
             try strings(["ID", "Name", "Description"], in: fields) + grants(in: fields)
-        var document: CatalogDocument = ConsulCall.newDocument(.role, id, .members(members))
+        var document = CatalogDocument(.role, id, json: .members(members))
         document.alias = try fields.text("Name")?.lowercased() ?? ""
         rows.append(SnapshotRow(document))
     }
@@ -42,7 +42,7 @@ extension ConsulStateImport {
             .init(name: "Expires", value: .number(expires)),
         ]
         let id: String = try identifier("AccessorID", in: fields)
-        var document: CatalogDocument = ConsulCall.newDocument(.token, id, .members(members))
+        var document = CatalogDocument(.token, id, json: .members(members))
         document.alias = try fields.text("SecretID") ?? ""
         hasTokens = hasTokens || id != AccessToken.anonymous
         rows.append(SnapshotRow(document))

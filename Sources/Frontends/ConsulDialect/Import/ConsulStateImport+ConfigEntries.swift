@@ -12,12 +12,13 @@ extension ConsulStateImport {
             reader = MessagePackReader(entry.rawBytes)
             entry = try reader.nextValue()
         }
-        guard ConsulCall.kinds.contains(kind),
+        guard ConfigEntryHandler.kinds.contains(kind),
             case .members(let members) = Self.inAPIForm(entry.withBytesAsText)
         else { return skip("configuration entries of unknown kinds") }
         // A kind that has only one entry stores no name.
         let name: String = try RequestFields(.members(members)).text("Name") ?? kind
-        rows.append(SnapshotRow(ConsulCall.configEntry(kind, name, members.filter { $0.name != "Hash" })))
+        rows.append(
+            SnapshotRow(ConfigEntryHandler.configEntry(kind, name, members.filter { $0.name != "Hash" })))
     }
 
     /// Converts one field of a record.

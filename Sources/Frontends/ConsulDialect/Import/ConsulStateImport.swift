@@ -210,9 +210,9 @@ private struct ImportedAuthority {
             let key: String = keys[certificate.filter { !$0.isWhitespace }], UniqueID(clusterID) != nil,
             AgentCertificateAuthority.isUsable(certificate: certificate, key: key)
         else { return nil }
-        return ConsulCall.newDocument(
+        return CatalogDocument(
             .setting, AgentCertificateAuthority.documentName,
-            .object([
+            json: .object([
                 "Certificate": .text(certificate), "Key": .text(key), "ClusterID": .text(clusterID),
                 "KeyType": root.value["PrivateKeyType"] ?? .null,
                 "KeyBits": root.value["PrivateKeyBits"] ?? .null,

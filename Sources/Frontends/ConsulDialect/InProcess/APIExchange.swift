@@ -36,12 +36,12 @@ package final class APIExchange {
         do throws(ConsulFault) {
             try body.admit(body.count + bytes.readableBytes, head) { () throws(ConsulFault) in
                 let call: ConsulCall = makeCall([]) { _ in }
-                try call.authorizeLargeBody(
+                try BodyAuthorization(call: call).authorize(
                     ConsulRoute(path: path), isSnapshotUpload: RequestBody.isSnapshotUpload(head))
                 try demandPrivilege(of: call)
             }
             body.append(bytes)
-        } catch { finish(ConsulCall.absent(error)) }
+        } catch { finish(ConsulAnswer(error)) }
     }
 
     package func start() {
@@ -65,19 +65,21 @@ package final class APIExchange {
     }
 
     private func makeCall(_ body: [UInt8], respond: @escaping (ConsulAnswer) -> Void) -> ConsulCall {
-        let call = ConsulCall(head, path: path, body, on: nil, endpoint)
-        call.receiver = (channel, respond)
-        call.anonymousClient = call.origin.label
-        return call
+        let isUTF8: Bool = String(validating: request.path, as: UTF8.self) != nil
+        let binaryKey: [UInt8]? = isUTF8 ? nil : Array(request.path.dropFirst("kv/".utf8.count))
+        return ConsulCall(
+            ConsulRequest(head, path: path, body: body, binaryKey: binaryKey, isRPC: true),
+            headers: head.headers,
+            from: ClientOrigin(of: channel, isEncrypted: false).label,
+            respondingTo: .rpc(channel, respond: respond), endpoint)
     }
 
     private func route(of call: ConsulCall) throws(ConsulFault) -> ConsulRoute {
         let invalid = ConsulFault(.badRequest, "a name in the request is missing or has invalid characters")
         guard !request.path.contains(where: { $0 < 0x20 || $0 == 0x7F }), let route = ConsulRoute(path: path)
         else { throw invalid }
-        if String(validating: request.path, as: UTF8.self) == nil {
+        if call.request.binaryKey != nil {
             guard case .key = route else { throw invalid }
-            call.binaryKey = Array(request.path.dropFirst("kv/".utf8.count))
         }
         return route
     }
@@ -93,7 +95,7 @@ package final class APIExchange {
             case .keyringRead, .keyringWrite: .keyring
             case .aclWrite: .acl
             }
-        let rights: AccessRights = try call.rights()
+        let rights: AccessRights = try CallerStore(call: call).rights()
         try rights.demand(level, subject)
         guard AccessToken.isCredential(request.token), rights.hasRuleAllowing(level, subject) else {
             throw ConsulFault(
@@ -108,10 +110,11 @@ package final class APIExchange {
         let call: ConsulCall = makeCall([]) { [self] in finish($0) }
         self.call = call
         do throws(ConsulFault) {
-            try call.find(beyond: 0) { [access = endpoint.server.access, secret = call.secret] seen, _ in
+            try QueryRunner(call: call).find(beyond: 0) {
+                [access = endpoint.server.access, secret = call.caller.secret] seen, _ in
                 let found: JSONValue = try lookup.result(
                     for: try access.token(secret, in: seen.all), in: seen)
-                return try ConsulCall.finding(.json(found), about: .policy, in: seen)
+                return try Finding(.json(found), about: .policy, in: seen)
             }
         } catch { call.fail(error) }
         endpoint.flushWithOthers()

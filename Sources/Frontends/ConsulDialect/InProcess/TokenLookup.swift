@@ -32,7 +32,7 @@ package enum TokenLookup: Sendable {
             try ids.distinctByBytes().compactMap { (id: String) -> JSONValue? in
                 guard let document: CatalogDocument = try reader.document(kind, id) else { return nil }
                 guard allowed.contains(id) else { throw ConsulFault(.forbidden, "Permission denied") }
-                return try ConsulCall.access(document, in: reader)
+                return try PolicyHandler.json(document, in: reader)
             })
     }
 

@@ -48,7 +48,3 @@ final class ListResponse {
         pieces.append(writer.drain { ByteBuffer(bytes: $0) })
     }
 }
-
-extension ConsulCall {
-    var isPretty: Bool { query.contains("pretty") }
-}

@@ -40,7 +40,7 @@ extension StoredList {
 
 extension NodeRow {
     func has(_ wanted: [CatalogPair]) throws -> Bool {
-        try wanted.isEmpty || ConsulCall.has(try decoded(), wanted)
+        try wanted.isEmpty || decoded().has(wanted)
     }
 }
 

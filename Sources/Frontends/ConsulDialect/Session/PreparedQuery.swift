@@ -195,9 +195,9 @@ struct PreparedQuery: Sendable {
             comparisons += serviceMeta.count * (instance.service.meta?.count ?? 0)
             try reader.budget.charge(steps: comparisons)
             let tags = excluded.isEmpty ? [] : instance.service.tags ?? []
-            return ConsulCall.has(instance.service, tags: wanted)
+            return instance.service.has(tags: wanted)
                 && excluded.isDisjoint(with: tags.map(CatalogNames.identity(of:)))
-                && ConsulCall.has(instance.node, nodeMeta)
+                && instance.node.has(nodeMeta)
                 && serviceMeta.allSatisfy { (instance.service.meta ?? []).contains($0) }
                 && instance.isWell(onlyPassing: onlyPassing, ignoring: ignored)
         }.shuffled()

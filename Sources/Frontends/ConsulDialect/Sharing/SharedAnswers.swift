@@ -17,7 +17,7 @@ final class SharedAnswers: Sendable {
     struct Entry: Sendable {
         let key: Key
         /// Its body is `.shared`, or `.none`.
-        let finding: ConsulCall.Finding
+        let finding: Finding
         /// False if the request that evaluated it went on waiting, so that no body was kept.
         let isComplete: Bool
         /// The revision of the view in which it was evaluated.

@@ -11,9 +11,9 @@ import Synchronization
 final class SharedRead {
     enum Step {
         /// The finding holds at the revision.
-        case use(ConsulCall.Finding, revision: Int64)
+        case use(Finding, revision: Int64)
         /// The call runs this read, and reports a failure through `abandonEvaluation`.
-        case evaluate(ConsulCall.Read)
+        case evaluate(BlockingQuery.Read)
         /// Another request is evaluating the query. The call gets a new view afterward.
         case wait
     }
@@ -54,20 +54,20 @@ final class SharedRead {
     private var evaluation: Evaluation?
 
     /// Returns nil unless the request is a blocking query whose response can be shared.
-    init?(_ route: ConsulRoute, of call: ConsulCall, acceptsGzip: @autoclosure () -> Bool) {
+    init?(_ route: ConsulRoute, of original: ConsulRequest, acceptsGzip: @autoclosure () -> Bool) {
         // The order by `near` depends on data that is not watched, and `changes` on the client's index.
-        guard call.method == .GET, call.query.values("index").first.flatMap({ UInt64($0) }) ?? 0 > 0,
-            route.isSharable, !call.query.contains("near"), !call.query.contains("changes")
+        guard original.method == .GET, original.query.values("index").first.flatMap({ UInt64($0) }) ?? 0 > 0,
+            route.isSharable, !original.query.contains("near"), !original.query.contains("changes")
         else { return nil }
-        isPretty = call.isPretty
+        isPretty = original.isPretty
         self.acceptsGzip = acceptsGzip()
         // No text contains the bytes that separate the parts, because they are not UTF-8.
-        var request: [UInt8] = [self.acceptsGzip ? 1 : 0] + call.path.utf8
-        for (name, value) in call.query.pairs where !Self.ignoredParameters.contains(name) {
+        var request: [UInt8] = [self.acceptsGzip ? 1 : 0] + original.path.utf8
+        for (name, value) in original.query.pairs where !Self.ignoredParameters.contains(name) {
             request += [0xFF] + name.utf8
             request += [0xFF] + value.utf8
         }
-        if let key: [UInt8] = call.binaryKey { request += [0xFE] + key }
+        if let key: [UInt8] = original.binaryKey { request += [0xFE] + key }
         self.request = request
     }
 
@@ -77,7 +77,7 @@ final class SharedRead {
     /// - Parameter index: the client's. A newer finding ends the wait.
     /// - Parameter hasWaited: whether the client gets a response in any case.
     func next(
-        for call: ConsulCall, _ read: @escaping ConsulCall.Read, in seen: SeenCatalog, index: UInt64,
+        for call: ConsulCall, _ read: @escaping BlockingQuery.Read, in seen: SeenCatalog, index: UInt64,
         hasWaited: Bool
     ) throws -> Step {
         let answers: SharedAnswers = call.endpoint.server.sharedAnswers
@@ -85,7 +85,7 @@ final class SharedRead {
         let revision: Int64 = try LedgerReader(seen.view).revision()
         let needed: Int64 = neededRevision ?? revision
         neededRevision = needed
-        let responds: @Sendable (ConsulCall.Finding) -> Bool = {
+        let responds: @Sendable (Finding) -> Bool = {
             hasWaited || $0.isNewer(than: index)
         }
         // This keeps the responses of one turn of the event loop few.
@@ -114,7 +114,7 @@ final class SharedRead {
         let evaluation = Evaluation(of: key, in: answers)
         self.evaluation = evaluation
         return .evaluate { [request, isPretty, acceptsGzip] seen, allowance in
-            var finding: ConsulCall.Finding = try read(seen, allowance)
+            var finding: Finding = try read(seen, allowance)
             try seen.budget.check(finding.answer, isPretty: isPretty)
             let isComplete: Bool = responds(finding)
             if isComplete {

@@ -137,7 +137,7 @@ extension RequestSchema {
 }
 
 extension ConsulRoute {
-    /// The schema of the body that `ConsulCall.fields` reads for this route, if it has one.
+    /// The schema of the body that `ConsulRequest.fields` reads for this route, if it has one.
     var bodySchema: RequestSchema? {
         switch self {
         case .register: .registration

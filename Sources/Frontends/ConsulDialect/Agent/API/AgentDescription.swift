@@ -97,7 +97,7 @@ struct AgentDescription {
                 "NodeName": .text(name),
                 "NodeID": .text(id), "Revision": .text(""), "Server": .flag(isServer),
                 "Version": .text(ConsulServer.version),
-            ]), "DebugConfig": debugConfig(details), "Coord": ConsulCall.coordinate, "Member": member,
+            ]), "DebugConfig": debugConfig(details), "Coord": CoordinateHandler.coordinate, "Member": member,
             "Stats": statistics(details), "Meta": .pairs(details.meta), "xDS": .null,
         ])
     }

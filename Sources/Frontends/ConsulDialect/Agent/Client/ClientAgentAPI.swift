@@ -69,7 +69,7 @@ package final class ClientAgentAPI: Sendable {
 
     /// The token of a request; empty if it has none.
     package static func secret(of head: HTTPRequestHead) -> String {
-        ConsulCall.secret(QueryParameters(uri: head.uri), head.headers)
+        Caller.secret(QueryParameters(uri: head.uri), head.headers)
     }
 
     /// - Parameter wait: ends a blocking query early when it is completed. The caller must complete it in the end.

@@ -25,7 +25,7 @@ final class AgentConnectionGate: ChannelInboundHandler {
             return context.close(promise: nil)
         }
         // The server's default token is for the clients of its own listeners.
-        if ConsulCall.secret(QueryParameters(uri: head.uri), head.headers).isEmpty {
+        if Caller.secret(QueryParameters(uri: head.uri), head.headers).isEmpty {
             head.headers.replaceOrAdd(name: "X-Consul-Token", value: AccessToken.anonymousSecret)
             head.headers.replaceOrAdd(name: RemoteAgent.defaultTokenHeader, value: "true")
         }
