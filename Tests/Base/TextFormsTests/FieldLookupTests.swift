@@ -1,6 +1,6 @@
 import Testing
 
-@testable import ConsulDialect
+@testable import TextForms
 
 @Suite("Field lookup in requests") struct FieldLookupTests {
     @Test(

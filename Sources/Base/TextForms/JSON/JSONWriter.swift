@@ -1,77 +1,85 @@
-import Glibc
-
 /// Writes compact JSON as Go does, straight into memory. Used by one thread.
-final class JSONWriter {
-    private var start: UnsafeMutablePointer<UInt8>
-    private var capacity: Int = 1024
-    private(set) var count: Int = 0
+public final class JSONWriter {
+    @usableFromInline var start: UnsafeMutablePointer<UInt8>
+    @usableFromInline var capacity: Int = 1024
+    @usableFromInline var written: Int = 0
 
-    init() { start = malloc(capacity).assumingMemoryBound(to: UInt8.self) }
+    public init() { start = .allocate(capacity: capacity) }
 
-    deinit { free(start) }
+    deinit { start.deallocate() }
 
-    var bytes: [UInt8] { [UInt8](UnsafeBufferPointer(start: start, count: count)) }
+    @inlinable
+    public var count: Int { written }
+
+    public var bytes: [UInt8] { [UInt8](UnsafeBufferPointer(start: start, count: count)) }
 
     /// Hands over what has been written, and forgets it. `separate` must not be the next call.
-    func drain<Piece>(_ copy: (UnsafeRawBufferPointer) -> Piece) -> Piece {
-        defer { count = 0 }
+    @inlinable
+    public func drain<Piece>(_ copy: (UnsafeRawBufferPointer) -> Piece) -> Piece {
+        defer { written = 0 }
         return copy(UnsafeRawBufferPointer(start: start, count: count))
     }
 
     /// Returns the end of what has been written, with room for that many bytes.
-    @inline(__always)
-    private func room(for byteCount: Int) -> UnsafeMutablePointer<UInt8> {
+    @inlinable @inline(__always)
+    func room(for byteCount: Int) -> UnsafeMutablePointer<UInt8> {
         if capacity &- count < byteCount { grow(by: byteCount) }
         return start + count
     }
 
-    @inline(never)
-    private func grow(by byteCount: Int) {
+    @usableFromInline @inline(never)
+    func grow(by byteCount: Int) {
         capacity = max(2 * capacity, count + byteCount)
-        start = realloc(start, capacity).assumingMemoryBound(to: UInt8.self)
+        let larger = UnsafeMutablePointer<UInt8>.allocate(capacity: capacity)
+        larger.initialize(from: start, count: count)
+        start.deallocate()
+        start = larger
     }
 
     // MARK: Syntax
 
     /// Writes text that is JSON already.
-    @inline(__always)
-    func raw(_ text: StaticString) {
+    @inlinable @inline(__always)
+    public func raw(_ text: StaticString) {
         room(for: text.utf8CodeUnitCount).update(from: text.utf8Start, count: text.utf8CodeUnitCount)
-        count &+= text.utf8CodeUnitCount
+        written &+= text.utf8CodeUnitCount
     }
 
-    func raw(_ bytes: UnsafeRawBufferPointer) {
+    @inlinable
+    public func raw(_ bytes: UnsafeRawBufferPointer) {
         guard let source: UnsafeRawPointer = bytes.baseAddress else { return }
         UnsafeMutableRawPointer(room(for: bytes.count)).copyMemory(from: source, byteCount: bytes.count)
-        count &+= bytes.count
+        written &+= bytes.count
     }
 
-    @inline(__always)
-    private func byte(_ byte: UInt8) {
+    @inlinable @inline(__always)
+    func byte(_ byte: UInt8) {
         room(for: 1).pointee = byte
-        count &+= 1
+        written &+= 1
     }
 
     /// Begins an element of a list or a member of an object, with a comma unless it is the first.
-    func separate() {
+    @inlinable
+    public func separate() {
         let last: UInt8 = start[count - 1]
         if last != UInt8(ascii: "["), last != UInt8(ascii: "{") { byte(UInt8(ascii: ",")) }
     }
 
     // MARK: Values
 
-    func flag(_ flag: Bool) { raw(flag ? "true" : "false") }
+    @inlinable
+    public func flag(_ flag: Bool) { raw(flag ? "true" : "false") }
 
-    func number(_ number: Int64) {
+    public func number(_ number: Int64) {
         if number < 0 { byte(UInt8(ascii: "-")) }
         self.number(number.magnitude)
     }
 
-    func number(_ number: UInt64) {
+    public func number(_ number: UInt64) {
         var (digits, rest): (Int, UInt64) = (1, number)
         while rest >= 10 { (digits, rest) = (digits &+ 1, rest / 10) }
         let target: UnsafeMutablePointer<UInt8> = room(for: digits)
-        count &+= digits
+        written &+= digits
         rest = number
         while digits > 0 {
             digits &-= 1
@@ -80,13 +88,13 @@ final class JSONWriter {
         }
     }
 
-    func text(_ text: String) {
+    public func text(_ text: String) {
         var text: String = text
         text.withUTF8 { self.text(UnsafeRawBufferPointer($0)) }
     }
 
     /// Bytes that are not UTF-8 become U+FFFD.
-    func text(_ text: UnsafeRawBufferPointer) {
+    public func text(_ text: UnsafeRawBufferPointer) {
         let target: UnsafeMutablePointer<UInt8> = room(for: text.count &+ 2)
         target.pointee = UInt8(ascii: "\"")
         var place: Int = 0
@@ -94,7 +102,7 @@ final class JSONWriter {
             target[place &+ 1] = text[place]
             place &+= 1
         }
-        count &+= place &+ 1
+        written &+= place &+ 1
         if place < text.count { escape(UnsafeRawBufferPointer(rebasing: text[place...])) }
         byte(UInt8(ascii: "\""))
     }
@@ -142,7 +150,7 @@ final class JSONWriter {
     }
 
     /// Writes a UUID as a string.
-    func uuid(high: UInt64, low: UInt64) {
+    public func uuid(high: UInt64, low: UInt64) {
         let digits: StaticString = "0123456789abcdef"
         func write(_ number: UInt64, digits count: Int, then end: Unicode.Scalar) {
             let target: UnsafeMutablePointer<UInt8> = room(for: count &+ 1)
@@ -150,7 +158,7 @@ final class JSONWriter {
                 target[place] = digits.utf8Start[Int(number &>> UInt64(4 &* (count &- 1 &- place)) & 15)]
             }
             target[count] = UInt8(ascii: end)
-            self.count &+= count &+ 1
+            written &+= count &+ 1
         }
         byte(UInt8(ascii: "\""))
         write(high >> 32, digits: 8, then: "-")
@@ -161,7 +169,7 @@ final class JSONWriter {
     }
 
     /// Writes a string in the encoding of RFC 4648, section 4.
-    func base64(_ bytes: UnsafeRawBufferPointer) {
+    public func base64(_ bytes: UnsafeRawBufferPointer) {
         let alphabet: StaticString = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
         let letters: UnsafePointer<UInt8> = alphabet.utf8Start
         byte(UInt8(ascii: "\""))
@@ -180,11 +188,11 @@ final class JSONWriter {
             target += 4
             place &+= 3
         }
-        count += length
+        written += length
         byte(UInt8(ascii: "\""))
     }
 
-    func value(_ value: JSONValue) {
+    public func value(_ value: JSONValue) {
         switch value {
         case .null: raw("null")
         case .flag(let flag): self.flag(flag)
@@ -215,7 +223,7 @@ final class JSONWriter {
     /// What has been written, over several lines. It stops early once it has more than `limit` bytes.
     ///
     /// - Parameter step: what a line begins with for each level.
-    func indented(by step: String, limit: Int = .max) -> JSONWriter {
+    public func indented(by step: String, limit: Int = .max) -> JSONWriter {
         let (lines, step): (JSONWriter, [UInt8]) = (JSONWriter(), Array(step.utf8))
         var (level, place, isInText): (Int, Int, Bool) = (0, 0, false)
         func beginLine() {

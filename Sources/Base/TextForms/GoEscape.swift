@@ -1,13 +1,13 @@
 /// The escape sequences of Go's double-quoted strings, which HCL and filters share.
-enum GoEscape {
-    private static let simple: [Unicode.Scalar: UInt8] = [
-        "a": 7, "b": 8, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13, "\"": 0x22, "\\": 0x5C,
+public enum GoEscape {
+    private static let simple: [(letter: Unicode.Scalar, byte: UInt8)] = [
+        ("a", 7), ("b", 8), ("t", 9), ("n", 10), ("v", 11), ("f", 12), ("r", 13), ("\"", 0x22), ("\\", 0x5C),
     ]
 
     /// Reads the sequence after a backslash. Returns its bytes and how many scalars it took, or nil if it is invalid.
     static func decode(_ text: ArraySlice<Unicode.Scalar>) -> (bytes: [UInt8], length: Int)? {
         guard let letter: Unicode.Scalar = text.first else { return nil }
-        if let byte: UInt8 = simple[letter] { return ([byte], 1) }
+        if let byte: UInt8 = simple.first(where: { $0.letter == letter })?.byte { return ([byte], 1) }
         switch letter {
         case "x": return number(text.dropFirst(), digits: 2, radix: 16).map { ([UInt8($0)], 3) }
         case "u", "U":
@@ -23,7 +23,7 @@ enum GoEscape {
     }
 
     /// Returns nil if a sequence is invalid, or if the result is not UTF-8.
-    static func unescaped(_ text: Substring) -> String? {
+    public static func unescaped(_ text: Substring) -> String? {
         var rest: ArraySlice<Unicode.Scalar> = ArraySlice(text.unicodeScalars)
         var bytes: [UInt8] = []
         while let scalar: Unicode.Scalar = rest.popFirst() {

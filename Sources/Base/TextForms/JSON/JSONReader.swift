@@ -1,7 +1,7 @@
 /// Reads JSON (RFC 8259). What is wrong it says in the words of Go's decoder, which clients have seen.
-package struct JSONReader {
-    package struct Fault: Error, CustomStringConvertible {
-        package let description: String
+public struct JSONReader {
+    public struct Fault: Error, CustomStringConvertible {
+        public let description: String
         static let unexpectedEnd = Fault(description: "unexpected EOF")
     }
 
@@ -12,7 +12,7 @@ package struct JSONReader {
     private var allowsTrailingCommas: Bool = false
 
     /// The one value that the bytes are. Whatever follows it is not looked at, as clients may end a line.
-    package static func value(in bytes: [UInt8], allowsTrailingCommas: Bool = false) throws(Fault)
+    public static func value(in bytes: [UInt8], allowsTrailingCommas: Bool = false) throws(Fault)
         -> JSONValue
     {
         var reader = JSONReader(bytes: bytes)

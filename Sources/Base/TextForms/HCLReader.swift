@@ -8,9 +8,9 @@
 /// The reader works on Unicode scalars, and only a line feed ends a line, as in HashiCorp's parser. Otherwise
 /// another line separator or a combining mark could move the end of a comment, a string or a heredoc, and a
 /// policy would grant something other than what its reviewer sees.
-package struct HCLReader {
-    package struct Fault: Error, CustomStringConvertible, Equatable {
-        package let description: String
+public struct HCLReader {
+    public struct Fault: Error, CustomStringConvertible, Equatable {
+        public let description: String
     }
 
     private static let deepest = 100
@@ -21,7 +21,7 @@ package struct HCLReader {
     private var hasOpenInterpolation: Bool = false
 
     /// - Parameter isPolicy: Consul accepts trailing commas in the JSON of a policy, but not in that of a configuration.
-    package static func value(in text: String, isPolicy: Bool = false) throws(Fault) -> JSONValue {
+    public static func value(in text: String, isPolicy: Bool = false) throws(Fault) -> JSONValue {
         if text.unicodeScalars.first(where: { !$0.properties.isWhitespace }) == "{" {
             do { return try JSONReader.value(in: Array(text.utf8), allowsTrailingCommas: isPolicy) } catch {
                 throw Fault(description: error.description)

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import ConsulDialect
+@testable import TextForms
 
 @Suite("HCL") struct HCLReaderTests {
     private func json(_ text: String) throws -> String {
