@@ -26,14 +26,6 @@ package final class LocalAgent: Sendable {
         package init(node: String) { self.node = node }
     }
 
-    /// Where the agent can write to the catalog.
-    package enum Target: Sendable {
-        /// No server is available, or the node is not registered.
-        case none
-        case current
-        case release03
-    }
-
     package struct Failure: Error { package let message: String }
 
     /// How long a request waits for its change to reach the catalog.
@@ -49,7 +41,6 @@ package final class LocalAgent: Sendable {
     private let inheritedUpdates: Mutex<[ItemKey: NodeChange]> = Mutex([:])
     /// Whether a request has waited in vain for a pass that is still running.
     private let isSyncLate = Atomic<Bool>(false)
-    private let release03: Release03Sync?
     private let checks: LocalChecks
 
     /// Loads the state.
@@ -63,11 +54,8 @@ package final class LocalAgent: Sendable {
             throw Failure(message: error.message)
         }
         (self.settings, self.tokens, self.store, self.loop) = (settings, tokens, store, loop)
-        release03 = settings.identity.map {
-            Release03Sync($0, store, link: link, tokens: tokens, info: settings.info)
-        }
-        sync = CatalogSync(store, link: link, tokens: tokens, settings, release03: release03)
-        checks = LocalChecks(settings, store, link: link, tokens: tokens, release03: release03, on: loop)
+        sync = CatalogSync(store, link: link, tokens: tokens, settings)
+        checks = LocalChecks(settings, store, link: link, tokens: tokens, on: loop)
         store.withLocal { $0.syncsOutputAtOnce = settings.syncsOutputAtOnce }
         restoreTokens()
         if store.isNew, let directory: String = settings.directory { importConsulState(from: directory) }
@@ -100,14 +88,14 @@ package final class LocalAgent: Sendable {
     package func start() {
         checks.start { [self] (changes: [NodeChange]) in
             onChanged(changes)
-            if sync.target == .current, store.withLocal(\.hasPending) { sync.startPass() }
+            if sync.canWrite, store.withLocal(\.hasPending) { sync.startPass() }
         }
     }
 
     /// Stops the checks and the writes to the catalog, and saves the state.
     package func stop() async {
         checks.stop()
-        sync.observe(.none, index: nil)
+        sync.observe(canWrite: false, index: nil)
         if store.hasUnwritten { try? await store.save(on: loop).get() }
     }
 
@@ -115,19 +103,10 @@ package final class LocalAgent: Sendable {
 
     /// Reports the state of the servers. Call it every few seconds.
     ///
-    /// - Parameter index: of the node in the catalog; nil if the catalog does not have the node.
-    package func observe(_ target: Target, index: Int64?) {
-        if target != .none { checks.followsCatalog = target == .release03 }
-        sync.observe(target, index: index)
-    }
-
-    /// Whether the servers keep the node's state, so that requests for it are forwarded.
-    package var forwardsRequests: Bool { checks.followsCatalog }
-
-    /// Permits the scripts of a registration that is forwarded.
-    package func noteForwarded(registration: [UInt8]) { release03?.scripts.note(registration: registration) }
-
-    package func sendFarewellToRelease03() async throws { try await release03?.sendFarewell() }
+    /// - Parameters:
+    ///   - canWrite: false if no server is available, or the node is not registered.
+    ///   - index: of the node in the catalog; nil if the catalog does not have the node.
+    package func observe(canWrite: Bool, index: Int64?) { sync.observe(canWrite: canWrite, index: index) }
 
     /// Decides, at the first contact of a client agent without state, whether it takes over the node's services.
     /// The catalog is their only copy if the agent has no state file, or if it ran release 0.3, whose nodes have no ID.
@@ -157,7 +136,7 @@ package final class LocalAgent: Sendable {
     package func synchronize() -> EventLoopFuture<Void> { synchronize(within: Self.syncWait) }
 
     private func synchronize(within limit: TimeAmount) -> EventLoopFuture<Void> {
-        guard sync.target != .none else { return loop.makeSucceededVoidFuture() }
+        guard sync.canWrite else { return loop.makeSucceededVoidFuture() }
         let done: EventLoopPromise<Void> = loop.makePromise()
         let timeout: Scheduled<Void> = loop.scheduleTask(in: limit) { [self] in
             isSyncLate.store(true, ordering: .relaxed)

@@ -7,7 +7,6 @@ final class LocalChecks: Sendable {
     private struct State {
         var timer: RepeatedTask?
         var onChange: @Sendable ([NodeChange]) -> Void = { _ in }
-        var followsCatalog: Bool = false
         /// Of the checks that the runner has; nil if they are not those of the state.
         var version: UInt64?
     }
@@ -18,28 +17,21 @@ final class LocalChecks: Sendable {
     private let store: AgentStore
     private let link: any ServerLink
     private let tokens: AgentTokens
-    private let release03: Release03Sync?
     private let loop: any EventLoop
     private let state: Mutex<State> = Mutex(State())
 
     init(
         _ settings: LocalAgent.Settings, _ store: AgentStore, link: any ServerLink, tokens: AgentTokens,
-        release03: Release03Sync?, on loop: any EventLoop
+        on loop: any EventLoop
     ) {
         (self.settings, self.store, self.link, self.tokens) = (settings, store, link, tokens)
-        (self.release03, self.loop) = (release03, loop)
-    }
-
-    /// Set while servers of release 0.3 keep the checks.
-    var followsCatalog: Bool {
-        get { state.withLock { $0.followsCatalog } }
-        set { state.withLock { $0.followsCatalog = newValue } }
+        self.loop = loop
     }
 
     /// - Parameter onChange: is called after results have changed the state.
     func start(onChange: @escaping @Sendable ([NodeChange]) -> Void) {
         let runner = CheckRunner(
-            on: loop, mayRun: { [self] in mayRun($0, arguments: $1) },
+            on: loop, mayRun: { [self] in mayRun($0) },
             resolve: { [self] in resolve($0, for: $1) },
             report: { [self] in record($0) })
         state.withLock { (state: inout State) in
@@ -53,34 +45,24 @@ final class LocalChecks: Sendable {
     func stop() { state.withLock { $0.timer.take() }?.cancel() }
 
     private func onTick(_ runner: CheckRunner) {
-        if followsCatalog {
-            state.withLock { $0.version = nil }
-            if let checks: [CatalogCheck] = release03?.takeChecks() { runner.update(checks) }
-        } else {
-            commit { $0.expirations(at: store.now) }
-            let known: UInt64? = state.withLock { $0.version }
-            let current: (version: UInt64, checks: [CatalogCheck])? = store.withLocal {
-                (local: inout LocalState) in
-                guard local.checksVersion != known else { return nil }
-                return (
-                    local.checksVersion, local.checks.values.lazy.map(\.value).filter(CheckSchedule.concerns)
-                )
-            }
-            if let current {
-                runner.update(current.checks)
-                state.withLock { $0.version = current.version }
-            }
+        commit { $0.expirations(at: store.now) }
+        let known: UInt64? = state.withLock { $0.version }
+        let current: (version: UInt64, checks: [CatalogCheck])? = store.withLocal {
+            (local: inout LocalState) in
+            guard local.checksVersion != known else { return nil }
+            return (
+                local.checksVersion, local.checks.values.lazy.map(\.value).filter(CheckSchedule.concerns)
+            )
+        }
+        if let current {
+            runner.update(current.checks)
+            state.withLock { $0.version = current.version }
         }
         runner.runDue()
     }
 
     private func record(_ change: NodeChange) {
         guard state.withLock({ $0.timer != nil }) else { return }
-        guard !followsCatalog else {
-            // What does not arrive is found again.
-            Task { try? await release03?.send(change) }
-            return
-        }
         if case .removeService(let id) = change {
             settings.info(
                 "deregistered service \"\(id)\", which was critical for longer than its check allows")
@@ -99,8 +81,7 @@ final class LocalChecks: Sendable {
 
     /// The settings may have changed since a script was stored. Whoever can write to the catalog must not choose what
     /// runs on a client agent.
-    private func mayRun(_ check: CatalogCheck, arguments: [String]) -> Bool {
-        guard !followsCatalog else { return release03?.scripts.allows(arguments) == true }
+    private func mayRun(_ check: CatalogCheck) -> Bool {
         let source: LocalState.Origin.Source? = store.withLocal { (local: inout LocalState) in
             local.checks[ItemKey(check.id)].flatMap { $0.value.probe == check.probe ? $0.origin.source : nil }
         }
@@ -116,7 +97,7 @@ final class LocalChecks: Sendable {
 
     private func resolve(_ alias: AliasProbe, for check: CatalogCheck) -> EventLoopFuture<Probe.Result> {
         let node: String = alias.node.isEmpty ? settings.node : alias.node
-        guard followsCatalog || !CatalogNames.areSame(node, settings.node) else {
+        guard !CatalogNames.areSame(node, settings.node) else {
             let records = LocalNodeRecords(state: store.local, budget: .unlimited)
             return loop.makeCompletedFuture {
                 guard try alias.service.isEmpty || records.service(alias.service) != nil else {

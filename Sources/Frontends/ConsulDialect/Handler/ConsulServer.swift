@@ -148,7 +148,7 @@ package final class ConsulServer: Sendable {
 
     /// Tells the server's own agent whether it can write to the catalog, and what the catalog has for its node.
     package func informLocalAgent() {
-        settings.localAgent?.observe(service.status.leaderID == 0 ? .none : .current, index: ownNodeIndex)
+        settings.localAgent?.observe(canWrite: service.status.leaderID != 0, index: ownNodeIndex)
     }
 
     package var hasOwnNode: Bool { ownNodeIndex != nil }

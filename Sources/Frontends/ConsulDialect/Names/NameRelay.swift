@@ -7,22 +7,19 @@ import NIOPosix
 package struct NameRelay: Sendable {
     /// In the order in which they are asked.
     let servers: [SocketAddress]
-    private var patience: TimeAmount = .seconds(2)
-    private var skipsErrors: Bool = false
+    private let patience: TimeAmount
 
-    package init(servers: [SocketAddress]) { self.servers = servers }
-
-    /// Also tries the next server after any response other than NOERROR and NXDOMAIN.
+    /// Tries the next server after any response other than NOERROR and NXDOMAIN.
     package init(recursors: [SocketAddress], _ settings: DNSSettings) {
         servers = recursors
         patience = settings.recursorTimeout
-        skipsErrors = true
     }
 
     /// What the first that answers says; nil where none does.
     ///
     /// - Parameter isWhole: whether the answer may have more than a packet has room for.
-    package func ask(_ question: [UInt8], isWhole: Bool, on loop: any EventLoop) -> EventLoopFuture<[UInt8]?> {
+    package func ask(_ question: [UInt8], isWhole: Bool, on loop: any EventLoop) -> EventLoopFuture<[UInt8]?>
+    {
         // Each query has a socket of its own while it waits.
         let limiter = ResourceLimiter.current
         guard limiter?.beginRecursorQuery() ?? true else { return loop.makeSucceededFuture(nil) }
@@ -62,7 +59,7 @@ package struct NameRelay: Sendable {
         }
         return answer.futureResult.always { _ in timer.cancel() }.flatMap { found in
             if let found,
-                !skipsErrors || [.done, .noSuchName].contains(DomainAnswer.Code(rawValue: found[3] & 15))
+                [.done, .noSuchName].contains(DomainAnswer.Code(rawValue: found[3] & 15))
             {
                 return loop.makeSucceededFuture(found)
             }

@@ -5,8 +5,14 @@ import Synchronization
 
 /// Runs the probes of a node's checks when they are due, and reports the changes that follow from them.
 final class CheckRunner: Sendable {
-    typealias ScriptRule = @Sendable (CatalogCheck, _ arguments: [String]) -> Bool
+    typealias ScriptRule = @Sendable (CatalogCheck) -> Bool
     typealias AliasResolver = @Sendable (AliasProbe, CatalogCheck) -> EventLoopFuture<Probe.Result>
+
+    private static let scriptRefusal = Probe.Result(
+        status: CatalogCheck.critical,
+        output:
+            "This agent does not run the script, because script checks are disabled or it was not registered here"
+    )
 
     private let schedule: Mutex<CheckSchedule> = Mutex(CheckSchedule())
     private let loop: any EventLoop
@@ -46,8 +52,8 @@ final class CheckRunner: Sendable {
 
     private func run(_ probe: Probe, of check: CatalogCheck) -> EventLoopFuture<Probe.Result> {
         switch probe.way {
-        case .script(let script) where !mayRun(check, script.arguments):
-            loop.makeSucceededFuture(ScriptPermission.refusal)
+        case .script where !mayRun(check):
+            loop.makeSucceededFuture(Self.scriptRefusal)
         case .alias(let alias): resolve(alias, check)
         default: probe.run(on: loop)
         }

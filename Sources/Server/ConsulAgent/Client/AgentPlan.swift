@@ -40,7 +40,6 @@ package struct AgentPlan: Sendable {
             Addresses for DNS, as IP:PORT separated by commas. An empty value disables DNS. \
             Default: 127.0.0.1:8600.
             """),
-        .option("dns-port", .unsigned, "DNS port of servers that run release 0.3. Default: 8600."),
         .option(
             "token", .text,
             """
@@ -77,7 +76,6 @@ package struct AgentPlan: Sendable {
     var httpCacheAge: TimeAmount? = ResponseCache.defaultMaxAge
     var dnsCacheAge: TimeAmount? = ResponseCache.defaultMaxAge
     package var names: [ServerURL] = []
-    var namesPort: UInt16 = 8600
     var recursors: [RecursorAddress] = []
     /// Nil for those of the servers.
     var dns: DNSSettings?
@@ -128,10 +126,6 @@ package struct AgentPlan: Sendable {
             throw UsageError(message: "no HTTP listener is configured; set --listen")
         }
         names = try Self.addresses(text("listen-dns", "127.0.0.1:8600"), "listen-dns")
-        guard let port = UInt16(text("dns-port", "8600")) else {
-            throw UsageError(message: "--dns-port must be at most 65535")
-        }
-        namesPort = port
         tokens = ["agent": text("token", ""), "default": text("client-token", "")]
         acl.expectsACLs = tokens.values.contains { !$0.isEmpty }
         for flag in RelayLimits.agentFlags { limits[flag.name] = line.text(flag.name) }

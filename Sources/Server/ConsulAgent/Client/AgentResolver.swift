@@ -14,8 +14,6 @@ struct AgentResolver: Sendable {
     let recursors: [SocketAddress]
     /// Nil if the agent has no DNS settings of its own, so that those of the servers apply.
     let settings: DNSSettings?
-    /// On which servers of release 0.3 answer DNS queries.
-    let release03Port: Int
     let cache: ResponseCache?
 
     func answer(_ packet: [UInt8], isOverTCP: Bool) -> EventLoopFuture<[UInt8]?> {
@@ -70,22 +68,12 @@ struct AgentResolver: Sendable {
     {
         let loop: any EventLoop = directory.loop
         let servers: [RemoteServer] = directory.candidates.filter(\.responds)
-        guard servers.contains(where: { $0.report != nil }) else {
-            // They take DNS queries only without encryption.
-            let addresses: [SocketAddress] = servers.filter(\.route.isPlainHTTP).compactMap {
-                try? SocketAddress.makeAddressResolvingHost($0.route.host, port: release03Port)
-            }
-            return NameRelay(servers: addresses).ask(packet, isWhole: isOverTCP, on: loop).flatMapThrowing {
-                if $0 == nil { throw ServerFailure.noServers }
-                return $0
-            }
-        }
         // Each query has a connection to a server while it waits.
         let limiter: ResourceLimiter? = ResourceLimiter.current
         guard limiter?.beginRecursorQuery() ?? true else {
             return loop.makeFailedFuture(ServerFailure.noServers)
         }
-        return ask(servers.filter { $0.report != nil }[...], query).always { _ in limiter?.endRecursorQuery()
+        return ask(servers[...], query).always { _ in limiter?.endRecursorQuery()
         }
         .flatMap { (response: [UInt8]) -> EventLoopFuture<[UInt8]?> in
             guard !recursors.isEmpty, query.isUnknownAddress(response: response) else {

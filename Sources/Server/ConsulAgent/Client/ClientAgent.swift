@@ -177,7 +177,7 @@ final class ClientAgent: Sendable {
         let recursors: [SocketAddress] = try plan.recursors.map { try $0.resolve() }
         let resolver = AgentResolver(
             directory: directory, tokens: local.tokens, recursors: recursors, settings: plan.dns,
-            release03Port: Int(plan.namesPort), cache: plan.dnsCacheAge.map(ResponseCache.init))
+            cache: plan.dnsCacheAge.map(ResponseCache.init))
         listeners.dns = try await NameListener.listen(
             on: try plan.names.map { try $0.address }, directory.loop
         ) {

@@ -43,16 +43,13 @@ final class NodeRegistration: @unchecked Sendable {
         agent.knownCluster = directory.pin.nonce
         let usable: [RemoteServer] = directory.candidates.filter(\.isUsable)
         // A report that is still awaited is left from an earlier round.
-        let follower: RemoteServer? = usable.first { $0.report != nil && !$0.isAwaitingResponse }
+        let follower: RemoteServer? = usable.first { !$0.isAwaitingResponse }
         if lastLeaderResponse + Self.leaderSilence > .now() {
             // The leader's response has been handled.
         } else if let follower, let report: HeartbeatReport = follower.report {
             act(on: report, from: follower, isTimed: true)
-        } else if !usable.isEmpty, usable.allSatisfy(\.runsRelease03) {
-            agent.observe(.release03, index: nil)
-            Supervisor.tell(.ready)
         }
-        if usable.isEmpty { agent.observe(.none, index: nil) }
+        if usable.isEmpty { agent.observe(canWrite: false, index: nil) }
         (request ?? directory.loop.makeSucceededVoidFuture()).flatMap { [agent] in
             self.hasStarted ? self.directory.loop.makeSucceededVoidFuture() : agent.synchronize()
         }.whenComplete { [self] _ in
@@ -66,7 +63,7 @@ final class NodeRegistration: @unchecked Sendable {
         agent.decideAdoption(nodeHasID: report.nodeHasID)
         if report.node == .unregistered {
             isRegistered = false
-            agent.observe(.none, index: nil)
+            agent.observe(canWrite: false, index: nil)
         } else {
             succeed(index: report.nodeIndex)
         }
@@ -82,7 +79,7 @@ final class NodeRegistration: @unchecked Sendable {
     }
 
     private func succeed(index: Int64) {
-        agent.observe(.current, index: index)
+        agent.observe(canWrite: true, index: index)
         guard !isRegistered else { return }
         (isRegistered, complaint) = (true, nil)
         agent.synchronize().whenComplete { [log, node] _ in
@@ -93,7 +90,7 @@ final class NodeRegistration: @unchecked Sendable {
 
     private func fail(_ reason: String) {
         isRegistered = false
-        agent.observe(.none, index: nil)
+        agent.observe(canWrite: false, index: nil)
         if reason != complaint { log.warn("cannot register node \(node.name); retrying: \(reason)") }
         complaint = reason
     }
@@ -114,7 +111,6 @@ final class NodeRegistration: @unchecked Sendable {
             try? await request?.get()
             try? await agent.synchronize().get()
             await agent.stop()
-            guard !agent.forwardsRequests else { return try await agent.sendFarewellToRelease03() }
             guard isRegistered else { return }
             var failure: any Error = ServerFailure.noServers
             for server in try await loop.submit({ [self] in directory.candidates.filter(\.isUsable) }).get() {

@@ -14,9 +14,6 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
     private static let hopByHopHeaders: [String] = [
         "connection", "keep-alive", "proxy-connection", "expect", "te", "upgrade",
     ]
-    private static let registrationPaths: [String] = [
-        "/v1/agent/service/register", "/v1/agent/check/register",
-    ]
 
     private let agent: ClientAgent
     private var context: ChannelHandlerContext?
@@ -31,8 +28,6 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
     private var request: HTTPRequestHead?
     private var requestedAt: NIODeadline = .distantPast
     private var status: HTTPResponseStatus?
-    /// The body of a registration with servers of release 0.3, whose scripts may run here.
-    private var registration: [UInt8]?
     private var cachedRead: CachedRead?
     private var isRequestComplete: Bool = false
     private var isClientReadPaused: Bool = false
@@ -118,23 +113,17 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
             let isRepeatable: Bool =
                 [.GET, .HEAD].contains(head.method) || head.uri.hasPrefix("/v1/session/renew/")
             repeatable = isRepeatable ? [] : nil
-            let runsScripts: Bool =
-                agent.plan.scripts == .all && Self.registrationPaths.contains(where: head.uri.hasPrefix)
-            registration = runsScripts ? [] : nil
             untried = agent.directory.candidates
             let outgoing: HTTPRequestHead = forwarded(head)
             cachedRead = agent.cache.flatMap { CachedRead(outgoing, cache: $0) }
             if hasNoServerForCachedRead, respondFromCache() { return }
             send(.head(outgoing))
         case .body(let bytes):
-            registration?.append(contentsOf: bytes.readableBytesView)
-            if registration?.count ?? 0 > agent.plan.maxBodyBytes { registration = nil }
             // Keeping a body for a second attempt would buffer all of it.
             repeatable = nil
             send(.body(.byteBuffer(bytes)))
         case .end:
             isRequestComplete = true
-            if let body: [UInt8] = registration.take() { agent.local.noteForwarded(registration: body) }
             send(.end(nil))
         }
     }
@@ -143,7 +132,6 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
         var headers: HTTPHeaders = head.headers
         for name in Self.hopByHopHeaders { headers.remove(name: name) }
         for (name, value) in agent.directory.headers { headers.replaceOrAdd(name: name, value: value) }
-        if registration != nil { headers.replaceOrAdd(name: RemoteAgent.scriptsHeader, value: "on") }
         // The agent has applied its own `BrowserCheck`, and a server's HTTP port would apply another. Only the web console
         // needs the client's `Host`. HTTP/1.0 does not require that header, but the forwarded request is HTTP/1.1.
         for name: String in ["origin", "sec-fetch-site"] { headers.remove(name: name) }
@@ -280,14 +268,9 @@ final class RequestRelay: ChannelDuplexHandler, ResponseReceiver, @unchecked Sen
                 dropUpstream()
             }
             let channel: any Channel = context.channel
-            // Servers of release 0.3 only authorize these requests.
-            let path: Substring? =
-                status == .ok && request.method == .PUT ? request.uri.prefix { $0 != "?" } : nil
             let written: EventLoopPromise<Void> = context.eventLoop.makePromise()
-            written.futureResult.whenComplete { [agent] _ in
+            written.futureResult.whenComplete { _ in
                 if !request.allowsNextRequest { channel.close(promise: nil) }
-                if path == "/v1/agent/leave" { agent.actions.leave? { _ in } }
-                if path == "/v1/agent/reload" { agent.actions.reload { _ in } }
             }
             deferredEnd = written
             if !channel.isWritable { context.flush() }

@@ -89,7 +89,7 @@ final class ConnectionPool: @unchecked Sendable {
             version: .http1_1, method: request.method, uri: "/v1/" + request.path)
         head.headers = ["Host": "localhost", "Content-Length": String(request.body.count)]
         if !request.token.isEmpty { head.headers.add(name: "X-Consul-Token", value: request.token) }
-        for header in headers + request.headers {
+        for header in headers {
             head.headers.replaceOrAdd(name: header.name, value: header.value)
         }
         connection.channel.write(HTTPClientRequestPart.head(head), promise: nil)

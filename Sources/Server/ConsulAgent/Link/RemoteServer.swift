@@ -8,7 +8,6 @@ final class RemoteServer: @unchecked Sendable {
         case unknown
         case failed(ServerFailure)
         case current(HeartbeatReport)
-        case release03(hasLeader: Bool)
         /// It belongs to another cluster than the agent.
         case foreign
     }
@@ -38,18 +37,11 @@ final class RemoteServer: @unchecked Sendable {
     var route: ServerRoute { routes[active] }
     var pool: ConnectionPool { pools[active] }
     var report: HeartbeatReport? { if case .current(let report) = health { report } else { nil } }
-    var runsRelease03: Bool { if case .release03 = health { true } else { false } }
     var isForeign: Bool { if case .foreign = health { true } else { false } }
-    var responds: Bool { report != nil || runsRelease03 }
+    var responds: Bool { report != nil }
 
     /// Whether it responds and knows a leader.
-    var isUsable: Bool {
-        switch health {
-        case .unknown, .failed, .foreign: false
-        case .current(let report): !report.leaderAddress.isEmpty
-        case .release03(let hasLeader): hasLeader
-        }
-    }
+    var isUsable: Bool { report?.leaderAddress.isEmpty == false }
 
     func disconnect(reason: String) { for pool in pools { pool.closeAll(reason: reason) } }
 
@@ -72,14 +64,10 @@ final class RemoteServer: @unchecked Sendable {
         return pools[index].send(request, headers: headers).flatMapThrowing {
             Health.current(try HeartbeatReport(body: $0))
         }
-        .flatMapError { [self] (error: any Error) in
-            guard (error as? ServerFailure)?.status == 404 else { return loop.makeFailedFuture(error) }
-            var leader = ServerRequest(.GET, "status/leader")
-            leader.timeout = Self.heartbeatTimeout
-            // Without a leader, the body is an empty JSON string.
-            return pools[index].send(leader, headers: []).map {
-                .release03(hasLeader: $0.count > "\"\"\n".utf8.count)
-            }
+        .flatMapErrorThrowing { (error: any Error) in
+            guard (error as? ServerFailure)?.status == 404 else { throw error }
+            throw ServerFailure(
+                status: 404, "the server is not Synod, or its release is too old; upgrade it to 0.5 or later")
         }.map { [self] (health: Health) in
             active = index
             return health

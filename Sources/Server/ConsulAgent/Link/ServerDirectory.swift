@@ -36,7 +36,7 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     /// Are called in every round while no server with a quorum responds.
     var quorumLossHandlers: [ObjectIdentifier: (_ reason: String) -> Void] = [:]
 
-    /// Is called with each response of a server of this release.
+    /// Is called with each response of a server.
     var onReport: (HeartbeatReport, RemoteServer) -> Void = { _, _ in }
     /// Is called when a round of heartbeats is over.
     var onRound: () -> Void = {}
@@ -98,7 +98,6 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     var headers: [(name: String, value: String)] {
         [
             (RemoteAgent.nodeHeader, node.name), (RemoteAgent.tokenHeader, tokens.agent),
-            (RemoteAgent.scriptsHeader, "off"),
         ] + routing.keyHeaders + clusterHeaders
     }
 
@@ -131,14 +130,9 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
             ? members : members + seeds.filter { !learned.contains($0) }.compactMap { servers[$0] }
     }
 
-    /// A server of release 0.3 gets the request only if there is no other.
     func send(_ request: ServerRequest) -> EventLoopFuture<[UInt8]> {
         loop.flatSubmit { [self] in
-            let all: [RemoteServer] = candidates
-            guard
-                let server: RemoteServer = all.first(where: { $0.report != nil })
-                    ?? all.first(where: \.responds)
-            else {
+            guard let server: RemoteServer = candidates.first(where: \.responds) else {
                 return loop.makeFailedFuture(ServerFailure.noServers)
             }
             return send(request, to: server)

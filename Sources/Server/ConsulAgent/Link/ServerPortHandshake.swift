@@ -21,7 +21,6 @@ enum ServerPortHandshake {
 
     static let firstByte: UInt8 = 0xFE
     private static let prefix: [UInt8] = [firstByte] + Array("SYN".utf8) + [1]
-    /// A server of release 0.3 reads this much before it closes the connection.
     private static let requestBytes: Int = 8
 
     static func request(offering offers: [Protection]) -> ByteBuffer {

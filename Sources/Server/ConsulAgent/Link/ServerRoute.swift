@@ -126,7 +126,7 @@ struct ServerRoute: Sendable {
             ready.fail(
                 Unavailable(
                     description:
-                        "the port does not accept client agents; the server is still starting, runs release 0.3, or is not Synod"
+                        "the port does not accept client agents; the server is still starting, is older than release 0.5, or is not Synod"
                 ))
         }
     }

@@ -78,7 +78,7 @@ struct ServerRouting: Sendable {
         return routes(host: url.host, port: Int(url.port))
     }
 
-    /// Servers of release 0.3, and those that `synod serve` starts, take client agents only on their HTTP ports.
+    /// Servers that `synod serve` starts take client agents only on their HTTP ports.
     private func routes(host: String, port: Int) -> [ServerRoute] {
         let main = ServerRoute(host: host, port: port, kind: .serverPort(offers))
         if protectingSetting == nil { return [main, ServerRoute(host: host, port: 8500, kind: .api(nil))] }

@@ -11,7 +11,7 @@ protocol NodeRecords {
     func checks(ofService id: String) throws -> [CatalogCheck]
 }
 
-/// A node as the catalog has it. This serves client agents of release 0.3, which have no state of their own.
+/// A node as the catalog has it.
 struct CatalogNodeRecords: NodeRecords {
     let reader: CatalogReader
     let node: String

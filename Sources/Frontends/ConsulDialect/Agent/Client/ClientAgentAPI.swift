@@ -56,8 +56,7 @@ package final class ClientAgentAPI: Sendable {
     /// Nil for a request that goes to the servers.
     package func request(for head: HTTPRequestHead, hasServer: () -> Bool) -> Request? {
         guard case .path(let path) = RequestTarget(head.method, head.uri),
-            path.hasPrefix("/v1/agent/"), let route = ConsulRoute(path: path),
-            !agent.forwardsRequests
+            path.hasPrefix("/v1/agent/"), let route = ConsulRoute(path: path)
         else { return nil }
         switch route {
         case .agent(.forget), .operators: return nil

@@ -71,7 +71,7 @@ enum NodeChange: Equatable, Sendable {
 }
 
 extension CatalogCheck {
-    /// The check with its whole definition. Agents of release 0.3 read the fields up to `EndsServiceAfter`.
+    /// The check with its whole definition.
     var plan: JSONValue {
         .object([
             "CheckID": .text(id), "Name": .text(name), "Status": .text(status), "Output": .text(output),

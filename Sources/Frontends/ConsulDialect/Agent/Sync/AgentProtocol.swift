@@ -52,15 +52,10 @@ package struct NodeIdentity: Sendable {
         return settings.applied(to: CatalogNode(name: name, address: address))
     }
 
-    package var json: JSONValue { registration(id: id) }
-
-    /// It has no ID, which shows later that the node's state is only in the catalog.
-    var release03Registration: JSONValue { registration(id: "") }
-
     /// Servers refuse a request for another datacenter.
     package var datacenterQuery: String { "?dc=" + ServerRequest.escaped(datacenter ?? "") }
 
-    private func registration(id: String) -> JSONValue {
+    package var json: JSONValue {
         .object([
             "Node": .text(name), "ID": .text(id), "Address": .text(address), "NodeMeta": .pairs(node.meta),
             "TaggedAddresses": .pairs(node.taggedAddresses),
@@ -94,7 +89,7 @@ package struct HeartbeatReport: Sendable {
     /// Empty if the server knows no leader.
     package var leaderAddress: String = ""
     package var servers: [Server] = []
-    /// Nil from a server of release 0.4.
+    /// Nil if the server does not know it.
     package var formation: ClusterFormation?
     package var datacenter: String = ""
     package var domain: String = ""

@@ -13,7 +13,7 @@ final class CatalogSync: Sendable {
     }
 
     private struct State {
-        var target: LocalAgent.Target = .none
+        var canWrite: Bool = false
         /// The node's index in the catalog after the last comparison or write of this agent.
         var index: Int64?
         var observedIndex: Int64?
@@ -33,33 +33,28 @@ final class CatalogSync: Sendable {
     private let link: any ServerLink
     private let tokens: AgentTokens
     private let settings: LocalAgent.Settings
-    private let release03: Release03Sync?
     private let state: Mutex<State> = Mutex(State())
 
-    init(
-        _ store: AgentStore, link: any ServerLink, tokens: AgentTokens, _ settings: LocalAgent.Settings,
-        release03: Release03Sync?
-    ) {
-        (self.store, self.link, self.tokens) = (store, link, tokens)
-        (self.settings, self.release03) = (settings, release03)
+    init(_ store: AgentStore, link: any ServerLink, tokens: AgentTokens, _ settings: LocalAgent.Settings) {
+        (self.store, self.link, self.tokens, self.settings) = (store, link, tokens, settings)
     }
 
-    var target: LocalAgent.Target { state.withLock { $0.target } }
+    var canWrite: Bool { state.withLock { $0.canWrite } }
     /// Why the last pass could not finish.
     var interruption: String? { state.withLock { $0.interruption } }
 
     /// Starts a pass if one is due. The calls of this method also retry what has failed.
     ///
     /// - Parameter index: of the node in the catalog; nil if the catalog does not have the node yet.
-    func observe(_ target: LocalAgent.Target, index: Int64?) {
+    func observe(canWrite: Bool, index: Int64?) {
         let isDue: Bool = state.withLock { (state: inout State) in
             // An index that is still moving may come from this agent's own writes.
             let isForeign: Bool = index != state.index && index == state.observedIndex
-            if target != state.target || isForeign { state.nextComparison = .distantPast }
-            (state.target, state.observedIndex) = (target, index)
-            return target == .release03 || index != nil && state.nextComparison <= .now()
+            if canWrite != state.canWrite || isForeign { state.nextComparison = .distantPast }
+            (state.canWrite, state.observedIndex) = (canWrite, index)
+            return index != nil && state.nextComparison <= .now()
         }
-        if target != .none, isDue || store.withLocal(\.hasPending) { startPass() }
+        if canWrite, isDue || store.withLocal(\.hasPending) { startPass() }
     }
 
     func compareSoon() { state.withLock { $0.nextComparison = .distantPast } }
@@ -101,21 +96,15 @@ final class CatalogSync: Sendable {
     // MARK: A pass
 
     private func pass() async {
-        let (target, compares): (LocalAgent.Target, Bool) = state.withLock { (state: inout State) in
+        let (canWrite, compares): (Bool, Bool) = state.withLock { (state: inout State) in
             state.isQueued = false
-            return (state.target, state.nextComparison <= .now())
+            return (state.canWrite, state.nextComparison <= .now())
         }
-        guard target != .none else { return }
+        guard canWrite else { return }
         var failure: String?
         do {
-            if target == .release03, let release03 {
-                try await release03.sendHeartbeat()
-                try await sendPending { try await release03.send($0, token: $1) }
-                try await release03.fetchChecks()
-            } else {
-                if compares { try await compare() }
-                try await sendPending { try await self.send($0, token: $1) }
-            }
+            if compares { try await compare() }
+            try await sendPending()
         } catch { failure = ServerFailure(error).reason }
         let previous: String? = state.withLock { [failure] (state: inout State) in
             // A request without a response may still take effect.
@@ -123,7 +112,7 @@ final class CatalogSync: Sendable {
             defer { state.interruption = failure }
             return state.interruption
         }
-        guard failure != previous, self.target != .none else { return }
+        guard failure != previous, self.canWrite else { return }
         if let failure {
             settings.warn("cannot write this node's services and checks to the catalog; retrying: \(failure)")
         } else {
@@ -164,17 +153,15 @@ final class CatalogSync: Sendable {
         state.withLock { $0.index = max($0.index ?? 0, index ?? 0) }
     }
 
-    private typealias Sender = @Sendable (SyncStep, _ token: String) async throws -> Void
-
     /// Throws if the servers are unavailable. What has not been sent is then pending again.
-    private func sendPending(_ send: @escaping Sender) async throws {
+    private func sendPending() async throws {
         var failure: ServerFailure?
         for phase: [SyncStep] in store.withLocal({ $0.takeSteps() }) {
             var rest: ArraySlice<SyncStep> = phase[...]
             await withTaskGroup(of: ServerFailure?.self) { group in
                 var running: Int = 0
                 while failure == nil, let step: SyncStep = rest.popFirst() {
-                    group.addTask { await self.attempt(step, send) }
+                    group.addTask { await self.attempt(step) }
                     running += 1
                     if running >= Self.concurrentSteps { failure = await group.next() ?? nil }
                 }
@@ -186,12 +173,12 @@ final class CatalogSync: Sendable {
     }
 
     /// Returns a failure that may pass. A refusal is logged, and the next comparison tries again.
-    private func attempt(_ step: SyncStep, _ send: Sender) async -> ServerFailure? {
+    private func attempt(_ step: SyncStep) async -> ServerFailure? {
         let service: Item = .service(ItemKey(step.serviceID))
         // The catalog still has the former definition of a refused service, which keeps its checks.
         if case .removeCheck = step.change, state.withLock({ $0.refusals[service] }) != nil { return nil }
         var failure: ServerFailure?
-        do { try await send(step, tokens.registrationToken(for: step.origin)) } catch {
+        do { try await send(step, token: tokens.registrationToken(for: step.origin)) } catch {
             failure = ServerFailure(error)
         }
         let refusal: String? = failure.flatMap { $0.isTransient ? nil : "cannot \(step.label): \($0.reason)" }

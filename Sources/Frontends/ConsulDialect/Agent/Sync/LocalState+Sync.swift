@@ -103,13 +103,6 @@ extension LocalState {
         return changes
     }
 
-    mutating func markAllPending() {
-        for (key, service) in services { pendingServices[key] = Pending(id: service.value.id) }
-        for (key, check) in checks {
-            pendingChecks[key] = Pending(id: check.value.id, serviceID: check.value.serviceID)
-        }
-    }
-
     /// Returns the pending work in phases, and marks it as done. The steps of one phase are independent of each other.
     /// Removals come last, so that a service whose check is replaced is never without one.
     mutating func takeSteps() -> [[SyncStep]] {

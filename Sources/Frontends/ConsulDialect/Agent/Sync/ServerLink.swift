@@ -9,7 +9,6 @@ package struct ServerRequest: Sendable {
     package var path: String
     package var token: String
     package var body: [UInt8]
-    package var headers: [(name: String, value: String)] = []
     /// Longer than a server holds a request while it has no leader.
     package var timeout: TimeAmount = .seconds(10)
 
@@ -37,10 +36,10 @@ package struct ServerFailure: Error, Sendable {
 
     package static let noServers = ServerFailure("No known Consul servers")
 
-    /// Whether the same request may succeed soon. A server of release 0.3 responds with 404.
+    /// Whether the same request may succeed soon.
     var isTransient: Bool {
         guard let status else { return true }
-        return [404, 429, 503].contains(status)
+        return [429, 503].contains(status)
             || [
                 "No cluster leader", "rpc error", "the server is shutting down", "not all members understand",
             ]
