@@ -101,11 +101,21 @@ let modules: [Module] = [
             Automata Coordination Endpoints Listening HTTP TextForms CCrypto CZlib NIOCore NIOPosix NIOHTTP1
             CKerberos TLS NIOTLS
             """),
+    Module("ConsulWire", in: .frontends, layer: 4, uses: "Coordination TextForms NIOHTTP1"),
+    Module(
+        "ConsulNode", in: .frontends, layer: 5,
+        uses: """
+            ConsulWire Automata Coordination Listening GRPC TLS TextForms CLinux FileAccess NIOCore NIOPosix
+            NIOHTTP1 NIOTLS
+            """),
+    Module(
+        "ConsulGossip", in: .frontends, layer: 5,
+        uses: "ConsulWire Automata Coordination Serf MessagePack TextForms FileAccess NIOCore NIOPosix"),
     Module(
         "ConsulDialect", in: .frontends, layer: 6,
         uses: """
-            Automata Coordination Endpoints Listening HTTP GRPC TLS DNS TextForms CCrypto CLinux CRE2 CZlib
-            FileAccess NIOCore NIOPosix NIOHTTP1 NIOTLS MessagePack Serf
+            ConsulWire ConsulNode ConsulGossip Automata Coordination Endpoints Listening HTTP TLS DNS
+            TextForms CCrypto CRE2 CZlib NIOCore NIOPosix NIOHTTP1 MessagePack Serf
             """),
     Module(
         "ConsulRPC", in: .frontends, layer: 7,
@@ -300,8 +310,10 @@ let tests: [Module] = [
         "ConsulDialectTests",
         uses: """
             ConsulDialect Coordination Endpoints Member Automata DNS HTTP TextForms NIOCore NIOPosix
-            NIOEmbedded MessagePack Serf
+            NIOEmbedded ConsulNode
             """),
+    Module("ConsulGossipTests", uses: "ConsulGossip Automata Coordination Serf"),
+    Module("ConsulNodeTests", uses: "ConsulNode ConsulWire Automata Coordination TextForms"),
     Module(
         "CounterTests",
         uses: "synod CommandSupport Coordination Endpoints Listening Runtime NIOCore NIOPosix"),
@@ -317,7 +329,7 @@ let tests: [Module] = [
         uses: """
             Automata ProtobufWire TextForms ChubbyProtocol Paxos Replica Coordination Member Runtime HTTP GRPC
             DNS Endpoints EtcdProtobuf EtcdDialect ZooKeeperDialect ConsulDialect ChubbyDialect ConsulAgent
-            NIOCore NIOEmbedded NIOHTTP1 ConsulRPC MessagePack Serf Gossip
+            NIOCore NIOEmbedded NIOHTTP1 ConsulNode ConsulRPC MessagePack Serf Gossip
             """),
     Module("GRPCTestSupport", uses: "CNghttp2 NIOCore NIOPosix"),
     Module(

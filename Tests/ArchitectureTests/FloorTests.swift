@@ -149,6 +149,10 @@ import Testing
         ]
         // A library must not replace libc's `read` in the programs that use it.
         never += floors.all.filter { $0.name != "synod" }.map { ($0.name, ["CSockets"]) }
+        for part in ["ConsulWire", "ConsulNode", "ConsulGossip"] {
+            never.append((part, ["Replica", "Paxos", "Member", "WriteAheadLog"]))
+            never += [("Runtime", [part]), ("CommandSupport", [part])]
+        }
         for dialect in dialects {
             let others = dialects.filter { $0 != dialect }
             never.append((dialect, ["Replica", "Paxos", "Member", "WriteAheadLog", "Runtime"] + others))

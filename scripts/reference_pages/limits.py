@@ -407,7 +407,7 @@ def consul_dns(flags: Flags) -> list[Limit]:
         ),
         Limit("Idle time of a TCP connection", duration(constant(handlers, "patience"))),
         Limit("Queries that are being forwarded", share_of_descriptors("recursorQueries"), "max-dns-recursor-queries"),
-        Limit("Time for a recursor to respond", duration(constant(CONSUL + "Names/NameRelay.swift", "patience"))),
+        Limit("Time for a recursor to respond", duration(constant(CONSUL + "Names/DNSSettings.swift", "recursorTimeout"))),
         Limit(
             "Work on the event loop, for each query",
             f"{count(constant(CONSUL + 'Names/ConsulServer+Names.swift', 'eventLoopUnits'))} units",

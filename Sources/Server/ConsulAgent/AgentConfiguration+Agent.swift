@@ -66,7 +66,7 @@ extension AgentConfiguration {
 
     var usesACLs: Bool { isTrue("acl.enabled") || nonEmptyText("acl_datacenter") != nil }
 
-    var scripts: ConsulSettings.Scripts {
+    var scripts: ScriptPolicy {
         isTrue("enable_script_checks") ? .all : isTrue("enable_local_script_checks") ? .fromFiles : .none
     }
 

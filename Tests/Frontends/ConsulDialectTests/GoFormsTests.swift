@@ -1,6 +1,7 @@
 import Testing
 
 @testable import ConsulDialect
+@testable import ConsulNode
 
 @Suite("Input in the forms that Go programs write") struct GoFormsTests {
     @Test(

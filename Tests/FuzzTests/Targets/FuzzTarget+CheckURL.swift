@@ -1,4 +1,4 @@
-@testable import ConsulDialect
+@testable import ConsulNode
 
 extension FuzzTarget {
     /// The first line of the input is the URL of a check, and each further line is the `Location` of a redirect.

@@ -49,13 +49,13 @@ def admin_routes(name):
 
 def consul_cases():
     """`Enumeration.case` of each route, without the cases that only hold another enumeration."""
-    found = {f"{name.removesuffix('Route')}.{case}" for name in CONSUL_ENUMERATIONS for case in cases("ConsulDialect", name)}
+    found = {f"{name.removesuffix('Route')}.{case}" for name in CONSUL_ENUMERATIONS for case in cases("Consul*", name)}
     return found - {"Consul.agent", "Consul.operators", "Consul.access", "Consul.agentProtocol"}
 
 
 def consul_path_parts():
     """The literals that Consul's paths are compared with. Several paths can lead to one case."""
-    text = "".join(enumeration("ConsulDialect", name) for name in CONSUL_ENUMERATIONS)
+    text = "".join(enumeration("Consul*", name) for name in CONSUL_ENUMERATIONS)
     text += source("ConsulDialect", "FencedPath.swift")
     return {part.strip("/") for part in re.findall(r'(?<!\.tell\()"([a-z0-9/-]+)"', text)} - {""}
 

@@ -226,10 +226,3 @@ struct AccessGrants {
         try self.init(linksIn: RequestFields(.members(rest + kept)), reader)
     }
 }
-
-extension JSONValue {
-    /// What a document of the catalog has been kept as.
-    static func kept(_ document: CatalogDocument) -> JSONValue {
-        (try? JSONReader.value(in: Array(document.text.utf8))) ?? .null
-    }
-}

@@ -21,9 +21,7 @@ package struct ConsulSettings: Sendable {
     package var authorizer: ClusterAuthorizer = ClusterAuthorizer()
     /// What is served below `/ui/`.
     package var console: (any WebApplication)?
-    /// Which checks may run programs, with the rights of this process.
-    package enum Scripts: Sendable { case none, fromFiles, all }
-    package var scripts = Scripts.none
+    package var scripts: ScriptPolicy = .none
     /// Whom to ask for names of other domains, in their order.
     package var nameServers: [SocketAddress] = []
     /// For `agent/self`. A listener that is off has -1.

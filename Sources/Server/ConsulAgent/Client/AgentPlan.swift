@@ -97,7 +97,7 @@ package struct AgentPlan: Sendable {
 
     var node: String { localSettings.node }
     var dataDirectory: String? { localSettings.directory }
-    package var scripts: ConsulSettings.Scripts { localSettings.scripts }
+    package var scripts: ScriptPolicy { localSettings.scripts }
 
     var ports: (http: Int, https: Int, dns: Int) {
         func port(_ urls: [ServerURL]) -> Int {

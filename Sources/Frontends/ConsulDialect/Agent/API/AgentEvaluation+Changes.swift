@@ -134,14 +134,7 @@ extension AgentEvaluation {
 }
 
 extension CatalogCheck {
-    static let maintenanceType: String = "maintenance"
     private static let maxOutputBytes: Int = 4096
-
-    func withResult(of other: CatalogCheck) -> CatalogCheck {
-        var check: CatalogCheck = self
-        (check.status, check.output) = (other.status, other.output)
-        return check
-    }
 
     /// Consul keeps the beginning of a TTL check's output, and says how much it has left out.
     fileprivate static func limited(output: String) -> String {

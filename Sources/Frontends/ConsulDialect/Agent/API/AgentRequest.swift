@@ -96,14 +96,6 @@ extension AgentRoute {
     }
 }
 
-extension RequestFields {
-    init(body: [UInt8]) throws(ConsulFault) {
-        do { self.init(try JSONReader.value(in: body)) } catch {
-            throw ConsulFault(.badRequest, "Request decode failed: \(error)")
-        }
-    }
-}
-
 extension AccessRights {
     func demand(service name: String) throws(ConsulFault) {
         try demand(.write, .service, name, ": Missing service:write on \(name)")

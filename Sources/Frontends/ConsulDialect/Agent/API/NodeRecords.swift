@@ -58,9 +58,7 @@ struct LocalNodeRecords: NodeRecords {
     }
 
     func checks(ofService id: String) throws -> [CatalogCheck] {
-        try (state.services[ItemKey(id)]?.checks ?? []).sorted().compactMap { (key: ItemKey) in
-            try budget.charge(units: 1)
-            return state.checks[key]?.value
-        }
+        try budget.charge(units: state.services[ItemKey(id)]?.checks.count ?? 0)
+        return state.checks(ofService: id)
     }
 }
