@@ -7,8 +7,8 @@ import signal
 import subprocess
 from typing import Any
 
-from etcd_programs import ask
 from harness.programs import Launcher
+from harness.queries import ask
 from harness.servers import free_port
 
 

@@ -14,10 +14,9 @@ import threading
 import time
 import types
 
-from Tests.Conformance.kubernetes import PACKAGES, TOKEN, ControlPlane, config_map
-
 from harness import migration, places, programs
 from harness.certificates import Authority
+from harness.kubernetes import PACKAGES, TOKEN, ControlPlane, config_map
 from harness.migration import PATIENCE, migrate
 from harness.relay import Relay
 from harness.servers import Cluster, free_port, until

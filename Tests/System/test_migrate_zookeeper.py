@@ -13,10 +13,10 @@ import time
 import urllib.request
 
 from harness import migration, zookeeper
+from harness.ensembles import find_kazoo
 from harness.migration import PATIENCE, migrate
 from harness.secured import SUPERUSER
 from harness.servers import until
-from zookeeper_ensemble import find_kazoo
 
 ZNODES = int(os.environ.get("SYNOD_TEST_ZNODES", "2000"))
 RETRY = {"max_tries": -1, "delay": 0.05, "max_delay": 0.2}

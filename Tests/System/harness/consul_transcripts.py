@@ -1,4 +1,4 @@
-"""Asks a client agent the recorded HTTP and DNS questions of `Conformance/consul_recorded.py`, and compares two sites."""
+"""Asks a client agent the recorded HTTP and DNS questions of `test_consul_recorded.py`, and compares two sites."""
 
 import difflib
 import os

@@ -1,7 +1,6 @@
 """MIT's KDC on loopback with two realms, and the ZooKeeper clients that use it."""
 
 import contextlib
-import glob
 import importlib.machinery
 import importlib.util
 import os
@@ -11,7 +10,8 @@ import socket
 import subprocess
 import sys
 
-from . import peers, zookeeper
+from . import zookeeper
+from .ensembles import KAZOO_WITH_SASL, find_kazoo
 from .report import Skip
 from .servers import free_port, until
 from .session import Session
@@ -36,15 +36,11 @@ def run(name, *arguments, text=""):
 
 def find_python_clients():
     """Makes kazoo, pure-sasl and Debian's binding of GSSAPI importable."""
-    from client_suites import python
-    from zookeeper_security import PACKAGES
-
-    venv = os.path.dirname(os.path.dirname(python("zookeeper")))
     binding = importlib.machinery.PathFinder.find_spec("kerberos", ["/usr/lib/python3/dist-packages"])
-    if not binding or not peers.ensure(PACKAGES, venv):
-        raise Skip("kazoo or python3-kerberos is not on this machine")
+    if not binding:
+        raise Skip("python3-kerberos is not on this machine")
+    find_kazoo(KAZOO_WITH_SASL)
     sys.modules["kerberos"] = importlib.util.module_from_spec(binding)
-    sys.path += glob.glob(os.path.join(venv, "lib", "python3*", "site-packages"))
 
 
 class KDC:

@@ -179,9 +179,7 @@ class Cluster:
 
     def __exit__(self, kind, value, trace):
         if kind is not None:
-            for member in self.members:
-                if os.path.exists(member.log):
-                    print(f"--- the end of the log of {member.name} ---\n{member.log_tail()}", flush=True)
+            self.print_logs()
         for member in self.members:
             member.gateway.close()
             if member.running:
@@ -190,6 +188,11 @@ class Cluster:
                 member.process.wait()
         if not self.keeps:
             shutil.rmtree(self.directory, ignore_errors=True)
+
+    def print_logs(self):
+        for member in self.members:
+            if os.path.exists(member.log):
+                print(f"--- the end of the log of {member.name} ---\n{member.log_tail()}", flush=True)
 
     @property
     def endpoints(self):
