@@ -33,6 +33,8 @@ def start_with_limit(member: Member, limit: int) -> None:
     member.binary = os.path.join(member.cluster.directory, f"{member.name}.sh")
     with open(member.binary, "w") as script:
         script.write(f"#!/bin/sh\nulimit -c 0\nulimit -d {limit >> 10}\n")
+        # Swift's backtracer outlives a member that is killed while it crashes, and keeps its ports open.
+        script.write("export SWIFT_BACKTRACE=enable=no\n")
         script.write(f'exec "{program("synod")[0]}" "$@"\n')
     os.chmod(member.binary, 0o700)
     member.start()
