@@ -1,6 +1,7 @@
 """The pytest plugin that makes each script of the table a test item, and runs the items in lanes with --parallel."""
 
 import contextlib
+import sys
 
 import pytest
 
@@ -65,6 +66,8 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
+    # The tests of each folder import packages of the other.
+    sys.path += [str(table.TESTS / folder) for folder in ("System", "Conformance")]
     for area, description in table.AREAS.items():
         config.addinivalue_line("markers", f"{area}: {description}")
     config.pluginmanager.register(Totals(config))

@@ -12,23 +12,19 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-sys.path[:1] = [str(ROOT / "Tests/System"), str(ROOT / "Tests/Conformance")]
+sys.path[:1] = [str(ROOT / "Tests/System")]
 
 
 def downloads() -> None:
-    import client_suites
-    import differential
-    import zookeeper_security
-    import zookeeper_suites
-    from harness import group_casts, peers, programs
+    from harness import client_suites, ensembles, group_casts, peers, programs
     from harness.report import Skip
 
     subprocess.run([ROOT / "scripts/pytest", "--version"])
     peers.ensure()
     peers.ensure(["grpcio==1.86.1", "grpcio-tools==1.86.0"], group_casts.PYTHON)
-    peers.ensure(["grpcio", "grpcio-tools"], differential.VENV)
-    for packages in zookeeper_suites.PACKAGES, zookeeper_security.PACKAGES:
-        peers.ensure(packages, str(Path(client_suites.python("zookeeper")).parents[1]))
+    peers.ensure(["grpcio", "grpcio-tools"], client_suites.venv("differential"))
+    for packages in client_suites.ZOOKEEPER_PACKAGES, ensembles.KAZOO_WITH_SASL:
+        peers.ensure(packages, client_suites.venv("zookeeper"))
     client_suites.prepare("etcd3gw")
     with contextlib.suppress(Skip):
         programs.ensure({"consul": "consul"})
