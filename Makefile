@@ -59,13 +59,16 @@ lab: ## Build only the lab and serve its pages; LAB="--listen HOST:PORT"
 build: bootstrap ## Build .build/debug/synod, which is not optimized
 	$(SWIFT_BUILD) $(QUICK) --product synod
 
-programs: build ## Also build synod-lab and synod-sim beside it
+programs: build ## Also build synod-lab, synod-group and synod-sim beside it
 	$(SWIFT_BUILD) $(QUICK) --product synod-lab
+	$(SWIFT_BUILD) $(QUICK) --product synod-group
 	$(SWIFT_BUILD) $(QUICK) --product synod-sim
 	$(SIMULATED_LIBC) -o .build/debug/libsimulated.so
 
-release: bootstrap ## Build the optimized .build/release/synod
+release: bootstrap ## Build the optimized synod, synod-lab and synod-group in .build/release
 	$(RELEASE_BUILD) --product synod
+	$(RELEASE_BUILD) --product synod-lab
+	$(RELEASE_BUILD) --product synod-group
 
 package: release ## Make a Debian package and a tarball in .build-package
 	scripts/package .build/release/synod .build-package
@@ -96,7 +99,7 @@ lint: ## Check the format of Swift files, and the style and types of new Python 
 STRICT = -debug-info-format none $(WHOLE_MODULE) -Xswiftc -warnings-as-errors
 check: bootstrap lint ## Lint, build everything with warnings as errors, and check the layers
 	scripts/mutations --list >/dev/null
-	set -e; for product in synodPackageTests synod synod-lab synod-sim; do \
+	set -e; for product in synodPackageTests synod synod-lab synod-group synod-sim; do \
 		$(SWIFT_BUILD) --scratch-path .build-check $(STRICT) --product $$product; done
 	set -e; for package in Load Groups Clients; do \
 		swift build --package-path Benchmarks/$$package --scratch-path .build-check/$$package $(STRICT); done
@@ -215,7 +218,7 @@ group-bench: ## Measure multicast in groups of three; GROUP_BENCH="--beside COMM
 format: ## Format the Swift sources
 	swift format --in-place --recursive $(FORMATTED)
 
-reference: build ## Regenerate the pages of flags, ports, metrics, limits and Consul keys
+reference: programs ## Regenerate the pages of flags, ports, metrics, limits and Consul keys
 	SYNOD_BINARY="$(CURDIR)/.build/debug/synod" scripts/reference
 
 function-order: release load ## Regenerate the order of the release's functions; needs x86-64

@@ -42,7 +42,9 @@ let modules: [Module] = [
     Module("ProtobufWire", in: .base, layer: 0, part: .core),
     Module("MessagePack", in: .base, layer: 0, part: .core),
     Module("TextForms", in: .base, layer: 0, part: .core),
+    Module("CommandSummaries", in: .base, layer: 3, part: .lab, uses: "TextForms"),
     Module("FileAccess", in: .base, layer: 3, part: .lab),
+    Module("CommandBasics", in: .base, layer: 4, uses: "FileAccess ArgumentParser"),
     Module("AgeEncryption", in: .base, layer: 3, uses: "TextForms CCrypto"),
 
     Module("ChubbyProtocol", in: .protocols, layer: 1, part: .core, uses: "ProtobufWire"),
@@ -201,13 +203,14 @@ let modules: [Module] = [
         uses: """
             Simulation TextForms Lab Exploration SpaceTime ModelChecking Impossibility GroupSimulation
             Linearizability SnapshotSimulation ClusterSimulation Models RunSolver FileAccess GossipSimulation
+            CommandSummaries
             """),
 
     Module(
         "CommandSupport", in: .server, layer: 7,
         uses: """
-            Automata CLinux Coordination HTTP Hosting Listening Runtime TLS TextForms WriteAheadLog FileAccess
-            AgeEncryption NIOCore NIOPosix NIOHTTP1 ArgumentParser
+            Automata CLinux Coordination HTTP Listening Runtime TLS TextForms WriteAheadLog FileAccess
+            CommandBasics AgeEncryption NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
     Module(
         "ConsulCLI", in: .clients, layer: 8,
@@ -245,7 +248,7 @@ let modules: [Module] = [
     Module(
         "ChubbyProxy", in: .clients, layer: 9,
         uses: """
-            Automata ChubbyCLI ChubbyDialect ChubbyProtocol CommandSupport Coordination GRPC Hosting Listening
+            Automata ChubbyCLI ChubbyDialect ChubbyProtocol CommandSupport Coordination GRPC Listening
             Runtime SynodClient FileAccess NIOCore NIOPosix ArgumentParser
             """),
     Module(
@@ -253,11 +256,17 @@ let modules: [Module] = [
         uses: "Automata Simulation ProtobufWire TextForms FileAccess SynodClient CLinux CSimulatedLibc"),
     Module("SynodLab", in: .programs, layer: 9, part: .lab, uses: "StudyCommands FileAccess"),
     Module(
+        "SynodGroup", in: .programs, layer: 9,
+        uses: """
+            CommandBasics CommandSummaries FileAccess GRPC GroupService HTTP Hosting HostingTLS CJemalloc
+            COldGlibc CSockets NIOCore NIOPosix NIOHTTP1 ArgumentParser
+            """),
+    Module(
         "synod", in: .programs, layer: 10,
         uses: """
             Automata Paxos Replica Coordination WriteAheadLog LMDBStore Runtime Listening GRPC HTTP TLS
-            Endpoints EtcdDialect ZooKeeperDialect ConsulDialect Hosting ChubbyProtocol ChubbyDialect
-            HostingTLS GroupService StudyCommands CommandSupport ConsulCLI ConsulAgent ChubbyCLI ChubbyProxy AdminAPI
+            Endpoints EtcdDialect ZooKeeperDialect ConsulDialect ChubbyProtocol ChubbyDialect
+            CommandSummaries CommandSupport ConsulCLI ConsulAgent ChubbyCLI ChubbyProxy AdminAPI
             AdminCLI ScheduledBackups Migration TextForms CLinux CJemalloc CResolver CYaml FileAccess CSockets
             COldGlibc NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
@@ -461,6 +470,7 @@ let products: [Product] =
     + (part == .server
         ? [
             .executable(name: "synod", targets: ["synod"]),
+            .executable(name: "synod-group", targets: ["SynodGroup"]),
             .executable(name: "synod-sim", targets: ["ServerSimulation"]),
         ] : [])
     // This replaces libc's `read` in a program that links it. Sources/System/CSockets/read.c says who needs that.
@@ -496,12 +506,16 @@ func target(_ module: Module) -> Target {
         return .testTarget(
             name: name, dependencies: uses, path: path, exclude: exclude, swiftSettings: settings)
     }
-    if ["synod", "SynodLab", "ServerSimulation"].contains(name) {
+    if module.folder == .programs || name == "ServerSimulation" {
         // gold would warn about the use of mktemp in Swift's static Foundation.
-        let lld: LinkerSetting = .unsafeFlags(["-use-ld=lld"], .when(configuration: .release))
+        let lld: [LinkerSetting] =
+            part == .server ? [.unsafeFlags(["-use-ld=lld"], .when(configuration: .release))] : []
+        // The lab builds without C libraries, but as part of a package it has the server's allocator and oldest glibc.
+        let packaged: [Target.Dependency] =
+            name == "SynodLab" && part == .server ? ["CJemalloc", "COldGlibc"] : []
         return .executableTarget(
-            name: name, dependencies: uses, path: path, swiftSettings: settings,
-            linkerSettings: ["synod": [functionOrder()], "ServerSimulation": [lld]][name] ?? [])
+            name: name, dependencies: uses + packaged, path: path, swiftSettings: settings,
+            linkerSettings: name == "synod" ? [functionOrder()] : lld)
     }
     return .target(name: name, dependencies: uses, path: path, exclude: exclude, swiftSettings: settings)
 }
@@ -547,7 +561,7 @@ func swiftSettings(of module: Module) -> [SwiftSetting] {
 /// Optimization makes a module four times as slow to compile, so each profile spends it only where that pays.
 func staysUnoptimized(_ module: Module) -> Bool {
     // These read flags, connect the other modules and print. Loops over data belong in lower layers.
-    let wiring: [String] = ["synod", "StudyCommands", "Lab"]
+    let wiring: [String] = ["synod", "SynodGroup", "StudyCommands", "Lab"]
     // Tests send little work through these.
     let lightlyUsed: [String] = [
         "AdminAPI", "AdminCLI", "ChubbyCLI", "ChubbyProxy", "ConsulAgent", "ConsulCLI", "ConsulRPC",

@@ -86,7 +86,7 @@ SERVER = [
 ]
 
 AGENT_PLAN = "Server/ConsulAgent/Client/AgentPlan.swift"
-LISTEN_OPTION = r'var listen: HostAddress = "([^"]+)"'
+LISTEN_OPTION = r'var listen: \w+Address = "([^"]+)"'
 METRICS = Listener("listen-metrics", "Metrics", "HTTP", UNSECURED)
 COMMANDS = {
     "agent": [
@@ -116,7 +116,7 @@ COMMANDS = {
             "Process groups",
             "gRPC",
             "Nothing. Every client can join a group.",
-            ("Programs/synod/Group/GroupCommand.swift", LISTEN_OPTION),
+            ("Programs/SynodGroup/GroupCommand.swift", LISTEN_OPTION),
         ),
         METRICS,
     ],

@@ -5,7 +5,6 @@ import CommandSupport
 import FileAccess
 import GRPC
 import Glibc
-import Hosting
 import Listening
 import NIOCore
 import NIOPosix
@@ -27,8 +26,8 @@ package struct ProxyCommand: ParsableCommand {
             """)
 
     @OptionGroup var options: CellOptions
-    @Option(help: "Address on which to listen for clients, as HOST:PORT.") var listen: HostAddress =
-        "127.0.0.1:2391"
+    @Option(help: "Address on which to listen for clients, as HOST:PORT.")
+    var listen: ListenAddress = "127.0.0.1:2391"
     @Option(help: ArgumentHelp(ResourceLimit.connections.help)) var maxConnections: String = "0"
     @Option(help: ArgumentHelp(ResourceLimit.connectionsPerAddress.help)) var maxConnectionsPerAddress:
         String = "0"

@@ -2,8 +2,7 @@ import FileAccess
 import Glibc
 import StudyCommands
 
-/// `synod-lab check …`, `synod-lab simulate …`: what `synod` does apart from serving, in a program that builds in
-/// seconds.
+/// The binary `synod-lab`. `synod check`, `synod simulate`, `synod lab` and `synod linearizable` execute it.
 @main enum SynodLab {
     static func main() {
         StandardStreams.checkAtExit()
@@ -13,7 +12,7 @@ import StudyCommands
             exit(arguments.isEmpty ? 2 : 0)
         }
         guard let command = StudyCommand.named(name) else {
-            exit(StudyCommand.refuse(name, program: "synod-lab", others: ["help"]))
+            exit(StudyCommand.refuse(name, program: "synod-lab"))
         }
         exit(command.run(Array(arguments.dropFirst())))
     }

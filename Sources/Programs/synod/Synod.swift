@@ -3,6 +3,7 @@ import ArgumentParser
 import CJemalloc
 import ChubbyCLI
 import ChubbyProxy
+import CommandSummaries
 import CommandSupport
 import ConsulAgent
 import ConsulCLI
@@ -11,7 +12,6 @@ import EtcdDialect
 import FileAccess
 import Glibc
 import Runtime
-import StudyCommands
 import TextForms
 import ZooKeeperDialect
 
@@ -60,8 +60,9 @@ enum Synod {
         case "--version", "-version": return run(["version"] + rest)
         default:
             guard let command = Subcommand.named(name) else {
-                return StudyCommand.refuse(
-                    name, program: "synod", others: Subcommand.all.map(\.name) + ["help"])
+                let refusal = CommandSummary.refusal(of: name, by: "synod", known: Subcommand.all.map(\.name))
+                writeAll(refusal + "\n", to: 2)
+                return 2
             }
             return command.run(rest)
         }
@@ -92,12 +93,22 @@ struct Subcommand: Sendable {
     private let subcommands: @Sendable () -> [String]
     /// Takes the arguments after the name; returns the exit code.
     let run: @Sendable ([String]) -> Int32
+    /// The binary that implements the command, unless `synod` does so itself.
+    private(set) var sibling: SiblingProgram?
 
     init(
         name: String, abstract: String, subcommands: @autoclosure @escaping @Sendable () -> [String] = [],
         run: @escaping @Sendable ([String]) -> Int32
     ) {
         (self.name, self.abstract, self.subcommands, self.run) = (name, abstract, subcommands, run)
+    }
+
+    /// A command that executes `sibling` with `leadingArguments`, followed by the command's own arguments.
+    private init(_ summary: CommandSummary, in sibling: SiblingProgram, leadingArguments: [String]) {
+        self.init(
+            name: summary.name, abstract: summary.abstract, subcommands: summary.subcommands,
+            run: { sibling.execute(leadingArguments + $0, for: summary.name) })
+        self.sibling = sibling
     }
 
     static let all: [Subcommand] =
@@ -133,17 +144,7 @@ struct Subcommand: Sendable {
             Subcommand(
                 name: "cluster", abstract: Cluster.configuration.abstract, run: { Cluster.run(arguments: $0) }
             ),
-            Subcommand(
-                name: "group", abstract: GroupCommand.configuration.abstract,
-                subcommands: ["status", "go-on", "snapshot"],
-                run: {
-                    switch $0.first {
-                    case "status": GroupStatusCommand.run(arguments: Array($0.dropFirst()))
-                    case "go-on": GoOnCommand.run(arguments: Array($0.dropFirst()))
-                    case "snapshot": GroupSnapshotCommand.run(arguments: Array($0.dropFirst()))
-                    default: GroupCommand.run(arguments: $0)
-                    }
-                }),
+            Subcommand(.group, in: .group, leadingArguments: []),
             Subcommand(
                 name: "backup", abstract: FileCommand.backup.abstract, subcommands: ["verify"],
                 run: { FileCommand.runBackup($0) }),
@@ -154,11 +155,7 @@ struct Subcommand: Sendable {
                 name: "snapshot", abstract: SnapshotCommand.abstract, subcommands: ["restore", "status"],
                 run: { SnapshotCommand.run($0) }),
         ]
-        + StudyCommand.all.map { study in
-            Subcommand(name: study.name, abstract: study.abstract, subcommands: study.subcommands) {
-                study.run($0)
-            }
-        }
+        + CommandSummary.labCommands.map { Subcommand($0, in: .lab, leadingArguments: [$0.name]) }
         + [
             Subcommand(
                 name: "completions", abstract: CompletionsCommand.abstract,

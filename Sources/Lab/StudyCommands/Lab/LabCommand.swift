@@ -1,3 +1,4 @@
+import CommandSummaries
 import TextForms
 
 /// `synod lab …`: protocols to watch.
@@ -31,9 +32,7 @@ struct LabCommand {
         Run lab COMMAND --help for the options of a command.
         """
 
-    static let names = [
-        "list", "run", "steer", "serve", "view", "flp", "cos418", "solve", "exercise", "export",
-    ]
+    static let names: [String] = CommandSummary.lab.subcommands
 
     let say: (String) -> Void
     let complain: (String) -> Void

@@ -2,7 +2,6 @@ import CommandSupport
 import Coordination
 import Glibc
 import Runtime
-import StudyCommands
 import TextForms
 
 /// A command about one file, with flags as those of `synod serve` before or behind it.

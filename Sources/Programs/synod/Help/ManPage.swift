@@ -1,4 +1,5 @@
 import CommandSupport
+import TextForms
 
 /// The man page synod(1) in roff, made from the help of each subcommand.
 enum ManPage {
@@ -27,7 +28,12 @@ enum ManPage {
             text += ".TP\n.B \(command.name)\n\(escaped(command.abstract))\n"
         }
         for command: Subcommand in Subcommand.all {
-            let help: String = try CommandHelp.text(of: [command.name])
+            let help: String =
+                if let advice = command.sibling?.adviceIfMissing {
+                    HelpText.wrapped("synod \(command.name): \(advice)")
+                } else {
+                    try CommandHelp.text(of: [command.name])
+                }
             text += ".SH \"SYNOD \(command.name.uppercased())\"\n.RS -7\n.nf\n\(escaped(help))\n.fi\n.RE\n"
         }
         return text + """

@@ -1,8 +1,7 @@
 import ArgumentParser
-import CommandSupport
+import CommandBasics
 import GroupService
 import Hosting
-import Runtime
 
 /// `synod group snapshot`: the contents of a program's snapshot.
 struct GroupSnapshotCommand: ParsableCommand {

@@ -1,18 +1,19 @@
 import ArgumentParser
-import CommandSupport
+import CommandBasics
+import CommandSummaries
 import FileAccess
 import Glibc
 import GroupService
 import Hosting
 import HostingTLS
+import NIOCore
 import NIOPosix
-import Runtime
 
 /// `synod group`: members of groups for the programs beside it, in whatever language.
 struct GroupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "synod group",
-        abstract: "Run a gRPC sidecar that joins process groups for programs.",
+        abstract: CommandSummary.group.abstract,
         usage: """
             synod group [<options>]
             synod group status [<group>] [--at <at>]
@@ -114,6 +115,11 @@ struct GroupCommand: ParsableCommand {
         // Who asks again does not want to wait for members that cannot leave.
         signals.release()
         try loop.makeFutureWithTask { await server.stop() }.wait()
+    }
+
+    /// Why an address could not be bound, in the system's words.
+    private func reason(of error: any Error) -> String {
+        (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error)"
     }
 
     private static func terminateAtEndOfInput() {

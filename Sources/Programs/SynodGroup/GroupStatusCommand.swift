@@ -1,9 +1,8 @@
 import ArgumentParser
-import CommandSupport
+import CommandBasics
 import GRPC
 import GroupService
 import Hosting
-import Runtime
 
 /// `synod group status`: the groups of one sidecar, as its members see them.
 struct GroupStatusCommand: ParsableCommand {

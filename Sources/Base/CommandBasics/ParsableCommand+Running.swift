@@ -1,7 +1,7 @@
 import ArgumentParser
 
 extension ParsableCommand {
-    /// Returns the exit code: 2 for a command line that cannot be read, which is answered with one line.
+    /// Returns the exit code: 2 for a command line that cannot be parsed, which is reported in one line.
     package static func run(arguments: [String]) -> Int32 {
         let name = configuration.commandName ?? _commandName
         do {

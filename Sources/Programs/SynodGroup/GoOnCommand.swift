@@ -1,9 +1,8 @@
 import ArgumentParser
-import CommandSupport
+import CommandBasics
 import GRPC
 import GroupService
 import Hosting
-import Runtime
 
 /// `synod group go-on`: an operator's word that the members that a group waits for are gone.
 struct GoOnCommand: ParsableCommand {

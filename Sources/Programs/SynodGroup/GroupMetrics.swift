@@ -1,4 +1,3 @@
-import CommandSupport
 import GroupService
 import HTTP
 import Hosting

@@ -1,0 +1,2 @@
+// Every command writes messages, so one import provides both modules.
+@_exported import CommandBasics
