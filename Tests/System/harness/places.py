@@ -6,9 +6,12 @@ import os
 import shutil
 import subprocess
 import tempfile
+from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 VENV = os.path.join(ROOT, ".build-python", "venv")
+# The binaries of a package.
+PROGRAMS = ["synod", "synod-lab", "synod-group"]
 
 
 def synod():
@@ -17,6 +20,11 @@ def synod():
     if named:
         return named
     return newest_built("synod")
+
+
+def beside_synod(name: str) -> Path:
+    """A binary of the same build as `synod()`."""
+    return Path(synod()).resolve().with_name(name)
 
 
 def require_optimized(binary: str | os.PathLike[str] | None) -> None:
