@@ -18,7 +18,6 @@ from typing import NamedTuple
 import pytest
 from generator import command as generator
 from harness import places
-from harness.servers import free_port
 from harness.swift_flags import FAST_BUILD
 
 ROOT = Path(places.ROOT)
@@ -297,17 +296,6 @@ def test_snapshots(group_programs):
     output = script("snapshots.py", "--processes", 2, "--megabytes", 1, "--seconds", 0, "--pause", 0.5)
     assert "2 snapshots of 1 MB in 2 processes, 0 of them with another sum" in output
     assert min(numbers("^messages a second: # without, # while one is taken: #$", output)) > 0
-
-
-@runs("Transport/measure.sh")
-def test_transport(h2load):
-    build("Transport")
-    output = run(BENCHMARKS / "Transport" / "measure.sh", "--smoke", free_port())
-    for mode in ("now", "later"):
-        for shape in ("1 1", "1 256", "4 64", "1 32"):
-            # The CPU time is counted in ticks of 10 ms, so it may be zero.
-            calls, _, rate, latency = numbers(f"^{mode} {shape} # # # #(?:us|ms|s)$", output)
-            assert min(calls, rate, latency) > 0
 
 
 @runs("histories.py")

@@ -1,3 +1,0 @@
-import Exploration
-
-Explorer(HymansLock()).main()
