@@ -12,7 +12,7 @@ from urllib.parse import unquote
 import pytest
 from harness import places
 from harness.browser import SCREENS, Browser
-from lab_serve import Lab
+from harness.lab_server import Lab
 
 CONCEPTS = Path(places.ROOT, "docs", "concepts")
 IS_LONG = "SYNOD_LONG_TESTS" in os.environ
@@ -67,7 +67,7 @@ def lab(*words, text="", code=0):
 def site(tmp_path_factory):
     folder = tmp_path_factory.mktemp("lab") / "new" / "site"
     # A copy of the binary has neither the source tree nor the manual beside it.
-    binary = shutil.copy(places.synod(), folder.parents[1])
+    binary = shutil.copy(places.beside_synod("synod-lab"), folder.parents[1])
     subprocess.run([binary, "lab", "export", folder, "--sheets", "5" if IS_LONG else "1"], cwd="/", check=True, timeout=300)
     os.remove(binary)
     return folder

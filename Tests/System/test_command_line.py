@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""The command as an operator meets it: starting, refusing, stopping, and the name `etcd`.
-
-    command_line.py
-"""
+"""The command as an operator meets it: starting, refusing, stopping, and the name `etcd`."""
 
 import difflib
 import json
@@ -11,13 +7,12 @@ import re
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 
+import pytest
 from harness import places
 from harness.gateway import Gateway, GatewayError
-from harness.report import Report, Skip, expect
 from harness.servers import Cluster, free_port
 
 CLEAN = {name: value for name, value in os.environ.items() if not name.startswith(("SYNOD_", "ETCD_"))}
@@ -31,10 +26,10 @@ def run(*arguments, program=None, env=None, cwd=None, timeout=20):
 
 def refused(message, *arguments, code=1, env=None):
     done = run("serve", *arguments, env=env)
-    expect(done.returncode == code and message in done.stderr, f"exit code {done.returncode}: {done.stderr}")
+    assert done.returncode == code and message in done.stderr, f"exit code {done.returncode}: {done.stderr}"
 
 
-def refusals():
+def test_what_cannot_be_done_is_refused_by_name():
     refused("flag provided but not defined: -listen-client-url", "--listen-client-url=x", code=2)
     refused("--cert-file and --key-file must both be given", "--cert-file=x")
     refused("must be provided for https://127.0.0.1:1", "--listen-peer-urls=https://127.0.0.1:1")
@@ -54,7 +49,7 @@ def serving(command, env, folder, look):
         look(process)
         process.send_signal(signal.SIGTERM)
         output, errors = process.communicate(timeout=20)
-        expect(process.returncode == 0, f"exit code {process.returncode}: {errors}")
+        assert process.returncode == 0, f"exit code {process.returncode}: {errors}"
         return output, errors
     finally:
         if process.poll() is None:
@@ -73,13 +68,13 @@ def ready(port):
             except (OSError, GatewayError) as error:
                 if process.poll() is not None:
                     raise AssertionError(f"ended with {process.returncode}: {process.stderr.read()}") from error
-                expect(time.monotonic() < deadline, f"not ready: {error}")
+                assert time.monotonic() < deadline, f"not ready: {error}"
                 time.sleep(0.05)
 
     return look
 
 
-def serve_with_a_file():
+def test_a_configuration_file_starts_a_server_with_pages_on_both_ports():
     client, peer, metrics = free_port(), free_port(), free_port()
     with tempfile.TemporaryDirectory() as folder:
         with open(os.path.join(folder, "c.yaml"), "w") as file:
@@ -92,58 +87,57 @@ def serve_with_a_file():
             ready(client)(process)
             for port in (client, metrics):
                 pages = Gateway("127.0.0.1", port)
-                expect(pages.get("/health")[1].startswith('{"health":"true"'), "/health")
-                expect("etcd_server_has_leader 1" in pages.get("/metrics")[1], "/metrics")
-            status, _ = Gateway("127.0.0.1", metrics).get("/version")
+                assert pages.get("/health")[1].startswith('{"health":"true"'), "/health"
+                assert "etcd_server_has_leader 1" in pages.get("/metrics")[1], "/metrics"
+            Gateway("127.0.0.1", metrics).get("/version")
             member = Gateway("127.0.0.1", client).call("/v3/cluster/member/list", {})["members"][0]
-            expect(member["name"] == "filed", str(member))
+            assert member["name"] == "filed", member
 
         output, errors = serving([places.synod(), "serve", "--config-file=c.yaml"], {}, folder, look)
-        expect(f"etcdctl --endpoints=http://127.0.0.1:{client} put" in output, f"one line to try: {output}")
-        expect(os.path.isdir(os.path.join(folder, "filed.synod")), "the data directory is named after the member")
+        assert f"etcdctl --endpoints=http://127.0.0.1:{client} put" in output, f"one line to try: {output}"
+        assert os.path.isdir(os.path.join(folder, "filed.synod")), "the data directory is named after the member"
 
 
-def run_as_etcd():
+def test_through_a_symlink_named_etcd_it_is_an_etcd():
     client, peer = free_port(), free_port()
     with tempfile.TemporaryDirectory() as folder:
         link = os.path.join(folder, "etcd")
         os.symlink(places.synod(), link)
         done = run("--version", program=link)
-        expect(done.stdout.startswith("etcd Version: 3.7.1\n"), done.stdout)
+        assert done.stdout.startswith("etcd Version: 3.7.1\n"), done.stdout
         env = {
             "ETCD_NAME": "linked", "ETCD_LISTEN_CLIENT_URLS": f"http://127.0.0.1:{client}",
             "ETCD_ADVERTISE_CLIENT_URLS": f"http://127.0.0.1:{client}",
         }
         command = [link, "-listen-peer-urls", f"http://127.0.0.1:{peer}", "--logger=zap", "--snapshot-count", "5000"]
         serving(command, env, folder, ready(client))
-        expect(os.path.isdir(os.path.join(folder, "linked.etcd")), "the data directory is etcd's")
+        assert os.path.isdir(os.path.join(folder, "linked.etcd")), "the data directory is etcd's"
 
 
-def restart():
+def test_acknowledged_writes_survive_sigterm_and_sigkill():
     """What was written is there after SIGTERM and after SIGKILL; two servers do not share a directory."""
     with Cluster("synod", 1) as cluster:
         member = cluster.members[0]
         member.gateway.put("kept", "1")
-        expect(member.stop() == 0, "exit code after SIGTERM")
+        assert member.stop() == 0, "exit code after SIGTERM"
         member.start()
         cluster.wait_ready()
-        expect(member.gateway.range("kept").get("count") == "1", "after SIGTERM")
+        assert member.gateway.range("kept").get("count") == "1", "after SIGTERM"
         revision = member.gateway.put("kept", "2")
         member.kill()
         member.start()
         cluster.wait_ready()
         answer = member.gateway.range("kept")
-        expect(int(answer["kvs"][0]["mod_revision"]) == revision, "after SIGKILL")
+        assert int(answer["kvs"][0]["mod_revision"]) == revision, "after SIGKILL"
         second = run(
             "serve", f"--name={member.name}", f"--data-dir={member.directory}",
             f"--listen-client-urls=http://127.0.0.1:{free_port()}", "--advertise-client-urls=http://127.0.0.1:1",
             f"--listen-peer-urls=http://127.0.0.1:{free_port()}", f"--initial-advertise-peer-urls={member.peer_url}",
             f"--initial-cluster-token={cluster.directory}")
-        expect(second.returncode == 1, f"a second server on the directory: {second.returncode} {second.stderr}")
-        return second.stderr.strip().splitlines()[-1]
+        assert second.returncode == 1, f"a second server on the directory: {second.returncode} {second.stderr}"
 
 
-def local_cluster():
+def test_synod_cluster_starts_three_members_and_stops_them():
     base = free_port()
     while not all(is_free(base + 10 * n + m) for n in range(3) for m in (0, 1)):
         base = free_port()
@@ -153,17 +147,17 @@ def local_cluster():
             for n in range(3):
                 ready(base + 10 * n)(process)
             members = Gateway("127.0.0.1", base).call("/v3/cluster/member/list", {})["members"]
-            expect(len(members) == 3, str(members))
+            assert len(members) == 3, members
 
         output, errors = serving(
             [places.synod(), "cluster", "--size", "3", "--base-port", str(base), "--data-dir", "c"], {}, folder, look)
         for n in range(3):
-            expect(f"s{n + 1} | " in errors, f"the log of s{n + 1} stands behind its name: {errors}")
+            assert f"s{n + 1} | " in errors, f"the log of s{n + 1} stands behind its name: {errors}"
         for line in errors.splitlines():
-            expect(re.match(r"s[123] \| \S", line), f"whose line is this: {line}")
-        expect("connected to s" in errors and " again" not in errors, errors)
+            assert re.match(r"s[123] \| \S", line), f"whose line is this: {line}"
+        assert "connected to s" in errors and " again" not in errors, errors
         endpoints = ",".join(f"127.0.0.1:{base + 10 * n}" for n in range(3))
-        expect(f"etcdctl --endpoints={endpoints}" in output, output)
+        assert f"etcdctl --endpoints={endpoints}" in output, output
 
 
 def is_free(port):
@@ -175,12 +169,12 @@ def is_free(port):
             return False
 
 
-def simulate():
+def test_synod_simulate_replays_a_seed():
     first, second = (run("simulate", "--seed", "7", timeout=120) for _ in range(2))
-    expect(first.returncode == 0, first.stdout + first.stderr)
-    expect(re.search(r"seed 7: trace \S+", first.stdout), first.stdout)
-    expect(first.stdout == second.stdout, "one seed gives one trace")
-    expect(run("simulate", "--seed", "x").returncode != 0, "a wrong number")
+    assert first.returncode == 0, first.stdout + first.stderr
+    assert re.search(r"seed 7: trace \S+", first.stdout), first.stdout
+    assert first.stdout == second.stdout, "one seed gives one trace"
+    assert run("simulate", "--seed", "x").returncode != 0, "a wrong number"
 
 
 def commands():
@@ -200,20 +194,20 @@ NESTED = {
 }
 
 
-def help_everywhere():
+def test_every_command_and_subcommand_has_help():
     names = commands()
     known = ("serve admin migrate leave zookeeper agent consul chubby proxy cluster group backup restore snapshot check "
              "simulate lab linearizable completions man flags version")
-    expect(set(known.split()) == set(names), str(names))
-    expect("argument 2 is not valid UTF-8" in run("help", "caf\udce9").stderr, "invalid bytes are replaced")
+    assert set(known.split()) == set(names), names
+    assert "argument 2 is not valid UTF-8" in run("help", "caf\udce9").stderr, "invalid bytes are replaced"
     for asked in (["--help"], ["-h"], []):
-        expect(run(*asked).stdout == run("help").stdout, f"synod {asked}")
+        assert run(*asked).stdout == run("help").stdout, f"synod {asked}"
     for name in names:
         for deeper in [[]] + [nested.split() for nested in NESTED.get(name, [])]:
             for word in ("--help", "-h") + (() if deeper else ("help",)):
                 done = run(name, *deeper, word)
-                expect(done.returncode == 0 and done.stdout.strip() and not done.stderr, f"{name} {deeper} {word}: {done}")
-        expect(run("help", name).stdout == run(name, "--help").stdout, f"help {name}")
+                assert done.returncode == 0 and done.stdout.strip() and not done.stderr, f"{name} {deeper} {word}: {done}"
+        assert run("help", name).stdout == run(name, "--help").stdout, f"help {name}"
 
 
 WRONG = [
@@ -259,18 +253,18 @@ WRONG = [
 ]
 
 
-def wrong_parameters():
-    for line, meant in WRONG:
-        done = run(*line.split())
-        last = done.stderr.strip()
-        expect(done.returncode in (1, 2), f"{line}: exit code {done.returncode}")
-        expect("\n" not in last and meant in last and not done.stdout, f"{line}: {done}")
+@pytest.mark.parametrize(("line", "meant"), WRONG, ids=[line for line, _ in WRONG])
+def test_a_wrong_parameter_gets_one_line_that_names_the_right_one(line, meant):
+    done = run(*line.split())
+    last = done.stderr.strip()
+    assert done.returncode in (1, 2), done
+    assert "\n" not in last and meant in last and not done.stdout, done
 
 
-def another_etcds_data():
+def test_the_data_of_a_real_etcd_is_refused_with_advice_that_works():
     """A link named etcd on the data of a real etcd refuses it, says what it found, and what it advises works."""
     if not (places.etcd_34() and places.etcdctls().get("3.4")):
-        raise Skip("no etcd")
+        pytest.skip("no etcd")
     with Cluster("etcd-3.4") as old:
         member = old.members[0]
         for n in range(20):
@@ -282,7 +276,7 @@ def another_etcds_data():
             try:
                 deadline = time.monotonic() + 20
                 while new.members[0].gateway.range("kept/", "kept0").get("count") != "20":
-                    expect(mirror.poll() is None and time.monotonic() < deadline, "make-mirror copies the keys")
+                    assert mirror.poll() is None and time.monotonic() < deadline, "make-mirror copies the keys"
                     time.sleep(0.1)
             finally:
                 mirror.kill()
@@ -295,20 +289,20 @@ def another_etcds_data():
             before = sorted(os.listdir(member.directory))
             done = run(f"--data-dir={member.directory}", program=link)
             last = json.loads(done.stderr.strip().splitlines()[-1])
-            expect(done.returncode == 1 and last["level"] == "fatal", str(done))
+            assert done.returncode == 1 and last["level"] == "fatal", done
             for word in ("contains etcd data of cluster version 3.4.0", "member/wal", "--skip-hash-check"):
-                expect(word in last["msg"], last["msg"])
-            expect(sorted(os.listdir(member.directory)) == before, "nothing is written there")
+                assert word in last["msg"], last["msg"]
+            assert sorted(os.listdir(member.directory)) == before, "nothing is written there"
             new = Cluster("synod", directory=folder)
             heir = new.members[0]
             advised = re.search(r"synod (restore \S+ \S+)", last["msg"])[1].split()
             done = run(*advised, f"--data-dir={heir.directory}", f"--name={heir.name}", f"--initial-cluster={heir.name}={heir.peer_url}")
-            expect(done.returncode == 0, str(done))
+            assert done.returncode == 0, done
             with new:
-                expect(heir.gateway.range("kept/19")["kvs"][0]["mod_revision"] == "21", "the revisions are others")
+                assert heir.gateway.range("kept/19")["kvs"][0]["mod_revision"] == "21", "the revisions are others"
 
 
-def log_lines():
+def test_the_log_has_the_format_levels_and_outputs_of_etcd():
     """JSON as etcd has it through the link; several outputs; levels; the version first; no \"again\" at the first time."""
     client, peer = free_port(), free_port()
     with tempfile.TemporaryDirectory() as folder:
@@ -319,26 +313,26 @@ def log_lines():
             f"--listen-peer-urls=http://127.0.0.1:{peer}"]
         _, errors = serving([link, *flags, "--log-outputs=stderr,a.log,b.log"], {}, folder, ready(client))
         lines = [json.loads(line) for line in errors.splitlines()]
-        expect(re.search(r"synod \d+\.\d+\.\d+", lines[0]["msg"]), str(lines[0]))
+        assert re.search(r"synod \d+\.\d+\.\d+", lines[0]["msg"]), lines[0]
         for line in lines:
-            expect(list(line)[:4] == ["level", "ts", "caller", "msg"], str(line))
-            expect(line["level"] in ("debug", "info", "warn", "error"), str(line))
-            expect(re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z", line["ts"]), str(line))
-            expect(re.fullmatch(r"\w+/[\w+]+\.swift:\d+", line["caller"]), str(line))
-            expect(" again" not in line["msg"], str(line))
+            assert list(line)[:4] == ["level", "ts", "caller", "msg"], line
+            assert line["level"] in ("debug", "info", "warn", "error"), line
+            assert re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z", line["ts"]), line
+            assert re.fullmatch(r"\w+/[\w+]+\.swift:\d+", line["caller"]), line
+            assert " again" not in line["msg"], line
         for name in ("a.log", "b.log"):
             with open(os.path.join(folder, name)) as file:
                 differences = "".join(difflib.unified_diff(errors.splitlines(True), file.readlines(), "stderr", name))
-            expect(not differences, differences)
+            assert not differences, differences
         seen = {}
         for level in ("debug", "info", "warn", "error"):
             _, errors = serving([link, *flags, f"--log-level={level}", "--pre-vote=false"], {}, folder, ready(client))
             seen[level] = {json.loads(line)["level"] for line in errors.splitlines()}
-        expect(seen["info"] == {"info", "warn"}, str(seen))
-        expect(seen["warn"] == {"warn"} and not seen["error"], str(seen))
+        assert seen["info"] == {"info", "warn"}, seen
+        assert seen["warn"] == {"warn"} and not seen["error"], seen
 
 
-def sample_configuration():
+def test_the_sample_configuration_of_etcd_starts_it():
     """etcd's sample file, copied as it is but for the addresses."""
     client, peer = free_port(), free_port()
     url, peers = f"http://127.0.0.1:{client}", f"http://127.0.0.1:{peer}"
@@ -357,32 +351,32 @@ def sample_configuration():
             with socket.socket(socket.AF_UNIX) as door:
                 door.connect(os.path.join(folder, "socket:1"))
                 door.sendall(b"GET /version HTTP/1.0\r\n\r\n")
-                expect(b"etcdserver" in door.makefile("rb").read(), "/version on the socket file")
+                assert b"etcdserver" in door.makefile("rb").read(), "/version on the socket file"
 
         _, errors = serving([places.synod(), "serve", "--config-file=etcd.conf.yml"], {}, folder, look)
-        expect("--enable-v2=true has no effect: etcd's v2 API is not supported" in errors, errors)
+        assert "--enable-v2=true has no effect: etcd's v2 API is not supported" in errors, errors
 
 
-def changed_initial_flags():
+def test_other_initial_flags_are_ignored_once_there_is_data():
     """With data there, other initial flags are passed over with a notice."""
     with Cluster("synod", 1) as cluster:
         member = cluster.members[0]
         member.gateway.put("kept", "1")
-        expect(member.stop() == 0, "exit code")
+        assert member.stop() == 0, "exit code"
 
         def look(process):
             ready(member.client_port)(process)
-            expect(member.gateway.range("kept").get("count") == "1", "what was there")
+            assert member.gateway.range("kept").get("count") == "1", "what was there"
             member.gateway.close()
 
         _, errors = serving([
             places.synod(), "serve", "--name=other", f"--data-dir={member.directory}", "--initial-cluster-token=other",
             f"--listen-client-urls=http://{member.endpoint}", f"--advertise-client-urls=http://{member.endpoint}",
             f"--listen-peer-urls={member.peer_url}", "--initial-cluster=x=http://127.0.0.1:1"], {}, cluster.directory, look)
-        expect("ignoring the different settings" in errors, errors)
+        assert "ignoring the different settings" in errors, errors
 
 
-def independent_registers():
+def test_synod_linearizable_tells_independent_registers_apart():
     """As Jepsen writes them: each value has its key in front."""
     with tempfile.TemporaryDirectory() as folder:
         for last, code in (("[7 4]", 0), ("[7 9]", 1)):
@@ -390,38 +384,12 @@ def independent_registers():
             with open(os.path.join(folder, "history.edn"), "w") as file:
                 file.writelines(f"{{:process 0 :type :{kind} :f :{call} :value {value}}}\n" for call, value in steps for kind in ("invoke", "ok"))
             done = run("linearizable", "--model", "cas-register", "history.edn", cwd=folder)
-            expect(done.returncode == code, str(done))
+            assert done.returncode == code, done
 
 
-def versions():
-    expect(run("--version").stdout == run("version").stdout, "synod --version")
-    expect(re.match(r"synod \d+\.\d+\.\d+ ", run("version").stdout), "synod version")
-    expect("synod serve" in run("help").stdout or "serve" in run("help").stdout, "synod help")
+def test_version_and_help():
+    assert run("--version").stdout == run("version").stdout, "synod --version"
+    assert re.match(r"synod \d+\.\d+\.\d+ ", run("version").stdout), "synod version"
+    assert "synod serve" in run("help").stdout or "serve" in run("help").stdout, "synod help"
     for flag in ("--help", "-h"):
-        expect("--initial-cluster-state" in run("serve", flag).stdout, f"synod serve {flag}")
-
-
-def main():
-    report = Report("command line")
-    if not places.synod():
-        print("there is no built synod: swift build -c release --product synod")
-        return 1
-    report.check("version and help", versions)
-    report.check("every command and every command within it has help", help_everywhere)
-    report.check("a wrong parameter is answered with one line that names the right one", wrong_parameters)
-    report.check("what cannot be done is refused by name", refusals)
-    report.check("a configuration file, pages on both ports, and a clean end", serve_with_a_file)
-    report.check("through a link named etcd it is an etcd", run_as_etcd)
-    report.check("etcd's sample configuration starts it, with notices, and a socket file is a door", sample_configuration)
-    report.check("the log has etcd's form, levels and outputs", log_lines)
-    report.check("the data of a real etcd is refused, and the way across works", another_etcds_data)
-    report.check("with data there, other initial flags are passed over", changed_initial_flags)
-    report.check("what was acknowledged survives SIGTERM and SIGKILL", restart)
-    report.check("synod cluster starts three members and stops them", local_cluster)
-    report.check("synod simulate replays a seed", simulate)
-    report.check("synod linearizable tells independent registers apart", independent_registers)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        assert "--initial-cluster-state" in run("serve", flag).stdout, f"synod serve {flag}"

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What is in Packaging/ fits the program: the unit file, the container's libraries, the manifest, rules and board."""
 
 import json
@@ -7,13 +6,12 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
 import tempfile
 import urllib.request
 
+import pytest
 from harness import places
 from harness.gateway import Gateway
-from harness.report import Report, Skip, expect
 from harness.servers import Cluster, free_port, until
 
 FOLDER = os.path.join(places.ROOT, "Packaging")
@@ -24,25 +22,28 @@ def read(name):
         return file.read()
 
 
-def unit():
+def test_systemd_accepts_the_unit_file():
     """systemd finds nothing to say about the unit file, with the program where it is."""
     if not shutil.which("systemd-analyze"):
-        raise Skip("systemd-analyze is not on this machine")
+        pytest.skip("systemd-analyze is not on this machine")
     with tempfile.TemporaryDirectory(prefix="synod-unit-") as folder:
         path = os.path.join(folder, "synod.service")
         with open(path, "w") as file:
             file.write(read("synod.service").replace("/usr/bin/synod", os.path.abspath(places.synod())))
         done = subprocess.run(["systemd-analyze", "verify", path], capture_output=True, text=True, timeout=60)
         complaints = [line for line in done.stderr.splitlines() if "synod.service" in line]
-        expect(not complaints, "\n".join(complaints))
+        assert not complaints, "\n".join(complaints)
 
 
-def libraries():
+@pytest.mark.release
+@pytest.mark.parametrize("program", places.PROGRAMS)
+def test_the_image_has_each_program_and_its_libraries(program):
     """The image has every library that the program needs, of which none is Swift's."""
     if not shutil.which("dpkg-query"):
-        raise Skip("this is no Debian")
+        pytest.skip("this is no Debian")
     image = read("Containerfile").split("FROM ")[-1]
-    needed = subprocess.run(["ldd", places.synod()], capture_output=True, text=True, timeout=60).stdout
+    needed = subprocess.run(["ldd", places.beside_synod(program)], capture_output=True, text=True, timeout=60, check=True).stdout
+    assert f"/.build/release/{program} " in image, f"the image lacks {program}"
     missing = []
     for name, path in re.findall(r"(\S+) => (/\S+)", needed):
         # Where the library lies, and where its package has put it, differ by a link to /usr.
@@ -51,15 +52,15 @@ def libraries():
         packages = {line.split(":")[0] for line in found.stdout.splitlines()}
         if not packages & {"libc6", "libgcc-s1"} and not any(f" {package} " in image for package in packages):
             missing.append(f"{name} of {sorted(packages)}")
-    expect(not missing, f"not in the image: {', '.join(missing)}")
+    assert not missing, f"not in the image: {', '.join(missing)}"
 
 
-def manifest():
+def test_the_containers_of_the_manifest_form_a_cluster():
     """The StatefulSet's three containers, started here with the addresses that they would have, are a cluster."""
     text = read("kubernetes.yaml")
     arguments = re.findall(r"^ +- (--\S+)$", text, re.MULTILINE)
     probes = re.findall(r"path: (/\w+), port: 2379", text)
-    expect(len(arguments) > 8 and probes == ["/readyz", "/livez", "/livez"], "the manifest is not read as it is written")
+    assert len(arguments) > 8 and probes == ["/readyz", "/livez", "/livez"], "the manifest is not read as it is written"
     names = [f"synod-{number}" for number in range(3)]
     ports = {(name, port): free_port() for name in names for port in ("2379", "2380", "2181")}
     with tempfile.TemporaryDirectory(prefix="synod-manifest-") as folder:
@@ -88,7 +89,7 @@ def manifest():
                 for path in probes:
                     until(30, lambda: answers(name, path), f"{name} does not answer {path}")
             Gateway("127.0.0.1", ports["synod-0", "2379"]).put("a", "b")
-            expect(Gateway("127.0.0.1", ports["synod-2", "2379"]).range("a")["count"] == "1", "no cluster")
+            assert Gateway("127.0.0.1", ports["synod-2", "2379"]).range("a")["count"] == "1", "no cluster"
         except AssertionError:
             for name in names:
                 print(open(f"{folder}/{name}/log").read()[-2000:])
@@ -99,7 +100,7 @@ def manifest():
                 process.wait()
 
 
-def metrics():
+def test_the_metrics_of_the_alerts_and_the_dashboard_are_served():
     """Every metric that rules and board ask for is served by members of a cluster."""
     board = json.loads(read("dashboard.json"))
     asked = re.findall(r"expr: (.*)", read("alerts.yaml"))
@@ -109,7 +110,7 @@ def metrics():
     names -= {label for pair in labels for label in pair}
     # Only a server with TLS reports it; test_vote_restoration.py checks that.
     names.remove("synod_certificate_expiry_days")
-    expect(len(names) > 15, f"only {names}")
+    assert len(names) > 15, f"only {names}"
     with Cluster("synod", 3) as cluster:
         member = cluster.members[0]
         member.gateway.put("a", "b")
@@ -123,14 +124,13 @@ def metrics():
             return names - set(re.findall(r"^(\w+)", page, re.MULTILINE))
 
         until(10, lambda: not missing(), f"not served: {sorted(missing())}")
-    return f"{len(names)} metrics"
 
 
-def quorum_alert():
+def test_the_quorum_alert_fires_for_each_cluster_size():
     """By Prometheus's own tool: of one to five members any number is down for hours, beside a target that is no member."""
     tool = shutil.which("promtool")
     if not tool:
-        raise Skip("promtool is not on this machine")
+        pytest.skip("promtool is not on this machine")
     alarming = {1: [1], 2: [1, 2], 3: [1, 2, 3], 4: [1, 2, 3, 4], 5: [2, 3, 4, 5]}
     tests = []
     for size, counts in alarming.items():
@@ -147,29 +147,15 @@ def quorum_alert():
         json.dump({"rule_files": [os.path.join(FOLDER, "alerts.yaml")], "tests": tests}, file)
         file.flush()
         done = subprocess.run([tool, "test", "rules", file.name], capture_output=True, text=True, timeout=120)
-    expect(done.returncode == 0, done.stdout + done.stderr)
-    return f"{len(tests)} cases"
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
-def explanations():
+def test_alerts_and_panels_are_explained():
     """Every alert and panel has a description, and the manual says how to respond to every alert."""
     with open(os.path.join(places.ROOT, "docs/operations/monitoring.md"), encoding="utf-8") as file:
         documented = set(re.findall(r"^\| `(Synod\w+)`", file.read(), re.MULTILINE))
     alerts = {rule.split()[0]: rule for rule in read("alerts.yaml").split("- alert: ")[1:]}
-    expect(documented == set(alerts), f"only in the rules or only in the manual: {documented ^ set(alerts)}")
+    assert documented == set(alerts), f"only in the rules or only in the manual: {documented ^ set(alerts)}"
     bare = [name for name, rule in alerts.items() if "summary:" not in rule or "description:" not in rule]
     bare += [panel["title"] for panel in json.loads(read("dashboard.json"))["panels"] if not panel.get("description")]
-    expect(not bare, f"without a description: {bare}")
-
-
-def main():
-    report = Report("packaging")
-    for name, test in (("unit file", unit), ("libraries of the image", libraries), ("manifest", manifest),
-                       ("metrics of rules and board", metrics), ("the alert for the quorum", quorum_alert),
-                       ("alerts and panels are explained", explanations)):
-        report.check(name, test)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert not bare, f"without a description: {bare}"

@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
 """Each package under Examples is built as its README says, and run: it ends with 0 and says what it saw. Those over sockets are
 then started in three terminals; one is killed and started again while they run, and what they have written down becomes a diagram.
 Those in Python have a `synod group` beside each of their three.
 
-With the names of examples as arguments, it only builds and runs those."""
+The tests in three terminals need SYNOD_LONG_TESTS=1. To build and run one example, select it with `-k`."""
 
 import json
 import os
@@ -12,20 +11,34 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 
+import pytest
 from harness import explorers, places, servers
 from harness.browser import Browser
 from harness.group_casts import python_package
-from harness.report import Report, Skip, expect
+from harness.options import IS_LONG
 from harness.swift_flags import FAST_BUILD
 from harness.terminal import Terminal
 
 EXAMPLES = os.path.join(places.ROOT, "Examples")
 # Those that open a model in the browser, with the exit code of their check.
 EXPLORED = {"FlawedLock": 1, "RingElection": 0}
+# The last line that each prints.
+VERDICTS = {
+    "TokenRing": "In every snapshot three tokens are there.",
+    "Auction": r"after 60 bids all three say that it goes to \d for 20",
+    "Bank": r"after a crash all went back to a snapshot, and the bank has .*: 3000",
+    "Chat": "everybody saw 3 questions and 9 answers, and no answer before its question",
+    "MutualExclusion": "on sockets they enter in turns:( (anna|bob|carol)){9}",
+}
+# test_client_package.py builds and runs Reporter.
+PACKAGES = [
+    name for name in sorted(os.listdir(EXAMPLES))
+    if os.path.exists(os.path.join(EXAMPLES, name, "Package.swift")) and name != "Reporter"]
+
+long = pytest.mark.skipif(not IS_LONG, reason="needs SYNOD_LONG_TESTS=1")
 
 
 def uses_sockets(name):
@@ -40,32 +53,35 @@ def scratch(name):
     return os.path.join(places.ROOT, ".build-examples" if uses_sockets(name) else f".build-example-{name}")
 
 
-def run(name):
+@pytest.mark.parametrize("name", PACKAGES)
+def test_an_example_builds_and_runs(name):
     if name in EXPLORED:
-        return explorers.explore(os.path.join(EXAMPLES, name), scratch(name), EXPLORED[name])
+        explorers.explore(os.path.join(EXAMPLES, name), scratch(name), EXPLORED[name])
+        return
     environment = dict(os.environ)
     if name == "Leader":
         # It needs servers, with which swift_client.py runs it.
         subprocess.run(
             ["swift", "build", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name), *FAST_BUILD],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True, timeout=900)
-        return "built"
+        return
     if not uses_sockets(name):
         # Without even looking at what needs a network.
         environment["SYNOD_CORE"] = "1"
     done = subprocess.run(
         ["swift", "run", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name), *FAST_BUILD],
         env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=900)
-    expect(done.returncode == 0, f"exit code {done.returncode}:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
+    assert done.returncode == 0, f"exit code {done.returncode}:\n{done.stdout[-2000:]}{done.stderr[-2000:]}"
     lines = done.stdout.strip().splitlines()
-    expect(lines, "it prints nothing")
-    return lines[-1]
+    assert lines, "it prints nothing"
+    if name in VERDICTS:
+        assert re.fullmatch(VERDICTS[name], lines[-1])
 
 
 def built(example):
     program = os.path.join(scratch(example), "debug", example)
     if not os.path.exists(program):
-        raise Skip(f"{example} was not built")
+        pytest.skip(f"{example} was not built")
     return program
 
 
@@ -115,7 +131,7 @@ def view(terminals, *options):
     done = subprocess.run(
         [places.synod(), "lab", "view", *files, *options], cwd=terminals.directory, capture_output=True, text=True,
         timeout=60)
-    expect(done.returncode == 0, done.stdout[-1000:] + done.stderr)
+    assert done.returncode == 0, done.stdout[-1000:] + done.stderr
     return done.stdout
 
 
@@ -129,45 +145,44 @@ def look(terminals, count):
     try:
         browser.open_file(os.path.join(terminals.directory, "run.html"))
         browser.evaluate("go(run.events.length - 1)")
-        expect(browser.evaluate("current") == count - 1, "the page shows another run")
-        expect(browser.evaluate("document.querySelector('.verdict').textContent") == "promise kept", "the verdict")
-        expect(not browser.complaints(), f"{browser.complaints()}")
+        assert browser.evaluate("current") == count - 1, "the page shows another run"
+        assert browser.evaluate("document.querySelector('.verdict').textContent") == "promise kept", "the verdict"
+        assert not browser.complaints(), browser.complaints()
     finally:
         browser.close()
 
 
-def bank():
+@long
+def test_a_bank_in_three_terminals():
     counted = r"in branches and \d+ on the way: 3000$"
     with Terminals("Bank") as terminals:
         for name in terminals.names:
             terminals.open[name].wait(counted)
-        rounds = 0
         for victim in ["bob", "anna", "carol"]:
             terminals.open[victim].kill()
             back = terminals.start(victim)
             back.wait("back to")
             for terminal in terminals.open.values():
                 terminal.wait(counted, since=len(terminal.lines))
-            rounds += 1
         # All at once.
         for terminal in terminals.open.values():
             terminal.kill()
         terminals.open = {}
         for name in terminals.names:
             terminals.start(name)
-        line = terminals.open["carol"].wait(counted)
+        terminals.open["carol"].wait(counted)
         sums = [line for terminal in terminals.open.values() for line in terminal.lines if "on the way" in line]
-        expect(all(line.endswith(": 3000") for line in sums), f"{sums}")
+        assert all(line.endswith(": 3000") for line in sums), sums
         for terminal in terminals.open.values():
             terminal.kill()
         seen = json.loads(view(terminals, "--format", "json"))
         look(terminals, len(seen["events"]))
-        expect(seen["processes"] == terminals.names, f"{seen['processes']}")
-        expect(len(seen["cuts"]) >= 3 and all(cut["isConsistent"] for cut in seen["cuts"]), f"{seen['summary']}")
-        return f"{rounds} killed one by one, then all: {line}; {', '.join(seen['summary'])}"
+        assert seen["processes"] == terminals.names, seen['processes']
+        assert len(seen["cuts"]) >= 3 and all(cut["isConsistent"] for cut in seen["cuts"]), seen['summary']
 
 
-def auction():
+@long
+def test_an_auction_in_three_terminals():
     with Terminals("Auction") as terminals:
         for name in terminals.names:
             terminals.open[name].wait("3 take part")
@@ -176,11 +191,11 @@ def auction():
                 terminal.type(amount)
         last = [terminal.wait("leads with 20") for terminal in terminals.open.values()]
         leader = last[0].split(": ")[1]
-        expect(all(line.endswith(leader) for line in last), f"{last}")
+        assert all(line.endswith(leader) for line in last), last
         terminals.open["anna"].kill()
         terminals.open["bob"].wait("2 take part")
         told = terminals.start("anna").wait("^-- .* leads with")
-        expect(told == f"-- {leader}", f"{told}, and it was {leader}")
+        assert told == f"-- {leader}", f"{told}, and it was {leader}"
         terminals.open["anna"].type(30)
         for terminal in terminals.open.values():
             terminal.wait("anna leads with 30")
@@ -188,27 +203,18 @@ def auction():
         time.sleep(0.5)
         events = json.loads(view(terminals, "--format", "json"))["events"]
         heard = [event for event in events if event["sentence"].endswith('"anna 30"')]
-        expect(sum(len(event["received"]) for event in heard) == 3, f"{heard}")
-        return f"{leader}, as it is told to who comes back"
+        assert sum(len(event["received"]) for event in heard) == 3, heard
 
 
 class PythonTerminals(Terminals):
-    """Each with a `synod group` of its own.
+    """Each with a `synod group` of its own."""
 
-    `forms`: where `group.proto` and `program.proto` are, for a program that uses generated modules."""
-
-    def __init__(self, example, examples=EXAMPLES, forms=None):
+    def __init__(self, example):
         super().__init__(example)
         self.beside = {}
-        folder = os.path.join(examples, example)
-        self.script = next(name for name in os.listdir(folder) if name.endswith(".py") and "_pb2" not in name)
+        folder = os.path.join(EXAMPLES, example)
+        self.script = next(name for name in os.listdir(folder) if name.endswith(".py"))
         self.python = python_package(self.directory)
-        if forms:
-            done = subprocess.run(
-                [self.python, "-m", "grpc_tools.protoc", "-I", forms,
-                 f"--python_out={self.directory}", f"--grpc_python_out={self.directory}", "group.proto", "program.proto"],
-                capture_output=True, text=True)
-            expect(done.returncode == 0, done.stderr)
         shutil.copy(os.path.join(folder, self.script), self.directory)
 
     def command(self, name):
@@ -228,7 +234,7 @@ class PythonTerminals(Terminals):
         """By the program in Swift, once what served the one in Python has left in order."""
         self.open[name].kill()
         self.beside[name].process.send_signal(signal.SIGTERM)
-        expect(self.beside[name].process.wait(timeout=20) == 0, "it does not end in order")
+        assert self.beside[name].process.wait(timeout=20) == 0, "it does not end in order"
         self.open[name] = Terminal(self.directory, built(example), name, self.port)
 
     def __exit__(self, *_):
@@ -237,7 +243,8 @@ class PythonTerminals(Terminals):
         super().__exit__()
 
 
-def python_auction():
+@long
+def test_an_auction_in_python():
     with PythonTerminals("PythonAuction") as terminals:
         for name in terminals.names:
             terminals.open[name].wait("3 take part")
@@ -250,7 +257,7 @@ def python_auction():
             for name in terminals.names:
                 terminal.wait(f"^{name} 100:")
             bids.append([line for line in terminal.lines if ":" in line])
-        expect(len(bids[0]) == 300 and bids[0] == bids[1] == bids[2], "the orders differ")
+        assert len(bids[0]) == 300 and bids[0] == bids[1] == bids[2], "the orders differ"
         leader = bids[0][-1].split(": ")[1]
 
         # What serves it is killed: its program is told, and the others go on.
@@ -258,7 +265,7 @@ def python_auction():
         terminals.open["anna"].wait("joining again")
         terminals.open["bob"].wait("2 take part")
         told = terminals.restart_sidecar("anna", "^-- .* leads with")
-        expect(told == f"-- {leader}", f"{told}, and it was {leader}")
+        assert told == f"-- {leader}", f"{told}, and it was {leader}"
 
         # The program is killed, and what serves it leaves in order: at once the same address is free for the next.
         terminals.open["bob"].kill()
@@ -270,10 +277,10 @@ def python_auction():
         terminals.open["carol"].type(200)
         for terminal in terminals.open.values():
             terminal.wait("carol leads with 200")
-        return f"300 bids in one order, {leader}"
 
 
-def python_bank():
+@long
+def test_a_bank_in_python():
     counted = r"in branches and \d+ on the way: 3000$"
     with PythonTerminals("PythonBank") as terminals:
         def count():
@@ -292,11 +299,11 @@ def python_bank():
         terminals.open["carol"].wait("back to")
         count()
         sums = [line for terminal in terminals.open.values() for line in terminal.lines if "on the way" in line]
-        expect(all(line.endswith(": 3000") for line in sums), f"{sums}")
-        return f"three killed: {sums[-1]}"
+        assert all(line.endswith(": 3000") for line in sums), sums
 
 
-def chat():
+@long
+def test_a_chat_in_three_terminals():
     with Terminals("Chat") as terminals:
         for name in terminals.names:
             terminals.open[name].wait("3 take part")
@@ -312,11 +319,11 @@ def chat():
         for terminal in terminals.open.values():
             terminal.wait("carol: carol is")
             said = [line for line in terminal.lines if not line.startswith("--")]
-            expect(said.index("anna: who is there?") < said.index("carol: carol is"), f"{said}")
-        return "who comes back reads it all, questions first"
+            assert said.index("anna: who is there?") < said.index("carol: carol is"), said
 
 
-def mutual_exclusion():
+@long
+def test_mutual_exclusion_in_three_terminals():
     with Terminals("MutualExclusion") as terminals:
         inside = 0
         for name in terminals.names:
@@ -332,32 +339,8 @@ def mutual_exclusion():
                 time.sleep(0.02)
             # Long enough for another to enter where it could.
             time.sleep(0.3)
-            expect(len(there) == 1 and sum("inside" in one.lines for one in terminals.open.values()) == inside + 1,
-                   f"{[one.lines for one in terminals.open.values()]}")
+            assert len(there) == 1 and sum("inside" in one.lines for one in terminals.open.values()) == inside + 1, (
+                [one.lines for one in terminals.open.values()])
             inside += 1
             there[0].type("")
             there[0].wait("-- outside")
-        return f"{inside} inside, one after the other"
-
-
-def main():
-    report = Report("examples")
-    if sys.argv[1:]:
-        for name in sys.argv[1:]:
-            report.check(name, run, name)
-        return report.close()
-    for name in sorted(os.listdir(EXAMPLES)):
-        # test_client_package.py builds and runs Reporter.
-        if os.path.exists(os.path.join(EXAMPLES, name, "Package.swift")) and name != "Reporter":
-            report.check(name, run, name)
-    report.check("three terminals, a bank", bank)
-    report.check("three terminals, an auction", auction)
-    report.check("three terminals, a chat", chat)
-    report.check("three terminals, mutual exclusion", mutual_exclusion)
-    report.check("three terminals, an auction in Python", python_auction)
-    report.check("three terminals, a bank in Python", python_bank)
-    return report.close()
-
-
-if __name__ == "__main__":
-    raise SystemExit(main())

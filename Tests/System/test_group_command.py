@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`synod group` as an operator meets it: a group that waits is seen in the metrics, and goes on by `synod group go-on`."""
 
 import os
@@ -12,7 +11,6 @@ from contextlib import ExitStack
 
 from harness import places, servers
 from harness.group_casts import python_package
-from harness.report import Report, expect
 from harness.terminal import Terminal
 
 
@@ -30,11 +28,11 @@ def wait_for(page, **wanted):
         found = dict(re.findall(r'^synod_group_(\w+)\{group="map",member="[^}]*\} (\d+)$', text, re.MULTILINE))
         if all(found.get(name) == str(value) for name, value in wanted.items()):
             return
-        expect(time.monotonic() < end, f"not {wanted}:\n{text}")
+        assert time.monotonic() < end, f"not {wanted}:\n{text}"
         time.sleep(0.05)
 
 
-def waits_and_goes_on():
+def test_a_group_that_waits_goes_on_with_its_state_when_it_is_told_to():
     with ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="synod-group-"))
         python = python_package(directory)
@@ -56,9 +54,11 @@ def waits_and_goes_on():
         program.type("shape round")
         wait_for(page, waiting=1, multicasts_total=2, peer_lag=1)
         second.wait(f"map: this process is waiting for a response from {seeds[0]}")
-        expect(go_on("other", "--at", at) == (1, f'synod group go-on: {at}: this sidecar has no member in group "other"\n'), "name")
-        expect(go_on("map", "--at", first_at) == (1, f"synod group go-on: no response from a synod group sidecar at {first_at}\n"), "address")
-        expect(go_on("map", "--at", at) == (0, "map continues with the members that respond\n"), "it does not go on")
+        assert go_on("other", "--at", at) == (1, f'synod group go-on: {at}: this sidecar has no member in group "other"\n'), (
+            "name")
+        assert go_on("map", "--at", first_at) == (1, f"synod group go-on: no response from a synod group sidecar at {first_at}\n"), (
+            "address")
+        assert go_on("map", "--at", at) == (0, "map continues with the members that respond\n"), "it does not go on"
         wait_for(page, members=1, waiting=0, foundings_total=1, multicasts_unsettled=0, multicasts_lost_total=0)
         *_, page, program = start(seeds[0])
         wait_for(page, members=2)
@@ -67,14 +67,4 @@ def waits_and_goes_on():
             since = len(program.lines)
             program.type("")
             program.wait("^map:", since)
-        expect(re.fullmatch(r"map: colour \d+ blue, shape \d+ round", program.lines[-1]), program.lines[-1])
-
-
-def main():
-    report = Report("group-command")
-    report.check("a group that waits goes on when it is told to, with its state", waits_and_goes_on)
-    return report.close()
-
-
-if __name__ == "__main__":
-    raise SystemExit(main())
+        assert re.fullmatch(r"map: colour \d+ blue, shape \d+ round", program.lines[-1]), program.lines[-1]
