@@ -1,11 +1,9 @@
-#!/usr/bin/env python3
 """Three servers and many client agents with services, checks and locks, while each server is frozen, killed and wiped.
 
-No healthy service may leave DNS, no lock may be lost, and a killed agent's service must leave within 15 s. The script
-also prints an idle agent's memory and CPU time, beside those of HashiCorp's agent with --beside-consul.
+No healthy service may leave DNS, no lock may be lost, and a killed agent's service must leave within 15 s. The tests
+also print an idle agent's memory and CPU time, beside those of HashiCorp's agent. SYNOD_TEST_AGENTS sets the number of agents.
 """
 
-import argparse
 import base64
 import http.client
 import json
@@ -14,16 +12,22 @@ import signal
 import socket
 import struct
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 from pathlib import Path
+from typing import NamedTuple
 
-from harness import consul
+import pytest
+from harness import consul, options
 from harness.consul_site import Node, Site
-from harness.report import Report, expect
 from harness.servers import free_port, until
+
+pytestmark = [pytest.mark.release, pytest.mark.skipif(not options.IS_LONG, reason="starts 200 agents: make agent-fleet")]
+
+AGENTS = int(os.environ.get("SYNOD_TEST_AGENTS", "200"))
+# The length of each fault and of the idle measurement.
+SECONDS = 15
 
 
 def addresses_in_dns(port: int) -> int:
@@ -56,7 +60,7 @@ class Observer(threading.Thread):
                 self.failures += 1
 
 
-def usage(pids: list[int], seconds: float) -> str:
+def usage(pids: list[int]) -> str:
     def cpu() -> float:
         return sum(int(task.read_text().split()[0]) for pid in pids for task in Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
 
@@ -65,8 +69,8 @@ def usage(pids: list[int], seconds: float) -> str:
         return sum(int(line.split()[1]) for line in lines if line.startswith(field)) / 1024 / len(pids)
 
     before = cpu()
-    time.sleep(seconds)
-    share = (cpu() - before) / seconds / len(pids)
+    time.sleep(SECONDS)
+    share = (cpu() - before) / SECONDS / len(pids)
     return f"{mebibytes('VmRSS'):.1f} MiB resident, {mebibytes('RssAnon'):.1f} MiB private, {100 * share:.2f}% of a core"
 
 
@@ -76,80 +80,79 @@ def definitions(port: int) -> dict:
     return {"name": "web", "port": 80, "checks": checks}
 
 
-def consul_usage(folder: Path, seconds: float) -> str:
+# This runs first, before the fleet competes for the CPU.
+def test_an_idle_agent_of_hashicorp_is_measured(tmp_path: Path) -> None:
     """Ten of HashiCorp's client agents with the same service and checks."""
     with consul.Consul(3) as cluster:
         processes = []
         try:
             for number in range(10):
                 ports = {"http": free_port(), "dns": free_port(), "serf_lan": free_port(), "grpc": -1}
-                settings = {"node_name": f"app{number}", "data_dir": str(folder / f"consul{number}"), "bind_addr": "127.0.0.1",
+                settings = {"node_name": f"app{number}", "data_dir": str(tmp_path / f"consul{number}"), "bind_addr": "127.0.0.1",
                             "ports": ports, "retry_join": [f"127.0.0.1:{cluster.members[0].gossip_port}"],
                             "disable_update_check": True, "service": definitions(ports["http"])}
-                (folder / f"consul{number}.json").write_text(json.dumps(settings))
-                processes.append(subprocess.Popen([cluster.path, "agent", f"-config-file={folder}/consul{number}.json"],
+                (tmp_path / f"consul{number}.json").write_text(json.dumps(settings))
+                processes.append(subprocess.Popen([cluster.path, "agent", f"-config-file={tmp_path}/consul{number}.json"],
                                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
             until(60, lambda: len(cluster.members[0].client.get("health/service/web?passing")) == 10, "no agents")
-            return usage([process.pid for process in processes], seconds)
+            print(usage([process.pid for process in processes]))
         finally:
             for process in processes:
                 process.kill()
                 process.wait()
 
 
-def fault(kind: str, server: Node, other: Node, agents: list[Node], locks: dict[str, str], seconds: float) -> str:
-    observer = Observer(agents)
+class Fleet(NamedTuple):
+    servers: list[Node]
+    agents: list[Node]
+    # The session that holds each key.
+    locks: dict[str, str]
+
+
+@pytest.fixture(scope="module")
+def fleet():
+    with tempfile.TemporaryDirectory() as folder, Site(Path(folder), encrypt=base64.b64encode(os.urandom(32)).decode()) as site:
+        servers, agents, locks = site.three_servers(), [], {}
+        for number in range(AGENTS):
+            ports = {"http": free_port(), "dns": free_port()}
+            agents.append(site.client(f"app{number}", ports=ports, service=definitions(ports["http"]),
+                                      retry_join=[server.address for server in servers]).start().registered())
+            locks[f"lock/{number}"] = session = agents[-1].api.put("session/create")["ID"]
+            assert agents[-1].api.put(f"kv/lock/{number}?acquire={session}", "held"), "a lock is taken"
+        yield Fleet(servers, agents, locks)
+
+
+@pytest.mark.parametrize("role", ["agents", "servers"])
+def test_idle_processes_are_measured(fleet, role: str) -> None:
+    print(usage([node.log.process.pid for node in getattr(fleet, role)]))
+
+
+@pytest.mark.parametrize("number", range(3))
+@pytest.mark.parametrize("kind", ["frozen", "killed", "wiped"])
+def test_no_service_or_lock_is_lost_when_a_server_fails(fleet, kind: str, number: int) -> None:
+    servers, agents, locks = fleet
+    server, other, observer = servers[number], servers[number - 1], Observer(agents)
     observer.start()
     was_leader = other.api.get("status/leader").startswith(server.address + ":")
     {"frozen": lambda: server.log.process.send_signal(signal.SIGSTOP), "killed": server.kill, "wiped": server.wipe}[kind]()
-    time.sleep(seconds)
+    time.sleep(SECONDS)
     if kind == "frozen":
         server.log.process.send_signal(signal.SIGCONT)
     else:
         server.start().ready()
     until(90, lambda: other.api.ask("GET", "operator/autopilot/health")[0] == 200, "the cluster has not recovered")
-    expect(len(other.voters()) == 3, "a server has no vote")
+    assert len(other.voters()) == 3, "a server has no vote"
     observer.done.set()
     observer.join()
-    expect(observer.least == len(agents), f"DNS had only {observer.least} of {len(agents)} instances")
+    assert observer.least == len(agents), f"DNS had only {observer.least} of {len(agents)} instances"
     held = {each["Key"]: each.get("Session") for each in other.api.get("kv/lock/?recurse")}
-    expect(held == locks, f"{sum(held.get(key) != session for key, session in locks.items())} locks were lost")
-    return f"{'leader' if was_leader else 'follower'}; {observer.failures} of {observer.queries} DNS queries failed"
+    assert held == locks, f"{sum(held.get(key) != session for key, session in locks.items())} locks were lost"
+    print(f"{'leader' if was_leader else 'follower'}; {observer.failures} of {observer.queries} DNS queries failed")
 
 
-def killed_agent(agent: Node, observer: Node, count: int) -> str:
+def test_the_service_of_a_killed_agent_leaves_dns(fleet) -> None:
+    agent, observer = fleet.agents[:2]
     agent.kill()
     start = time.monotonic()
-    until(15, lambda: addresses_in_dns(observer.settings["ports"]["dns"]) == count - 1, "its service is still in DNS")
-    return f"after {time.monotonic() - start:.1f} s"
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--agents", type=int, default=200)
-    parser.add_argument("--seconds", type=float, default=15, help="the length of each fault and of the idle measurement")
-    parser.add_argument("--beside-consul", action="store_true")
-    options = parser.parse_args()
-    report = Report("a fleet of client agents")
-    with tempfile.TemporaryDirectory() as folder, Site(Path(folder), encrypt=base64.b64encode(os.urandom(32)).decode()) as site:
-        servers, agents, locks = site.three_servers(), [], {}
-        for number in range(options.agents):
-            ports = {"http": free_port(), "dns": free_port()}
-            agents.append(site.client(f"app{number}", ports=ports, service=definitions(ports["http"]),
-                                      retry_join=[server.address for server in servers]).start().registered())
-            locks[f"lock/{number}"] = session = agents[-1].api.put("session/create")["ID"]
-            expect(agents[-1].api.put(f"kv/lock/{number}?acquire={session}", "held"), "a lock is taken")
-        report.check("an idle agent", usage, [agent.log.process.pid for agent in agents], options.seconds)
-        report.check("an idle server", usage, [server.log.process.pid for server in servers], options.seconds)
-        for kind in ("frozen", "killed", "wiped"):
-            for number, server in enumerate(servers):
-                report.check(f"{server.name} is {kind}", fault, kind, server, servers[number - 1], agents, locks, options.seconds)
-        report.check("a killed agent's service leaves DNS", killed_agent, agents[0], agents[1], len(agents))
-        site.close()
-        if options.beside_consul:
-            report.check("an idle agent of HashiCorp's Consul", consul_usage, Path(folder), options.seconds)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    until(15, lambda: addresses_in_dns(observer.settings["ports"]["dns"]) == AGENTS - 1, "its service is still in DNS")
+    print(f"after {time.monotonic() - start:.1f} s")

@@ -1,22 +1,17 @@
-#!/usr/bin/env python3
 """Each fault of `make torture` that stops writes or costs a voter raises an alert, and `doctor` names its cause first.
 
-Arguments select faults. The members do not restore votes here, because a fault that heals within seconds needs no alert.
+The members do not restore votes here, because a fault that heals within seconds needs no alert.
 """
 
-import os
 import random
 import shutil
 import signal
-import subprocess
-import sys
-import tempfile
 import time
-from pathlib import Path
 
+import pytest
 from harness import places
 from harness.alerts import Monitor, scrape
-from harness.report import Report, Skip
+from harness.namespaces import isolated
 from harness.servers import until
 from torture import damage, health, isolation, wal
 from torture.clients.etcd import gateway
@@ -169,26 +164,12 @@ class Trial:
         until(60, lambda: scrape(self.monitor.endpoints[1]).get("synod_members_without_vote"), "a peer counts it as healthy")
 
 
-def run(cluster, kind):
-    if not cluster:
-        raise Skip("this needs promtool, and the permission to create namespaces")
+@pytest.mark.skipif(not shutil.which("promtool"), reason="promtool is not on this machine")
+@pytest.mark.parametrize("kind", [kind for kind in [*KINDS, "foreign-store"] if kind not in HARMLESS])
+@isolated(*isolation.namespace_command())
+def test_a_fault_raises_an_alert(kind, tmp_path):
+    if not isolation.is_available():
+        pytest.skip("virtual network devices cannot be created here")
+    flags = ["--auto-restore-votes=false", "--heartbeat-interval=100", "--election-timeout=1000"]
+    cluster = Cluster(places.synod(), tmp_path, flags, has_tmpfs=True)
     getattr(Trial(cluster, is_grown=kind == "wipe-first"), kind.replace("-", "_"))()
-
-
-def main():
-    cluster = None
-    if os.getpid() == 1 and "ALERT_FAULTS_FOLDER" in os.environ:
-        flags = ["--auto-restore-votes=false", "--heartbeat-interval=100", "--election-timeout=1000"]
-        cluster = Cluster(places.synod(), Path(os.environ["ALERT_FAULTS_FOLDER"]), flags, has_tmpfs=True)
-    elif shutil.which("promtool") and isolation.is_available():
-        with tempfile.TemporaryDirectory() as folder:
-            command = [*isolation.namespace_command(), sys.executable, "-u", *sys.argv]
-            return subprocess.run(command, env={**os.environ, "ALERT_FAULTS_FOLDER": folder}).returncode
-    report = Report("alerts for faults")
-    for kind in sys.argv[1:] or [kind for kind in [*KINDS, "foreign-store"] if kind not in HARMLESS]:
-        report.check(kind, run, cluster, kind)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,18 +1,14 @@
-#!/usr/bin/env python3
 """Each API has a storage usage metric and an optional quota, and an unsecured API cannot fill the store."""
 
 import re
 import socket
 import struct
 import subprocess
-import sys
-from collections.abc import Callable
 
 from harness import places
 from harness.cells import Cell
 from harness.consul import Client
 from harness.gateway import GatewayError, encode
-from harness.report import Report, expect
 from harness.servers import free_port, until
 from harness.zookeeper import HANDSHAKE
 
@@ -47,7 +43,7 @@ class Server(Cell):
             for request in (HANDSHAKE, struct.pack(">ii", 1, operation) + body):
                 link.sendall(counted(request))
                 response = responses.read(int.from_bytes(responses.read(4), "big"))
-            expect(len(response) >= 16, "the ZooKeeper session was not opened")
+            assert len(response) >= 16, "the ZooKeeper session was not opened"
             return struct.unpack_from(">i", response, 12)[0]
 
     def write(self, api: str, name: str) -> bool:
@@ -56,20 +52,20 @@ class Server(Cell):
             try:
                 self.member.gateway.put(name, VALUE)
             except GatewayError as error:
-                expect(error.code == 8 and "database space exceeded" in error.message, f"{error}")
+                assert error.code == 8 and "database space exceeded" in error.message, f"{error}"
                 return False
             return True
         if api == "zookeeper":
             acl = struct.pack(">ii", 1, 31) + counted(b"world") + counted(b"anyone")
             code = self.zookeeper(1, counted(f"/{name}".encode()) + counted(VALUE.encode()) + acl + bytes(4))
-            expect(code in (0, QUOTA_EXCEEDED), f"error code {code}")
+            assert code in (0, QUOTA_EXCEEDED), f"error code {code}"
             return code == 0
         if api == "consul":
             status, body, _ = self.consul.ask("PUT", f"kv/{name}", VALUE)
-            expect(status == 200 or status == 500 and "no space is left" in body, f"{status} {body}")
+            assert status == 200 or status == 500 and "no space is left" in body, f"{status} {body}"
             return status == 200
         done = subprocess.run(self.command("put", f"/ls/local/{name}"), input=VALUE, capture_output=True, text=True, timeout=60)
-        expect(done.returncode == 0 or "store is full" in done.stderr, f"{done}")
+        assert done.returncode == 0 or "store is full" in done.stderr, f"{done}"
         return done.returncode == 0
 
     def delete(self, api: str, name: str) -> None:
@@ -78,9 +74,9 @@ class Server(Cell):
             revision = self.member.gateway.put("after", "")
             self.member.gateway.call("/v3/kv/compaction", {"revision": revision, "physical": True})
         elif api == "zookeeper":
-            expect(self.zookeeper(2, counted(f"/{name}".encode()) + struct.pack(">i", -1)) == 0, "the delete failed")
+            assert self.zookeeper(2, counted(f"/{name}".encode()) + struct.pack(">i", -1)) == 0, "the delete failed"
         elif api == "consul":
-            expect(self.consul.ask("DELETE", f"kv/{name}")[0] == 200, "the delete failed")
+            assert self.consul.ask("DELETE", f"kv/{name}")[0] == 200, "the delete failed"
         else:
             self.run("rm", f"/ls/local/{name}")
 
@@ -89,7 +85,7 @@ class Server(Cell):
         return next((number for number in range(attempts) if not self.write(api, f"{api}{number}")), attempts)
 
     def restart(self, *flags: str) -> None:
-        expect(self.member.stop() == 0, "exit code")
+        assert self.member.stop() == 0, "exit code"
         self.member.flags += flags
         self.member.start()
         self.wait_ready()
@@ -99,50 +95,50 @@ def quota_flag(size: int) -> str:
     return "--api-quota-bytes=" + ",".join(f"{api}={size}" for api in APIS)
 
 
-def configured_quotas() -> None:
+def test_each_api_refuses_writes_at_its_quota_and_still_deletes() -> None:
     with Server(quota_flag(350_000)) as server:
         for api in APIS:
-            expect((count := server.fill(api, 6)) == 3, f"{api} accepted {count} writes")
-            expect(300_000 < (used := server.metric("usage_bytes", api)) < 350_000, f"{api} uses {used} bytes")
-            expect(server.metric("quota_bytes", api) == 350_000, f"the quota of {api}")
-            expect(server.metric("quota_refusals_total", api) >= 1, f"the refusals of {api}")
-            expect(f"refusing a write to the {api} API" in server.member.log_tail(200), f"no log line for {api}")
+            assert server.fill(api, 6) == 3, api
+            assert 300_000 < server.metric("usage_bytes", api) < 350_000, api
+            assert server.metric("quota_bytes", api) == 350_000, f"the quota of {api}"
+            assert server.metric("quota_refusals_total", api) >= 1, f"the refusals of {api}"
+            assert f"refusing a write to the {api} API" in server.member.log_tail(200), f"no log line for {api}"
             server.delete(api, f"{api}0")
-            expect(server.write(api, "again"), f"{api} refuses a write after a delete")
+            assert server.write(api, "again"), f"{api} refuses a write after a delete"
 
         # Usage is measured again after a defragmentation and after a restart. Sessions change it slightly.
         server.member.gateway.call("/v3/maintenance/defragment", {}, timeout=60)
-        expect(not server.write("etcd", "more"), "the usage was lost in a defragmentation")
+        assert not server.write("etcd", "more"), "the usage was lost in a defragmentation"
         server.restart(quota_flag(50_000))
         for api in APIS:
-            expect(300_000 < (used := server.metric("usage_bytes", api)) < 350_000, f"{api} uses {used} bytes after a restart")
+            assert 300_000 < server.metric("usage_bytes", api) < 350_000, f"{api} after a restart"
         for api in APIS[1:]:
             server.delete(api, "again")
-            expect(server.metric("usage_bytes", api) < 250_000, f"a delete above the quota freed nothing in {api}")
+            assert server.metric("usage_bytes", api) < 250_000, f"a delete above the quota freed nothing in {api}"
 
 
-def unsecured_apis() -> None:
+def test_unsecured_apis_leave_space_for_etcd_once_its_authentication_is_enabled() -> None:
     with Server("--quota-backend-bytes=6000000") as server:
         gateway = server.member.gateway
-        expect(not any(server.metric("quota_bytes", api) for api in APIS), "a server without security has quotas")
+        assert not any(server.metric("quota_bytes", api) for api in APIS), "a server without security has quotas"
         gateway.call("/v3/auth/user/add", {"name": "root", "password": "secret"})
         gateway.call("/v3/auth/role/add", {"name": "root"})
         gateway.call("/v3/auth/user/grant", {"user": "root", "role": "root"})
         gateway.call("/v3/auth/enable", {})
         token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
-        expect(30 <= (count := server.fill("consul", 70)) < 70, f"Consul accepted {count} writes")
+        assert 30 <= server.fill("consul", 70) < 70
         for api in ("zookeeper", "chubby"):
-            expect(server.fill(api, 70) < 70, f"{api} is not refused")
+            assert server.fill(api, 70) < 70, f"{api} is not refused"
         # The secured API has a reserve.
         for number in range(3):
             body = f'{{"key":"{encode(str(number))}","value":"{encode(VALUE)}"}}'
             gateway.connection.request("POST", "/v3/kv/put", body, {"Authorization": token})
             response = gateway.connection.getresponse()
-            expect(response.status == 200, f"the put of root failed: {response.status}")
+            assert response.status == 200, f"the put of root failed: {response.status}"
             response.read()
 
 
-def deletes_of_an_unsecured_api() -> None:
+def test_the_deletes_of_an_unsecured_api_do_not_stop_the_writes_of_a_secured_one() -> None:
     """A delete is never refused, but leaves a tombstone and history that are larger than the key was."""
     limit = 16 << 20
     with Server(f"--quota-backend-bytes={limit}", f"--api-quota-bytes=consul={limit // 3}") as server:
@@ -161,44 +157,27 @@ def deletes_of_an_unsecured_api() -> None:
             gateway.connection.request("POST", path, body, {"Authorization": token})
             response = gateway.connection.getresponse()
             text = response.read().decode()
-            expect(response.status == 200, f"{path} as root: {text}")
+            assert response.status == 200, f"{path} as root: {text}"
             return text
 
         written = next(number for number in range(1000) if not transaction("set", number))
-        expect(all(transaction("delete", number) for number in range(written)), "a delete was refused")
+        assert all(transaction("delete", number) for number in range(written)), "a delete was refused"
         size = int(re.search(r'"dbSizeInUse":"(\d+)"', as_root("/v3/maintenance/status", "{}"))[1])
-        expect(size > limit, f"the store has only {size} bytes, so the check shows nothing")
+        assert size > limit, f"the store has only {size} bytes, so the check shows nothing"
         # A member looks at its quota with every heartbeat, and a restart takes longer than that.
-        expect(server.member.stop() == 0, "exit code")
+        assert server.member.stop() == 0, "exit code"
         server.member.start()
         until(30, lambda: gateway.get("/readyz")[0] == 200, "the member is not ready")
         server.metric("usage_bytes", "consul")
         token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
         as_root("/v3/kv/put", f'{{"key":"{encode("a")}"}}')
-        expect("NOSPACE" not in as_root("/v3/maintenance/alarm", "{}"), "the alarm was raised")
+        assert "NOSPACE" not in as_root("/v3/maintenance/alarm", "{}"), "the alarm was raised"
         until(30, lambda: transaction("set", 0), "Consul stays refused with nothing left to delete")
 
 
-def bad_flags() -> None:
+def test_a_malformed_quota_stops_the_start() -> None:
     for value, message in [("redis=1", "unknown API"), ("etcd=1X", "API=BYTES"), ("etcd=1,etcd=2", "listed twice")]:
         done = subprocess.run(
             [places.synod(), "serve", "--data-dir=/dev/null/unused", f"--api-quota-bytes={value}"],
             capture_output=True, text=True, timeout=60)
-        expect(done.returncode != 0 and message in done.stderr, f"{done}")
-
-
-def main() -> int:
-    report = Report("API quotas")
-    tests: list[tuple[str, Callable[[], None]]] = [
-        ("each API refuses writes at its quota, and still deletes", configured_quotas),
-        ("unsecured APIs leave space for etcd once its authentication is enabled", unsecured_apis),
-        ("the deletes of an unsecured API do not stop the writes of a secured one", deletes_of_an_unsecured_api),
-        ("a malformed quota stops the start", bad_flags),
-    ]
-    for name, test in tests:
-        report.check(name, test)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        assert done.returncode != 0 and message in done.stderr, f"{done}"

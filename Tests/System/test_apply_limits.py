@@ -1,16 +1,14 @@
-#!/usr/bin/env python3
 """Checks that commands with large results or extreme values leave every member running, within bounded memory."""
 
 import hashlib
 import http.client
 import io
 import struct
-import sys
 import tarfile
 
+import pytest
 from harness.consul import Agents
 from harness.gateway import GatewayError, decode, encode
-from harness.report import Report, expect
 from harness.servers import until
 
 VALUE = "v" * 400_000
@@ -36,48 +34,75 @@ def etcd_error(cluster: Agents, key: str | None) -> str:
     try:
         etcd_transaction(cluster, TOO_MANY, key)
     except GatewayError as error:
-        expect(error.code == 8, f"expected RESOURCE_EXHAUSTED, got {error}")
+        assert error.code == 8, f"expected RESOURCE_EXHAUSTED, got {error}"
         return str(error)
     raise AssertionError("the oversized response was sent")
 
 
-def oversized_etcd(cluster: Agents) -> None:
+@pytest.fixture(scope="module")
+def cluster():
+    with Agents(3) as cluster:
+        first = cluster.members[0]
+        for number in range(KEYS):
+            first.gateway.put(f"data/{number}", VALUE)
+            cluster.of(first).put(f"kv/data/{number}", VALUE)
+        until(30, lambda: len(cluster.of(first).get("catalog/nodes")) == 3, "the members are not in the catalog")
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def peaks(cluster):
+    """Each member's peak memory before the first oversized request."""
+    return {member.name: member.reading("VmHWM") for member in cluster.members}
+
+
+def test_delete_honors_a_fence(cluster: Agents) -> None:
+    first, second = (cluster.of(member) for member in cluster.members[:2])
+    sessions = [first.put("session/create", {"LockDelay": "0s", "Checks": []})["ID"] for _ in range(2)]
+    assert first.put(f"kv/fenced?acquire={sessions[0]}"), "the lock is not free"
+    fence = first.get("kv/fenced")[0]["LockIndex"]
+    first.put(f"kv/fenced?release={sessions[0]}")
+    assert first.put(f"kv/fenced?acquire={sessions[1]}"), "the lock was not released"
+    assert second.ask("DELETE", f"fence/{fence}/fenced")[1] is False, "the former holder deleted the lock"
+    assert first.ask("DELETE", f"fence/{fence}/fenced?recurse")[0] == 400, "a tree was deleted with a fence"
+    for method in "PUT", "DELETE":
+        for target in f"{fence + 2}/fenced", f"{fence}/unlocked", "0/unlocked":
+            status, text, _ = second.ask(method, f"fence/{target}")
+            assert status == 400 and "never issued" in text, f"{method} {target}: {status} {text}"
+    index = first.get("kv/fenced")[0]["ModifyIndex"]
+    for cas, wanted in (index - 1, False), (index + 1, False), (index, True):
+        deleted = second.ask("DELETE", f"fence/{fence + 1}/fenced?cas={cas}")[1]
+        assert deleted is wanted, f"cas={cas} at index {index} returned {deleted}"
+    assert first.ask("GET", "kv/fenced")[0] == 404, "the holder's deletion had no effect"
+    assert first.ask("DELETE", f"fence/{fence}/fenced")[1] is False, "a deleted key forgot its fence"
+    first.put("kv/fenced", "again")
+    assert second.ask("DELETE", f"fence/{fence + 1}/fenced")[1] is True, "a valid fence was refused"
+    assert first.ask("GET", "kv/fenced")[0] == 404, "the deletion without cas had no effect"
+
+
+def test_a_service_registered_in_another_letter_case_keeps_its_checks(cluster: Agents) -> None:
+    client = cluster.of(cluster.members[0])
+    node = {"Node": "host", "Address": "10.0.0.1"}
+    check = {"CheckID": "alive", "Name": "alive", "ServiceID": "Web", "Status": "critical"}
+    client.put("catalog/register", {**node, "Service": {"ID": "Web", "Service": "web"}, "Check": check})
+    client.put("catalog/register", {**node, "Service": {"ID": "web", "Service": "web"}})
+    checks = client.get("health/service/web")[0]["Checks"]
+    assert [(one["ServiceID"], one["Status"]) for one in checks] == [("web", "critical")], checks
+    client.put("catalog/deregister", {"Node": "host", "ServiceID": "web"})
+    assert client.get("health/node/host") == [], "the check outlived its service"
+
+
+@pytest.mark.usefixtures("peaks")
+def test_an_oversized_etcd_response_is_refused_before_the_write(cluster: Agents) -> None:
     message = etcd_error(cluster, "written")
-    expect("was not applied" in message and "64 MiB" in message, message)
+    assert "was not applied" in message and "64 MiB" in message, message
     for member in cluster.members:
-        expect(not member.gateway.range("written").get("kvs"), f"{member.name} has the refused write")
+        assert not member.gateway.range("written").get("kvs"), f"{member.name} has the refused write"
     message = etcd_error(cluster, None)
-    expect("read-only transaction" in message and "applied" not in message, message)
+    assert "read-only transaction" in message and "applied" not in message, message
     responses = etcd_transaction(cluster, 2, "written")["responses"][1:]
     values = [decode(pair["value"]) for response in responses for pair in response["response_range"]["kvs"]]
-    expect([len(value) for value in values] == [len(VALUE)] * 2 * KEYS, "a response below the limit is incomplete")
-
-
-def oversized_consul(cluster: Agents) -> None:
-    status, body = consul_transaction(cluster, TOO_MANY, "written")
-    expect(status == 413 and "was not applied" in body and "64 MiB" in body, f"{status} {str(body)[:200]}")
-    for member in cluster.members:
-        expect(cluster.of(member).ask("GET", "kv/written")[0] == 404, f"{member.name} has the refused write")
-    status, body = consul_transaction(cluster, TOO_MANY, None)
-    expect(status == 413 and "read-only transaction" in body, f"{status} {str(body)[:200]}")
-    status, body = consul_transaction(cluster, 1, "written")
-    expect(status == 200 and len(body["Results"]) == 1 + KEYS, "a response below the limit is incomplete")
-
-
-def followers_stay_small(cluster: Agents, peaks: dict[str, int]) -> str:
-    # The response grows past the limit only through the transaction's own write, so the command is applied.
-    key = encode("grown")
-    operations = [{"request_put": {"key": key, "value": encode(VALUE * 2)}}] + [{"request_range": {"key": key}}] * TOO_MANY
-    try:
-        cluster.members[0].gateway.call("/v3/kv/txn", {"success": operations}, timeout=60)
-        raise AssertionError("the oversized response was sent")
-    except GatewayError as error:
-        expect("was applied (succeeded: true" in str(error), error)
-    for member in cluster.members:
-        expect(member.gateway.range("grown").get("kvs"), f"{member.name} lacks the transaction's write")
-    growth = {member.name: member.reading("VmHWM") - peaks[member.name] for member in cluster.members[1:]}
-    expect(max(growth.values()) < MOST_FOLLOWER_GROWTH_KIB, f"peak memory grew by {growth} KiB")
-    return f"peak memory grew by at most {max(growth.values())} KiB"
+    assert [len(value) for value in values] == [len(VALUE)] * 2 * KEYS, "a response below the limit is incomplete"
 
 
 def snapshot_with_lock_index(varint: bytes) -> bytes:
@@ -94,70 +119,40 @@ def snapshot_with_lock_index(varint: bytes) -> bytes:
     return output.getvalue()
 
 
-def extreme_lock_index(cluster: Agents) -> None:
+@pytest.mark.usefixtures("peaks")
+def test_an_oversized_consul_response_is_refused_before_the_write(cluster: Agents) -> None:
+    status, body = consul_transaction(cluster, TOO_MANY, "written")
+    assert status == 413 and "was not applied" in body and "64 MiB" in body, f"{status} {str(body)[:200]}"
+    for member in cluster.members:
+        assert cluster.of(member).ask("GET", "kv/written")[0] == 404, f"{member.name} has the refused write"
+    status, body = consul_transaction(cluster, TOO_MANY, None)
+    assert status == 413 and "read-only transaction" in body, f"{status} {str(body)[:200]}"
+    status, body = consul_transaction(cluster, 1, "written")
+    assert status == 200 and len(body["Results"]) == 1 + KEYS, "a response below the limit is incomplete"
+
+
+def test_followers_build_no_read_results(cluster: Agents, peaks: dict[str, int]) -> None:
+    # The response grows past the limit only through the transaction's own write, so the command is applied.
+    key = encode("grown")
+    operations = [{"request_put": {"key": key, "value": encode(VALUE * 2)}}] + [{"request_range": {"key": key}}] * TOO_MANY
+    try:
+        cluster.members[0].gateway.call("/v3/kv/txn", {"success": operations}, timeout=60)
+        raise AssertionError("the oversized response was sent")
+    except GatewayError as error:
+        assert "was applied (succeeded: true" in str(error), error
+    for member in cluster.members:
+        assert member.gateway.range("grown").get("kvs"), f"{member.name} lacks the transaction's write"
+    growth = {member.name: member.reading("VmHWM") - peaks[member.name] for member in cluster.members[1:]}
+    assert max(growth.values()) < MOST_FOLLOWER_GROWTH_KIB, f"peak memory grew by {growth} KiB"
+    print(f"peak memory grew by at most {max(growth.values())} KiB")
+
+
+def test_a_snapshot_with_an_extreme_lock_index_is_refused(cluster: Agents) -> None:
     client = cluster.of(cluster.members[0])
     connection = http.client.HTTPConnection("127.0.0.1", client.port, timeout=30)
     connection.request("PUT", "/v1/snapshot", snapshot_with_lock_index(b"\xff" * 9 + b"\x01"))
     response = connection.getresponse()
     message = response.read().decode()
     connection.close()
-    expect(response.status == 500 and "LockIndex" in message, f"{response.status} {message}")
+    assert response.status == 500 and "LockIndex" in message, f"{response.status} {message}"
     client.get("kv/data/0")
-
-
-def fenced_delete(cluster: Agents) -> None:
-    first, second = (cluster.of(member) for member in cluster.members[:2])
-    sessions = [first.put("session/create", {"LockDelay": "0s", "Checks": []})["ID"] for _ in range(2)]
-    expect(first.put(f"kv/fenced?acquire={sessions[0]}"), "the lock is not free")
-    fence = first.get("kv/fenced")[0]["LockIndex"]
-    first.put(f"kv/fenced?release={sessions[0]}")
-    expect(first.put(f"kv/fenced?acquire={sessions[1]}"), "the lock was not released")
-    expect(second.ask("DELETE", f"fence/{fence}/fenced")[1] is False, "the former holder deleted the lock")
-    expect(first.ask("DELETE", f"fence/{fence}/fenced?recurse")[0] == 400, "a tree was deleted with a fence")
-    for method in "PUT", "DELETE":
-        for target in f"{fence + 2}/fenced", f"{fence}/unlocked", "0/unlocked":
-            status, text, _ = second.ask(method, f"fence/{target}")
-            expect(status == 400 and "never issued" in text, f"{method} {target}: {status} {text}")
-    index = first.get("kv/fenced")[0]["ModifyIndex"]
-    for cas, wanted in (index - 1, False), (index + 1, False), (index, True):
-        deleted = second.ask("DELETE", f"fence/{fence + 1}/fenced?cas={cas}")[1]
-        expect(deleted is wanted, f"cas={cas} at index {index} returned {deleted}")
-    expect(first.ask("GET", "kv/fenced")[0] == 404, "the holder's deletion had no effect")
-    expect(first.ask("DELETE", f"fence/{fence}/fenced")[1] is False, "a deleted key forgot its fence")
-    first.put("kv/fenced", "again")
-    expect(second.ask("DELETE", f"fence/{fence + 1}/fenced")[1] is True, "a valid fence was refused")
-    expect(first.ask("GET", "kv/fenced")[0] == 404, "the deletion without cas had no effect")
-
-
-def respelled_service(cluster: Agents) -> None:
-    client = cluster.of(cluster.members[0])
-    node = {"Node": "host", "Address": "10.0.0.1"}
-    check = {"CheckID": "alive", "Name": "alive", "ServiceID": "Web", "Status": "critical"}
-    client.put("catalog/register", {**node, "Service": {"ID": "Web", "Service": "web"}, "Check": check})
-    client.put("catalog/register", {**node, "Service": {"ID": "web", "Service": "web"}})
-    checks = client.get("health/service/web")[0]["Checks"]
-    expect([(one["ServiceID"], one["Status"]) for one in checks] == [("web", "critical")], checks)
-    client.put("catalog/deregister", {"Node": "host", "ServiceID": "web"})
-    expect(client.get("health/node/host") == [], "the check outlived its service")
-
-
-def main() -> int:
-    report = Report("limits of applying a command")
-    with Agents(3) as cluster:
-        first = cluster.members[0]
-        for number in range(KEYS):
-            first.gateway.put(f"data/{number}", VALUE)
-            cluster.of(first).put(f"kv/data/{number}", VALUE)
-        until(30, lambda: len(cluster.of(first).get("catalog/nodes")) == 3, "the members are not in the catalog")
-        report.check("DELETE honours a fence", fenced_delete, cluster)
-        report.check("a service registered in another letter case keeps its checks", respelled_service, cluster)
-        peaks = {member.name: member.reading("VmHWM") for member in cluster.members}
-        report.check("an oversized etcd response is refused before the write", oversized_etcd, cluster)
-        report.check("an oversized Consul response is refused before the write", oversized_consul, cluster)
-        report.check("followers build no read results", followers_stay_small, cluster, peaks)
-        report.check("a snapshot with an extreme LockIndex is refused", extreme_lock_index, cluster)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """Ten thousand streams of wrong bytes on each port: the process stays up and keeps nothing of them.
-
-    bad_bytes.py [--server …] [--streams 10000] [--seed N]
 
 A stream is random bytes, or something valid with bytes changed, dropped, doubled or cut off: HTTP/2 prefaces
 and frames with gRPC messages, JSON requests, requests of ZooKeeper's, and on the peer port what a peer really
@@ -9,21 +6,24 @@ said, recorded by a relay between two processes. Some connections are closed at 
 end. Between rounds the process must answer; at the end its descriptors are back where they were, and memory
 and the number of threads have not grown with the number of streams. Requests over the limits are refused in
 the protocol's words.
+
+SYNOD_TEST_STREAMS sets the number of streams.
 """
 
-import argparse
+import os
 import random
 import socket
 import struct
-import sys
 import threading
 import time
 
+import pytest
+from harness import options
 from harness.gateway import GatewayError
 from harness.mutated_streams import mutated
-from harness.report import Report, Skip, expect
-from harness.servers import KINDS, Cluster, Member, free_port
+from harness.servers import Cluster, Member, free_port
 
+STREAMS = int(os.environ.get("SYNOD_TEST_STREAMS", "10000"))
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
 
@@ -151,7 +151,41 @@ def expect_running(member: Member, after: str) -> None:
     raise AssertionError("\n".join([f"{member.name} ended with {member.process.returncode} after {after}", *lines[:25]]))
 
 
-def abandoned_pipelines(member: Member) -> None:
+@pytest.fixture(scope="module")
+def cluster():
+    cluster = Cluster(options.SERVER, 2)
+    # The second process is known to the others by the relay's port, which passes on to its real one.
+    second = cluster.members[1]
+    second.listen_peer_port = free_port()
+    cluster.relay, cluster.zookeeper_port = Relay(second.peer_port, second.listen_peer_port), free_port()
+    if options.SERVER == "synod":
+        second.flags = [f"--listen-zookeeper=127.0.0.1:{cluster.zookeeper_port}"]
+    with cluster:
+        for n in range(50):
+            cluster.members[0].gateway.put(f"key{n}", "x" * 100)
+        yield cluster
+
+
+@pytest.fixture
+def member(cluster):
+    yield cluster.members[1]
+    cluster.print_logs()
+
+
+def test_the_client_port_takes_random_and_mutated_streams(member):
+    survives(member, member.client_port, list(valid_client_streams()), options.seed())
+
+
+def test_the_peer_port_takes_random_and_mutated_streams(cluster, member):
+    survives(member, member.listen_peer_port, [bytes(said) for said in cluster.relay.heard if said], options.seed() + 1)
+
+
+@pytest.mark.skipif(options.SERVER != "synod", reason="etcd has no such port")
+def test_the_zookeeper_port_takes_random_and_mutated_streams(cluster, member):
+    survives(member, cluster.zookeeper_port, list(zookeeper_streams()), options.seed() + 2)
+
+
+def test_a_client_may_leave_in_the_middle_of_pipelined_requests(member: Member) -> None:
     """The client leaves after the first 100 Continue, so the server's second one finds the connection reset."""
     request = b'POST /v3/kv/range HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 14\r\n\r\n{"key":"Zm9v"}'
     for _ in range(500):
@@ -190,28 +224,28 @@ def assault(member, port, valid, count, chance, left_open):
         if n % 500 == 499:
             expect_running(member, f"{n + 1} streams")
             member.gateway.put("still", str(n), timeout=10)
-    expect(sent > count * 0.9, f"only {sent} of {count} streams could be sent")
+    assert sent > count * 0.9, f"only {sent} of {count} streams could be sent"
 
 
-def survives(cluster, member, port, valid, options, seed):
+def survives(member, port, valid, seed):
     chance = random.Random(seed)
     # The first streams pay for what the process makes once.
-    assault(member, port, valid, options.streams // 10, chance, [])
+    assault(member, port, valid, STREAMS // 10, chance, [])
     settle(member)
     memory, descriptors, threads = (member.reading("VmRSS"), member.descriptors, member.reading("Threads"))
     left_open = []
-    assault(member, port, valid, options.streams, chance, left_open)
+    assault(member, port, valid, STREAMS, chance, left_open)
     for stream in left_open:
         stream.close()
     settle(member, descriptors)
     after = member.descriptors
-    expect(after <= descriptors + 3, f"{descriptors} descriptors before, {after} after")
-    expect(member.reading("Threads") <= threads + 16, f"{threads} threads before, {member.reading('Threads')} after")
+    assert after <= descriptors + 3, f"{descriptors} descriptors before, {after} after"
+    assert member.reading("Threads") <= threads + 16, f"{threads} threads before, {member.reading('Threads')} after"
     grown = (member.reading("VmRSS") - memory) / 1024
-    expect(grown < 64, f"memory grew by {grown:.0f} MiB over {options.streams} streams")
-    for other in cluster.members:
+    assert grown < 64, f"memory grew by {grown:.0f} MiB over {STREAMS} streams"
+    for other in member.cluster.members:
         other.gateway.put("after", "x")
-    return f"{options.streams} streams; memory {grown:+.1f} MiB, descriptors {after - descriptors:+d}"
+    print(f"{STREAMS} streams; memory {grown:+.1f} MiB, descriptors {after - descriptors:+d}")
 
 
 def settle(member, descriptors=0, timeout=15):
@@ -225,14 +259,14 @@ def settle(member, descriptors=0, timeout=15):
         time.sleep(0.5)
 
 
-def too_large(member):
+def test_requests_over_the_limits_are_refused(member):
     """Oversized requests have etcd's answers and leave the connection or at least the process usable."""
     big = "x" * (1_572_864 + 100)
     try:
         member.gateway.put("big", big)
         raise AssertionError("a put over the limit was taken")
     except GatewayError as error:
-        expect("request is too large" in str(error), str(error))
+        assert "request is too large" in str(error), str(error)
     except OSError:
         pass
     operations = [{"request_put": {"key": f"{n:04}", "value": ""}} for n in range(129)]
@@ -240,7 +274,7 @@ def too_large(member):
         member.gateway.call("/v3/kv/txn", {"success": operations})
         raise AssertionError("129 operations were taken")
     except GatewayError as error:
-        expect(error.message == "etcdserver: too many operations in txn request", str(error))
+        assert error.message == "etcdserver: too many operations in txn request", str(error)
     nested = "["*100_000
     try:
         member.gateway.call("/v3/kv/range", {"key": nested})
@@ -254,48 +288,3 @@ def too_large(member):
         except OSError:
             pass
     member.gateway.put("after", "x")
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--server", choices=KINDS, default="synod")
-    parser.add_argument("--streams", type=int, default=10_000)
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
-    options = parser.parse_args()
-    print(f"bad bytes to {options.server}, seed {options.seed}")
-    report = Report("bad bytes")
-    try:
-        # The second process is known to the others by the relay's port, which passes on to its real one.
-        cluster = Cluster(options.server, 2)
-        told = cluster.members[1].peer_port
-        real = free_port()
-        cluster.members[1].listen_peer_port = real
-        relay = Relay(told, real)
-        zookeeper = free_port()
-        if options.server == "synod":
-            cluster.members[1].flags = [f"--listen-zookeeper=127.0.0.1:{zookeeper}"]
-        with cluster:
-            for n in range(50):
-                cluster.members[0].gateway.put(f"key{n}", "x" * 100)
-            member = cluster.members[1]
-            name = "the client port takes random and mutated streams"
-            report.check(name, survives, cluster, member, member.client_port, list(valid_client_streams()), options, options.seed)
-            heard = [bytes(said) for said in relay.heard if said]
-            name = "the peer port takes random and mutated streams"
-            report.check(name, survives, cluster, member, real, heard, options, options.seed + 1)
-            if options.server == "synod":
-                name = "the port of ZooKeeper's clients takes random and mutated streams"
-                valid = list(zookeeper_streams())
-                report.check(name, survives, cluster, member, zookeeper, valid, options, options.seed + 2)
-            report.check("a client may leave in the middle of pipelined requests", abandoned_pipelines, member)
-            report.check("requests over the limits are refused", too_large, member)
-            if report.failed:
-                for each in cluster.members:
-                    print(f"--- the end of the log of {each.name} ---\n{each.log_tail()}")
-    except Skip as reason:
-        report.skip("all", reason)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

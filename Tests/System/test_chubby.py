@@ -1,13 +1,9 @@
-#!/usr/bin/env python3
 """A cell from outside: its command line, JSON, gRPC by the published chubby.proto, TLS, fail-overs, a mirror and a proxy.
 
-    chubby.py [--gap SECONDS]
-
-A name that begins with C and a number shows that statement of Tests/Conformance/chubby-statements.md. `--gap` is how long the cell is
-without a quorum while a client waits; with 40 the members have their standard lease.
+A docstring that begins with C and a number shows that statement of Tests/Conformance/chubby-statements.md. The cell is
+without a quorum for 8 s while a client waits, or with SYNOD_LONG_TESTS=1 for 40 s, with the members' standard lease.
 """
 
-import argparse
 import base64
 import concurrent.futures
 import os
@@ -19,10 +15,10 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from harness import peers, places
+import pytest
+from harness import options, peers, places
 from harness.cells import Cell, PlainSession, Refused, post
 from harness.certificates import Authority
-from harness.report import Report, Skip, expect
 from harness.servers import Member, free_port, until
 from harness.terminal import Terminal
 
@@ -43,14 +39,29 @@ def address_of_master(cell: Cell) -> str:
     return cell.addresses[cell.master().name]
 
 
-def command_line(cell: Cell) -> None:
+@pytest.fixture(scope="module")
+def cell():
+    with Cell(3, "--chubby-cell=east", "--chubby-lease=5s") as cell:
+        yield cell
+
+
+def test_one_of_three_members_is_the_master_and_the_others_say_where_it_is(cell: Cell) -> None:
+    """C1, C5: only the master serves."""
+    master = address_of_master(cell)
+    for address in cell.addresses.values():
+        assert post(address, "Locate", {}) == {"master": master}, f"{address} names another"
+        assert address == master or refusal(lambda address=address: PlainSession(address)) == (503, 14), f"{address} serves"
+        cell.run("ls", at=address)
+
+
+def test_the_command_line_reads_writes_lists_and_watches_and_refuses_in_one_line(cell: Cell) -> None:
     odd = bytes(range(256)) + "é\r\n".encode()
     cell.run("mkdir", "/ls/local/a/b")
     cell.run("put", "/ls/east/a/größe 1", given=odd)
-    expect(cell.run("cat", "/ls/local/a/größe 1").encode(errors="surrogateescape") == odd, "other bytes come back")
-    expect(cell.run("ls", "/ls/local/a") == "b/\ngröße 1\n", "another listing")
+    assert cell.run("cat", "/ls/local/a/größe 1").encode(errors="surrogateescape") == odd, "other bytes come back"
+    assert cell.run("ls", "/ls/local/a") == "b/\ngröße 1\n", "another listing"
     generation = cell.run("ls", "-l", "/ls/local/a").splitlines()[1].split("\t")[1]
-    expect(f"content generation: {generation}\n" in cell.run("stat", "/ls/local/a/größe 1"), "another generation")
+    assert f"content generation: {generation}\n" in cell.run("stat", "/ls/local/a/größe 1"), "another generation"
     for code in (0, 1):
         cell.run("put", f"--if-generation={generation}", "/ls/local/a/größe 1", "x", code=code)
     for verb, words, reason in [
@@ -58,67 +69,62 @@ def command_line(cell: Cell) -> None:
             ("put", ["/ls/local/no/f", "x"], "no directory /ls/east/no"), ("rm", ["/ls/local/a"], "not empty"),
             ("rm", ["-r", "/ls/local"], "cannot be deleted"), ("acl", ["--read=typo", "/ls/local/a"], "--chubby-ca-file")]:
         said = cell.run(verb, *words, code=1)
-        expect(reason in said and said.count("\n") == 1, said)
-    expect("262144" in cell.run("put", "/ls/local/large", given=b"x" * 262145, code=1), "no word of the limit")
+        assert reason in said and said.count("\n") == 1, said
+    assert "262144" in cell.run("put", "/ls/local/large", given=b"x" * 262145, code=1), "no word of the limit"
     with Terminal(None, *cell.command("watch", "/ls/local/a")) as watch:
         watch.wait("^watching /ls/east/a$")
         cell.run("rm", "-r", "/ls/local/a")
-        expect(watch.process.wait(20) == 1, "the watch goes on")
+        assert watch.process.wait(20) == 1, "the watch goes on"
         watch.wait("was deleted")
-        expect(watch.lines[1:4] == ["removed /ls/east/a/b", "removed /ls/east/a/größe 1", "gone /ls/east/a"], str(watch.lines))
+        assert watch.lines[1:4] == ["removed /ls/east/a/b", "removed /ls/east/a/größe 1", "gone /ls/east/a"], (
+            str(watch.lines))
 
 
-def locks(cell: Cell) -> str:
+def test_locks_from_a_shell_fence_by_the_revisions_of_all_apis(cell: Cell) -> None:
     with Terminal(None, *cell.command("lock", "--delay=2", "--principal=anna", "/ls/local/l")) as holder:
         sequencer = holder.wait("^exclusive:")
         cell.run("check", sequencer)
-        expect('"anna"' in cell.run("sessions"), "the holder is not among the sessions")
+        assert '"anna"' in cell.run("sessions"), "the holder is not among the sessions"
         with Terminal(None, *cell.command("lock", "/ls/local/l", "--", "sh", "-c", "echo $SYNOD_FENCE; exit 3")) as waiter:
             holder.kill()
             began = time.monotonic()
-            expect(waiter.process.wait(30) == 3, str(waiter.lines))
+            assert waiter.process.wait(30) == 3, str(waiter.lines)
             took = time.monotonic() - began
             until(5, lambda: waiter.lines, "no fence")
-    expect(took > 2 and int(waiter.lines[0]) > int(sequencer.split(":")[1]), f"{waiter.lines} after {took:.1f} s")
+    assert took > 2 and int(waiter.lines[0]) > int(sequencer.split(":")[1]), f"{waiter.lines} after {took:.1f} s"
     cell.run("check", sequencer, code=1)
     cell.run("put", f"--sequencer={sequencer}", "/ls/local/guarded", "late", code=1)
     # The tokens of all families are revisions of one log.
     revision = cell.members[0].gateway.put("k", "v")
-    expect(int(cell.run("lock", "/ls/local/l", "--", "sh", "-c", "echo $SYNOD_FENCE")) == revision + 1, "another order")
-    return f"the next had it {took:.1f} s after the holder was killed"
+    assert int(cell.run("lock", "/ls/local/l", "--", "sh", "-c", "echo $SYNOD_FENCE")) == revision + 1, "another order"
+    print(f"the next had it {took:.1f} s after the holder was killed")
 
 
-def locating(cell: Cell) -> None:
-    master = address_of_master(cell)
-    for address in cell.addresses.values():
-        expect(post(address, "Locate", {}) == {"master": master}, f"{address} names another")
-        expect(address == master or refusal(lambda address=address: PlainSession(address)) == (503, 14), f"{address} serves")
-        cell.run("ls", at=address)
-
-
-def held_keep_alive(cell: Cell) -> None:
+def test_a_keep_alive_over_json_is_held_until_there_are_notices(cell: Cell) -> None:
+    """C60: it returns early with notices, and the next one acknowledges them."""
     session = PlainSession(address_of_master(cell))
     opened = session.open("/ls/local/plain", contents=b"old", events={"contents": True})
-    expect(session.call("GetContentsAndStat", handle=opened["handle"], cache=True)["cacheable"], "not cacheable")
+    assert session.call("GetContentsAndStat", handle=opened["handle"], cache=True)["cacheable"], "not cacheable"
     began = time.monotonic()
     update = session.call("KeepAlive", holdMillis=500)
-    expect(time.monotonic() - began >= 0.5 and int(update["leaseMillis"]) >= 5500 and "notices" not in update, str(update))
+    assert time.monotonic() - began >= 0.5 and int(update["leaseMillis"]) >= 5500 and "notices" not in update, str(update)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         writer = pool.submit(cell.run, "put", "/ls/local/plain", "new")
         while "notices" not in (update := session.call("KeepAlive", holdMillis=60_000)):
             pass
-        expect([(each["kind"], each["path"]) for each in update["notices"]] == [("INVALIDATE_NODE", "/plain")], str(update))
-        expect(session.call("GetContentsAndStat", handle=opened["handle"])["contents"] == "b2xk", "written before the acknowledgement")
+        assert [(each["kind"], each["path"]) for each in update["notices"]] == [("INVALIDATE_NODE", "/plain")], str(update)
+        assert session.call("GetContentsAndStat", handle=opened["handle"])["contents"] == "b2xk", (
+            "written before the acknowledgement")
         update = session.call("KeepAlive", acknowledged=1, holdMillis=60_000)
         while "notices" not in update:
             update = session.call("KeepAlive", acknowledged=1, holdMillis=60_000)
-        expect(update["notices"][0]["kind"] == "CONTENTS_MODIFIED", str(update))
+        assert update["notices"][0]["kind"] == "CONTENTS_MODIFIED", str(update)
         writer.result()
-    expect(session.call("KeepAlive", end=True)["ended"], "it goes on")
-    expect(refusal(lambda: session.call("GetStat", handle=opened["handle"])) == (401, 16), "an ended session is served")
+    assert session.call("KeepAlive", end=True)["ended"], "it goes on"
+    assert refusal(lambda: session.call("GetStat", handle=opened["handle"])) == (401, 16), "an ended session is served"
 
 
-def broken_requests(cell: Cell) -> str:
+def test_broken_requests_are_refused(cell: Cell) -> None:
     address, draw = address_of_master(cell), random.Random(1)
     whole = b'{"caller":{"session":"1","secret":"2","epoch":"1"},"path":"/ls/local/f","rights":{"read":true},"contents":"eA==","number":1}'
     for _ in range(500):
@@ -126,10 +132,10 @@ def broken_requests(cell: Cell) -> str:
         for _ in range(draw.randrange(3)):
             body[draw.randrange(len(body))] = draw.randrange(256)
         method = draw.choice(["Open", "SetContents", "Acquire", "Close", "Nothing"])
-        expect(refusal(lambda method=method, body=body: post(address, method, bytes(body))), f"{method} takes {body}")
-    expect(refusal(lambda: post(address, "Open", b"[" * 100_000)) == (400, 3), "deep JSON")
+        assert refusal(lambda method=method, body=body: post(address, method, bytes(body))), f"{method} takes {body}"
+    assert refusal(lambda: post(address, "Open", b"[" * 100_000)) == (400, 3), "deep JSON"
     cell.run("ls")
-    return "500 refused"
+    print("500 refused")
 
 
 GENERATED_CLIENT = """
@@ -169,17 +175,18 @@ outgoing.put(None)
 """
 
 
-def generated_client(cell: Cell) -> None:
+def test_a_client_generated_from_the_proto_file_makes_every_call(cell: Cell) -> None:
     if not peers.ensure(["grpcio==1.86.1", "grpcio-tools==1.86.0"], PYTHON):
-        raise Skip("no gRPC for Python")
+        pytest.skip("no gRPC for Python")
     with tempfile.TemporaryDirectory() as folder:
         for words in (["-m", "grpc_tools.protoc", "-I", FORMS, "--python_out=.", "--grpc_python_out=.", "chubby.proto"],
                       ["-c", GENERATED_CLIENT, address_of_master(cell)]):
             done = subprocess.run([os.path.join(PYTHON, "bin", "python3"), *words], cwd=folder, capture_output=True, text=True, timeout=60)
-            expect(done.returncode == 0, done.stderr)
+            assert done.returncode == 0, done.stderr
 
 
-def fail_overs(cell: Cell) -> str:
+def test_another_master_comes_within_seconds_and_a_lock_keeps_its_holder(cell: Cell) -> None:
+    """C6: the master is killed, frozen and shut down."""
     took = []
     with Terminal(None, *cell.command("lock", "--delay=60", "/ls/local/kept")) as holder:
         sequencer = holder.wait("^exclusive:")
@@ -193,32 +200,11 @@ def fail_overs(cell: Cell) -> str:
                 master.kill()
                 master.start()
                 cell.wait_ready()
-    return "a fenced write after kill, stop and shutdown of the master: " + ", ".join(took)
+    print("a fenced write after kill, stop and shutdown of the master: " + ", ".join(took))
 
 
-def without_quorum(seconds: int) -> str:
-    # A holder gives up when its lock could pass on, so its lock-delay has to outlast the outage.
-    with (Cell(3, *([] if seconds >= 40 else ["--chubby-lease=4s"])) as cell,
-          Terminal(None, *cell.command("lock", "--delay=60", "/ls/local/l")) as holder):
-        sequencer, master = holder.wait("^exclusive:"), cell.master()
-        session = PlainSession(cell.addresses[master.name])
-        handle = session.open("/ls/local/f")["handle"]
-        others = [member for member in cell.members if member is not master]
-        for member in others:
-            member.kill()
-        began = time.monotonic()
-        expect(refusal(lambda: session.call("SetContents", handle=handle, contents=b"x")) == (503, 14), "written without a quorum")
-        master.kill()
-        time.sleep(max(0, seconds - (time.monotonic() - began)))
-        for member in others:
-            member.start()
-        cell.wait_ready(members=others)
-        cell.run("put", f"--sequencer={sequencer}", "/ls/local/f", "still the holder's")
-        expect(holder.process.poll() is None, str(holder.lines))
-        return f"the holder has its lock after {time.monotonic() - began:.0f} s"
-
-
-def backup_and_newcomer(cell: Cell) -> None:
+def test_a_backup_has_the_cell_and_a_new_member_replaces_an_old_one(cell: Cell) -> None:
+    """C7, C72: a file keeps its metadata through both."""
     cell.run("put", "/ls/local/saved", "kept")
     stat = cell.run("stat", "/ls/local/saved")
     restored = Cell(1, "--chubby-cell=east")
@@ -227,7 +213,7 @@ def backup_and_newcomer(cell: Cell) -> None:
                   ["restore", file, f"--data-dir={first.directory}", f"--name={first.name}", f"--initial-cluster={first.name}={first.peer_url}"]):
         subprocess.run([places.synod(), *words], check=True, capture_output=True)
     with restored:
-        expect(restored.run("stat", "/ls/local/saved") == stat, "the backup has another file")
+        assert restored.run("stat", "/ls/local/saved") == stat, "the backup has another file"
         second = Member(restored, 1)
         first.gateway.call("/v3/cluster/member/add", {"peerURLs": [second.peer_url]})
         restored.members.append(second)
@@ -238,10 +224,11 @@ def backup_and_newcomer(cell: Cell) -> None:
         leaver = first.gateway.status()["header"]["member_id"]
         until(30, lambda: second.gateway.call("/v3/cluster/member/remove", {"ID": leaver}), "the first member stays")
         until(30, lambda: restored.leader(1) is second, "the newcomer does not lead")
-        expect(restored.run("stat", "/ls/local/saved", at=address) == stat, "the newcomer has another file")
+        assert restored.run("stat", "/ls/local/saved", at=address) == stat, "the newcomer has another file"
 
 
-def mirror(cell: Cell) -> str:
+def test_a_tree_is_mirrored_into_another_cell(cell: Cell) -> None:
+    """C74: changes and deletions are copied too."""
     cell.run("mkdir", "/ls/local/master/inner")
     cell.run("put", "/ls/local/master/inner/f", "1")
     # The other cell is found under its name in DNS.
@@ -250,7 +237,8 @@ def mirror(cell: Cell) -> str:
         other.run("mkdir", "/ls/local/copy/stale")
         with Terminal(None, *cell.command("mirror", named, "/ls/east/master", "/ls/localhost/copy")) as running:
             running.wait("is in sync with")
-            expect(other.run("ls", "/ls/local/copy") == "inner/\n" and other.run("cat", "/ls/local/copy/inner/f") == "1", "another tree")
+            assert other.run("ls", "/ls/local/copy") == "inner/\n" and other.run("cat", "/ls/local/copy/inner/f") == "1", (
+                "another tree")
             cell.run("put", "/ls/local/master/inner/f", "2")
             began = time.monotonic()
             until(20, lambda: other.run("cat", "/ls/local/copy/inner/f") == "2", "a change is not copied")
@@ -259,21 +247,12 @@ def mirror(cell: Cell) -> str:
             cell.run("put", "/ls/local/master/inner", "a file now")
             until(20, lambda: other.run("ls", "/ls/local/copy") == "inner\n", "a directory does not become a file")
             running.process.terminate()
-            expect(running.process.wait(20) in (0, 143), str(running.lines))
-    return f"a change was there after {took:.2f} s"
+            assert running.process.wait(20) in (0, 143), str(running.lines)
+    print(f"a change was there after {took:.2f} s")
 
 
-def by_name() -> None:
-    """The resolver takes 127.0.0.77 for a name as it does any other, and needs no server for it."""
-    cell = Cell(1, "--chubby-cell=127.0.0")
-    cell.members[0].flags[0] = "--listen-chubby=127.0.0.77:2390"
-    with cell:
-        done = subprocess.run(
-            [places.synod(), "chubby", "ls", "/ls/127.0.0"], env={"SYNOD_CELL_DOMAIN": "77"}, capture_output=True, text=True, timeout=60)
-        expect(done.stdout == "acl/\n", str(done))
-
-
-def proxy(cell: Cell) -> None:
+def test_a_proxy_keeps_renewals_and_reads_from_the_master(cell: Cell) -> None:
+    """C75: the master does not know the clients of the proxy."""
     address = f"127.0.0.1:{free_port()}"
     with Terminal(None, places.synod(), "proxy", f"--endpoints={cell.cell_endpoints}", f"--listen={address}", "--principal=proxy") as running:
         running.wait("^Serving /ls/east")
@@ -282,10 +261,10 @@ def proxy(cell: Cell) -> None:
               Terminal(None, *cell.command("watch", "/ls/local/p", at=address)) as watch):
             sequencer = holder.wait("^exclusive:")
             watch.wait("^watching")
-            expect('"behind"' not in cell.run("sessions"), "the master knows the proxy's client")
+            assert '"behind"' not in cell.run("sessions"), "the master knows the proxy's client"
             for contents in "234":
                 cell.run("put", "/ls/local/p", contents)
-                expect(cell.run("cat", "/ls/local/p", at=address) == contents, "the proxy has old contents")
+                assert cell.run("cat", "/ls/local/p", at=address) == contents, "the proxy has old contents"
             watch.wait("^modified /ls/east/p")
             # Once it has the file, it needs no master to answer.
             reader = PlainSession(address)
@@ -294,7 +273,7 @@ def proxy(cell: Cell) -> None:
             master = cell.master()
             master.signal(signal.SIGSTOP)
             try:
-                expect(base64.b64decode(reader.call("GetContentsAndStat", handle=handle)["contents"]) == b"4", "another file")
+                assert base64.b64decode(reader.call("GetContentsAndStat", handle=handle)["contents"]) == b"4", "another file"
                 watch.wait("^fail-over")
             finally:
                 master.signal(signal.SIGCONT)
@@ -303,7 +282,42 @@ def proxy(cell: Cell) -> None:
             cell.run("lock", "/ls/local/p", "--", "true")
 
 
-def encrypted() -> None:
+def test_nothing_is_written_without_a_quorum_and_a_client_in_jeopardy_loses_only_time() -> None:
+    """C3, C64: the holder of a lock still has it after the outage."""
+    seconds = 40 if options.IS_LONG else 8
+    # A holder gives up when its lock could pass on, so its lock-delay has to outlast the outage.
+    with (Cell(3, *([] if options.IS_LONG else ["--chubby-lease=4s"])) as cell,
+          Terminal(None, *cell.command("lock", "--delay=60", "/ls/local/l")) as holder):
+        sequencer, master = holder.wait("^exclusive:"), cell.master()
+        session = PlainSession(cell.addresses[master.name])
+        handle = session.open("/ls/local/f")["handle"]
+        others = [member for member in cell.members if member is not master]
+        for member in others:
+            member.kill()
+        began = time.monotonic()
+        assert refusal(lambda: session.call("SetContents", handle=handle, contents=b"x")) == (503, 14), (
+            "written without a quorum")
+        master.kill()
+        time.sleep(max(0, seconds - (time.monotonic() - began)))
+        for member in others:
+            member.start()
+        cell.wait_ready(members=others)
+        cell.run("put", f"--sequencer={sequencer}", "/ls/local/f", "still the holder's")
+        assert holder.process.poll() is None, str(holder.lines)
+        print(f"the holder has its lock after {time.monotonic() - began:.0f} s")
+
+
+def test_the_name_of_a_cell_is_resolved_to_its_members() -> None:
+    """C9: the resolver takes 127.0.0.77 for a name as it does any other, and needs no server for it."""
+    cell = Cell(1, "--chubby-cell=127.0.0")
+    cell.members[0].flags[0] = "--listen-chubby=127.0.0.77:2390"
+    with cell:
+        done = subprocess.run(
+            [places.synod(), "chubby", "ls", "/ls/127.0.0"], env={"SYNOD_CELL_DOMAIN": "77"}, capture_output=True, text=True, timeout=60)
+        assert done.stdout == "acl/\n", str(done)
+
+
+def test_the_name_in_a_certificate_is_the_principal() -> None:
     with tempfile.TemporaryDirectory() as folder:
         authority = Authority(folder)
         files = {name: authority.sign(name) for name in ("server", "anna", "bob")}
@@ -312,37 +326,14 @@ def encrypted() -> None:
         with Cell(1, *flags) as cell:
             cell.run("put", *anna, "/ls/local/acl/hers", "anna")
             cell.run("put", *anna, "/ls/local/secret", "s")
-            expect("no access list" in cell.run("acl", *anna, "--read=typo", "/ls/local/secret", code=1), "a missing ACL is set")
+            assert "no access list" in cell.run("acl", *anna, "--read=typo", "/ls/local/secret", code=1), (
+                "a missing ACL is set")
             cell.run("acl", *anna, "--read=hers", "/ls/local/secret")
-            expect(cell.run("cat", *anna, "/ls/local/secret") == "s", "anna may not read")
+            assert cell.run("cat", *anna, "/ls/local/secret") == "s", "anna may not read"
             said = cell.run("cat", *anna[1:], "/ls/local/secret", code=1)
-            expect("cannot be verified" in said and "--cacert" in said and "sslError" not in said, said)
-            expect('"bob" may not read' in cell.run("cat", *bob, "--principal=anna", "/ls/local/secret", code=1), "bob passes for anna")
+            assert "cannot be verified" in said and "--cacert" in said and "sslError" not in said, said
+            assert '"bob" may not read' in cell.run("cat", *bob, "--principal=anna", "/ls/local/secret", code=1), (
+                "bob passes for anna")
             for name, refused in (("anna", None), ("bob", (403, 7))):
                 session = PlainSession(cell.cell_endpoints, authority.context(name), principal="anna")
-                expect(refusal(lambda session=session: session.open("/ls/local/secret")) == refused, f"{name} over JSON")
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--gap", type=int, default=8)
-    options, report = parser.parse_args(), Report("chubby")
-    with Cell(3, "--chubby-cell=east", "--chubby-lease=5s") as cell:
-        report.check("C1, C5: one of three members is the master, and the others say where it is", locating, cell)
-        report.check("the command line reads, writes, lists and watches, and refuses in one line", command_line, cell)
-        report.check("locks from a shell fence, by the revisions of all families", locks, cell)
-        report.check("C60: a KeepAlive over JSON is held, returns early with notices, and the next acknowledges them", held_keep_alive, cell)
-        report.check("broken requests are refused", broken_requests, cell)
-        report.check("a client that is generated from chubby.proto makes every call", generated_client, cell)
-        report.check("C6: another master comes within seconds, and a lock stays its holder's", fail_overs, cell)
-        report.check("C7, C72: a backup has the cell, and a new member takes an old one's place", backup_and_newcomer, cell)
-        report.check("C74: a tree is mirrored into another cell", mirror, cell)
-        report.check("C75: a proxy keeps renewals and reads from the master", proxy, cell)
-    report.check("C3, C64: nothing is written without a majority, and a client in jeopardy loses only time", without_quorum, options.gap)
-    report.check("C9: a cell's name is resolved to its members", by_name)
-    report.check("a certificate's name is the principal", encrypted)
-    return report.close()
-
-
-if __name__ == "__main__":
-    raise SystemExit(main())
+                assert refusal(lambda session=session: session.open("/ls/local/secret")) == refused, f"{name} over JSON"

@@ -1,13 +1,12 @@
-#!/usr/bin/env python3
 """A Chubby master and a proxy serve many lock waiters and large directory listings over JSON."""
 
 import http.client
 import json
 import time
 
+import pytest
 from harness import places
 from harness.cells import Cell, PlainSession
-from harness.report import Report, expect
 from harness.servers import free_port
 from harness.terminal import Terminal
 
@@ -17,20 +16,36 @@ WAITERS = 110
 CHILDREN = 140
 
 
-def large_listing(address: str, path: str) -> None:
-    session = PlainSession(address)
+@pytest.fixture(scope="module")
+def master():
+    with Cell(1, "--chubby-lease=60s") as cell:
+        cell.run("ls")
+        yield cell.cell_endpoints
+
+
+@pytest.fixture(scope="module")
+def proxy(master):
+    address = f"127.0.0.1:{free_port()}"
+    with Terminal(None, places.synod(), "proxy", f"--endpoints={master}", f"--listen={address}") as running:
+        running.wait("^Serving /ls/local")
+        yield address
+
+
+@pytest.mark.parametrize("server", ["master", "proxy"])
+def test_a_large_directory_is_listed(server: str, request) -> None:
+    session, path = PlainSession(request.getfixturevalue(server)), f"/ls/local/{server}"
     directory = session.open(path, directory=True)["handle"]
     names = [f"{number:03}" for number in range(CHILDREN)]
     for name in names:
         session.call("Close", handle=session.open(f"{path}/{name}")["handle"])
         session.call("KeepAlive")
     listed = [child["name"] for child in session.call("ReadDir", handle=directory)["children"]]
-    expect(listed == names, f"the listing has {len(listed)} of {CHILDREN} children, or another order")
+    assert listed == names, f"the listing has {len(listed)} of {CHILDREN} children, or another order"
     session.call("KeepAlive", end=True)
 
 
-def many_waiters(address: str, path: str) -> None:
-    session = PlainSession(address)
+def test_a_proxy_releases_a_lock_for_which_many_calls_wait(proxy: str) -> None:
+    session, path = PlainSession(proxy), "/ls/local/lock"
     holder = session.open(path, events={"lockConflict": True})["handle"]
     session.call("Acquire", handle=holder)
     handles, waiters = [], []
@@ -40,34 +55,17 @@ def many_waiters(address: str, path: str) -> None:
     try:
         for handle in handles:
             body = {"caller": session.caller, "handle": handle, "shared": True}
-            waiters.append(http.client.HTTPConnection(address, timeout=30))
+            waiters.append(http.client.HTTPConnection(proxy, timeout=30))
             waiters[-1].request("POST", "/synod.chubby.v1.Cell/Acquire", json.dumps(body))
         # The holder receives one notice for each waiter that has reached the master.
         conflicts, deadline = 0, time.monotonic() + 60
         while conflicts < WAITERS:
-            expect(time.monotonic() < deadline, f"only {conflicts} waiters have reached the master")
+            assert time.monotonic() < deadline, f"only {conflicts} waiters have reached the master"
             notices = session.call("KeepAlive", acknowledged=conflicts, holdMillis=5000).get("notices")
             conflicts = int(notices[-1]["number"]) if notices else conflicts
         session.call("Release", handle=holder)
         for waiter in waiters:
-            expect("sequencer" in json.load(waiter.getresponse()), "a waiter did not get the shared lock")
+            assert "sequencer" in json.load(waiter.getresponse()), "a waiter did not get the shared lock"
     finally:
         for waiter in waiters:
             waiter.close()
-
-
-def main() -> int:
-    report = Report("chubby-load")
-    with Cell(1, "--chubby-lease=60s") as cell:
-        cell.run("ls")
-        master, proxy = cell.cell_endpoints, f"127.0.0.1:{free_port()}"
-        report.check("the master lists a large directory", large_listing, master, "/ls/local/direct")
-        with Terminal(None, places.synod(), "proxy", f"--endpoints={master}", f"--listen={proxy}") as running:
-            running.wait("^Serving /ls/local")
-            report.check("a proxy lists a large directory", large_listing, proxy, "/ls/local/proxied")
-            report.check(f"a proxy releases a lock for which {WAITERS} calls wait", many_waiters, proxy, "/ls/local/lock")
-    return report.close()
-
-
-if __name__ == "__main__":
-    raise SystemExit(main())

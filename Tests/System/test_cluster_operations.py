@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Cluster-wide operations follow one rule on every port: once any API is secured, they need an administrator.
 
 Every mix of open and secured APIs is started, and every operation is tried on every port that offers it: without
@@ -10,19 +9,19 @@ import http.client
 import itertools
 import json
 import os
-import shutil
 import socket
 import subprocess
-import sys
 
+import pytest
 from harness import http2, places
 from harness.certificates import Authority
 from harness.gateway import encode
-from harness.report import Report, Skip, expect
 from harness.secured import CONSUL_TOKEN, ETCD_PASSWORD, SUPERUSER, Mix, Secured
 from harness.servers import until
 from harness.session import Session
 
+MIXES = [Mix(*modes) for modes in itertools.product(
+    ("open", "users", "certificates"), ("open", "superuser"), ("open", "allow", "deny", "certificates"), ("open", "certificates"))]
 #: A member that does not exist. An authorized request for it fails with another error than a refusal.
 ABSENT = "1"
 #: (port, method, path, body). None of them changes anything that a later one depends on.
@@ -99,7 +98,16 @@ def tokens(server):
             "consul": CONSUL_TOKEN if mix.consul in ("allow", "deny") else ""}
 
 
-def one_mix(mix, authority):
+@pytest.fixture(scope="module")
+def authority(tmp_path_factory):
+    authority = Authority(str(tmp_path_factory.mktemp("authority")))
+    authority.sign("server")
+    authority.sign("client")
+    return authority
+
+
+@pytest.mark.parametrize("mix", MIXES, ids="-".join)
+def test_every_operation_follows_the_rule(mix, authority):
     server = Secured(mix, authority)
     local = with_local_socket(server)
     with server:
@@ -109,7 +117,7 @@ def one_mix(mix, authority):
         def write_to_consul():
             return server.ask("consul", "PUT", "/v1/kv/a", "b", tokens(server)["consul"], "client")[0]
 
-        expect(write_to_consul() == 200, "Consul's API takes no write")
+        assert write_to_consul() == 200, "Consul's API takes no write"
         if mix.etcd == "users":
             server.enable_etcd_users(lambda path, body: locally(local, "POST", path, body))
 
@@ -120,7 +128,8 @@ def one_mix(mix, authority):
         for operation in OPERATIONS:
             for token in ["", "guessed"] if mix.secured else [""]:
                 answer = ask(operation, token=token)
-                expect(is_refused(answer) == needs_administrator(operation[2]), f"{operation} with the token {token!r}: {answer[:2]}")
+                assert is_refused(answer) == needs_administrator(operation[2]), (
+                    f"{operation} with the token {token!r}: {answer[:2]}")
         if mix.etcd != "certificates":
             connection = http2.Connection("127.0.0.1", server.ports["etcd"])
             for call, message in CALLS:
@@ -129,17 +138,17 @@ def one_mix(mix, authority):
                     said = b""
                 except http2.CallError as error:
                     said = str(error).encode()
-                expect(is_refused((200, said)) == needs_administrator(call), f"{call} over gRPC: {said}")
+                assert is_refused((200, said)) == needs_administrator(call), f"{call} over gRPC: {said}"
             connection.close()
         if mix.secured:
-            expect(is_refused(ask(LEAVE)), "the member was stopped without credentials")
+            assert is_refused(ask(LEAVE)), "the member was stopped without credentials"
         for port in ("metrics", "consul"):
-            expect(server.ask(port, "GET", "/synod/backup")[0] in (0, 404), f"the {port} port offers a backup")
-        expect(write_to_consul() == 200, "Consul's writes were stopped")
+            assert server.ask(port, "GET", "/synod/backup")[0] in (0, 404), f"the {port} port offers a backup"
+        assert write_to_consul() == 200, "Consul's writes were stopped"
         for api in ("etcd", "consul"):
             if getattr(mix, api) == "open":
                 path, method = ("/v3/kv/put", "POST") if api == "etcd" else ("/v1/kv/open", "PUT")
-                expect(server.ask(api, method, path, {"key": encode("a")})[0] == 200, f"the open API {api} takes no write")
+                assert server.ask(api, method, path, {"key": encode("a")})[0] == 200, f"the open API {api} takes no write"
 
         for operation in OPERATIONS if mix.secured else []:
             port = operation[0]
@@ -147,32 +156,34 @@ def one_mix(mix, authority):
                 # Consul's own snapshot stays under Consul's ACLs.
                 if token and not (operation[2] == "/v1/snapshot" and api != "consul" and tokens(server)["consul"]):
                     answer = ask(operation, token=token, certificate="client")
-                    expect(not is_refused(answer), f"{operation} as the administrator of {api}: {answer[:2]}")
+                    assert not is_refused(answer), f"{operation} as the administrator of {api}: {answer[:2]}"
             if getattr(mix, port, "") == "certificates":
                 exposes_others = len(mix.secured) > 1 and any(part in operation[2] for part in EXPOSING)
-                expect(is_refused(ask(operation, certificate="client")) == exposes_others, f"{operation} with a certificate")
+                assert is_refused(ask(operation, certificate="client")) == exposes_others, f"{operation} with a certificate"
             if port == "etcd":
-                expect(not is_refused(locally(local, *operation[1:])), f"{operation} on the local socket")
+                assert not is_refused(locally(local, *operation[1:])), f"{operation} on the local socket"
         token = next(filter(None, tokens(server).values()), "")
         if token or not mix.secured or mix.consul == "certificates":
-            expect(ask(LEAVE, token=token, certificate="client")[0] == 200, "an administrator cannot stop the member")
-            expect(server.members[0].process.wait(30) == 0, "the member has not stopped cleanly")
+            assert ask(LEAVE, token=token, certificate="client")[0] == 200, "an administrator cannot stop the member"
+            assert server.members[0].process.wait(30) == 0, "the member has not stopped cleanly"
 
 
-def becoming_an_administrator():
+def test_a_client_without_credentials_cannot_make_itself_an_administrator():
     with Secured(Mix(consul="deny")) as server:
         for path, body in [("user/add", {"name": "root", "password": "mine"}), ("role/add", {"name": "root"}), ("enable", {})]:
             answer = server.ask("etcd", "POST", "/v3/auth/" + path, body)
-            expect(answer[0] == 403 and b"(consul)" in answer[1], f"{path} without credentials: {answer[:2]}")
+            assert answer[0] == 403 and b"(consul)" in answer[1], f"{path} without credentials: {answer[:2]}"
         server.enable_etcd_users(lambda path, body: server.ask("etcd", "POST", path, body, CONSUL_TOKEN))
         answer = server.ask("etcd", "POST", "/v3/auth/user/add", {"name": "late", "password": "x"}, CONSUL_TOKEN)
-        expect(is_refused(answer), f"Consul's administrator manages the users of a secured etcd: {answer[:2]}")
+        assert is_refused(answer), f"Consul's administrator manages the users of a secured etcd: {answer[:2]}"
     with Secured(Mix(zookeeper="superuser"), flags=["--consul-acl=deny"]) as server:
-        expect(server.ask("consul", "PUT", "/v1/acl/bootstrap")[0] == 403, "Consul's ACLs were bootstrapped without credentials")
-        expect(server.ask("consul", "PUT", "/v1/acl/bootstrap", token=SUPERUSER)[0] == 200, "the superuser cannot bootstrap them")
+        assert server.ask("consul", "PUT", "/v1/acl/bootstrap")[0] == 403, (
+            "Consul's ACLs were bootstrapped without credentials")
+        assert server.ask("consul", "PUT", "/v1/acl/bootstrap", token=SUPERUSER)[0] == 200, (
+            "the superuser cannot bootstrap them")
 
 
-def ordinary_users():
+def test_ordinary_users_and_default_permissions_make_no_administrator():
     with Secured(Mix(consul="allow")) as server:
         def put(path, body):
             return json.loads(server.ask("consul", "PUT", path, body, CONSUL_TOKEN)[1])
@@ -181,33 +192,33 @@ def ordinary_users():
         operator = put("/v1/acl/token", {"Policies": [{"Name": "operator"}]})["SecretID"]
         plain = put("/v1/acl/token", {})["SecretID"]
         transfer = ("consul", "POST", "/v1/operator/raft/transfer-leader", None)
-        expect(is_refused(server.ask(*transfer, plain)), "the default policy has made a token an administrator")
-        expect(not is_refused(server.ask(*transfer, operator)), "an operator token cannot transfer the leadership")
-        expect(is_refused(server.ask(*OPERATIONS[0], operator)), "an operator token gets a backup with all other tokens")
+        assert is_refused(server.ask(*transfer, plain)), "the default policy has made a token an administrator"
+        assert not is_refused(server.ask(*transfer, operator)), "an operator token cannot transfer the leadership"
+        assert is_refused(server.ask(*OPERATIONS[0], operator)), "an operator token gets a backup with all other tokens"
         server.ask("consul", "PUT", "/v1/agent/token/default", {"Token": CONSUL_TOKEN}, CONSUL_TOKEN)
-        expect(is_refused(server.ask(*transfer)), "the agent's default token has made every client an administrator")
+        assert is_refused(server.ask(*transfer)), "the agent's default token has made every client an administrator"
         server.enable_etcd_users(lambda path, body: server.ask("etcd", "POST", path, body, CONSUL_TOKEN))
         server.ask("etcd", "POST", "/v3/auth/user/add", {"name": "app", "password": "x"}, server.etcd_token)
         app = json.loads(server.ask("etcd", "POST", "/v3/auth/authenticate", {"name": "app", "password": "x"})[1])["token"]
-        expect(is_refused(server.ask(*transfer, app)), "an etcd user without the role root transfers the leadership")
+        assert is_refused(server.ask(*transfer, app)), "an etcd user without the role root transfers the leadership"
 
 
-def tools():
+def test_etcdctl_and_synod_backup_take_the_administrator_of_another_api():
     etcdctl = next(iter(places.etcdctls().values()), None)
     if not etcdctl:
-        raise Skip("etcdctl is not on this machine")
+        pytest.skip("etcdctl is not on this machine")
     with Secured(Mix(zookeeper="superuser", consul="deny")) as server:
-        expect(server.ask("consul", "PUT", "/v1/kv/a", "b", CONSUL_TOKEN)[0] == 200, "no write")
+        assert server.ask("consul", "PUT", "/v1/kv/a", "b", CONSUL_TOKEN)[0] == 200, "no write"
         backup = os.path.join(server.directory, "backup")
         for user, works in [("", False), ("consul:guessed", False), (f"consul:{CONSUL_TOKEN}", True), (SUPERUSER, True)]:
             for command in ([etcdctl, f"--endpoints={server.endpoints}", "defrag"],
                             [places.synod(), "backup", backup, f"--endpoint={server.endpoints}"]):
                 done = subprocess.run(command + [f"--user={user}"] * bool(user), capture_output=True, text=True, timeout=60)
-                expect((done.returncode == 0) == works, f"{command} as {user!r}: {done.stderr}")
-                expect(works or "requires an administrator of a secured API" in done.stderr, done.stderr)
+                assert (done.returncode == 0) == works, f"{command} as {user!r}: {done.stderr}"
+                assert works or "requires an administrator of a secured API" in done.stderr, done.stderr
 
 
-def reconfiguration():
+def test_reconfig_needs_an_authenticated_client_and_the_superuser_gets_a_backup_without_a_quorum():
     with Secured(Mix(zookeeper="superuser"), size=3, flags=["--zookeeper-reconfig"]) as server:
         address = f"127.0.0.1:{server.ports['zookeeper']}"
         with Session(address) as admin, Session(address) as anonymous:
@@ -218,7 +229,7 @@ def reconfiguration():
             follower = next(member for member in server.members[1:] if member is not server.leader())
             number = next(line for line in lines if f":{follower.peer_port}:" in line).split("=")[0].split(".")[1]
             anonymous.connection.write(anonymous.connection.request("reconfig", (None, number, None, -1))[1])
-            expect(anonymous.connection.receive().error == -102, "an ACL for world:anyone lets every client remove a member")
+            assert anonymous.connection.receive().error == -102, "an ACL for world:anyone lets every client remove a member"
             admin.ask("reconfig", None, number, None, -1)
             anonymous.ask("auth", 0, "digest", b"super:guessed")
         for member in server.members[1:]:
@@ -227,18 +238,18 @@ def reconfiguration():
                         f"--endpoint={server.members[0].endpoint}"], capture_output=True, check=True, timeout=60)
         for text in ('log in with scheme "digest"', 'set the ACL of "/zookeeper/config" by "digest:super"', "reconfigure the members by an unauthenticated",
                      'reconfigure the members to "server.'):
-            expect(text in server.log(), f"the log lacks {text!r}")
+            assert text in server.log(), f"the log lacks {text!r}"
 
 
-def no_cors_for_backups():
+def test_a_backup_has_no_cors_header():
     with Secured(Mix(), flags=["--cors=*"]) as server:
         for method, path, has_header in [("GET", "/synod/backup", False), ("OPTIONS", "/synod/backup", False),
                                          ("GET", "/synod/%62ackup", False), ("GET", "/version", True)]:
             headers = server.ask("etcd", method, path)[2]
-            expect(("Access-Control-Allow-Origin" in headers) == has_header, f"{method} {path}: {headers}")
+            assert ("Access-Control-Allow-Origin" in headers) == has_header, f"{method} {path}: {headers}"
 
 
-def audit_log():
+def test_administration_and_failed_logins_are_logged_without_secrets():
     with Secured(Mix(consul="deny")) as server:
         token = json.loads(server.ask("consul", "PUT", "/v1/acl/token", {}, CONSUL_TOKEN)[1])
         for name in (token["SecretID"], token["AccessorID"]):
@@ -263,10 +274,10 @@ def audit_log():
             'begin a backup by user "root" from 127.0.0.1 over the etcd API: succeeded',
             'add a member at "http://127.0.0.1:1" by user "root"', "begin a backup by a local administrator",
         ]:
-            expect("audit: " + text in log, f"the log lacks {text!r}")
+            assert "audit: " + text in log, f"the log lacks {text!r}"
         for secret in (CONSUL_TOKEN, token["SecretID"], ETCD_PASSWORD, server.etcd_token, "a-wrong-password", "a-mistyped-secret",
                        "\ninfo audit: forged"):
-            expect(secret not in log, f"the log has {secret!r}")
+            assert secret not in log, f"the log has {secret!r}"
 
         def omits_entries():
             for _ in range(200):
@@ -274,30 +285,3 @@ def audit_log():
             return "similar entries were left out" in server.log()
 
         until(60, omits_entries, "a flood of failed logins is logged in full")
-
-
-def main():
-    report, folder = Report("cluster operations"), places.scratch("cluster-operations")
-    try:
-        authority = Authority(folder)
-        authority.sign("server")
-        authority.sign("client")
-        for modes in itertools.product(("open", "users", "certificates"), ("open", "superuser"),
-                                       ("open", "allow", "deny", "certificates"), ("open", "certificates")):
-            mix = Mix(*modes)
-            report.check(", ".join(f"{api} {mode}" for api, mode in mix._asdict().items()), one_mix, mix, authority)
-    except Skip as reason:
-        report.skip("every mix of open and secured APIs", reason)
-    finally:
-        shutil.rmtree(folder)
-    report.check("a client without credentials cannot make itself an administrator", becoming_an_administrator)
-    report.check("ordinary users and default permissions make no administrator", ordinary_users)
-    report.check("etcdctl and synod backup take another API's administrator", tools)
-    report.check("ZooKeeper's reconfig needs an authenticated client, and its superuser gets a backup without a quorum", reconfiguration)
-    report.check("a backup has no CORS header", no_cors_for_backups)
-    report.check("administration and failed logins are logged, without secrets", audit_log)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,21 +1,19 @@
-#!/usr/bin/env python3
 """What a member finds out by itself for Consul's clients: the checks that it runs, and names that other servers know."""
 
+import contextlib
 import http.server
 import json
-import os
 import socket
 import ssl
 import struct
-import sys
 import threading
 import urllib.request
 from typing import Any
 
+import pytest
 from harness.certificates import Authority, OwnCertificate
 from harness.consul import Agents, Client
-from harness.report import Report, expect
-from harness.servers import Cluster, Member, free_port, until
+from harness.servers import Cluster, free_port, until
 
 
 def status(client: Client, name: str) -> str:
@@ -26,15 +24,50 @@ def register(client: Client, name: str, **fields: Any) -> None:
     client.put("agent/check/register", {"Name": name, **fields})
 
 
-def runs_programs(client: Client, refusing: Client) -> str:
+@contextlib.contextmanager
+def with_dns(*flags: str):
+    port = free_port()
+    with Agents(1, f"--listen-consul-dns=127.0.0.1:{port}", *flags) as cluster:
+        cluster.dns_port = port
+        until(20, lambda: cluster.of(cluster.members[0]).ask("GET", "status/leader")[1], "no leader")
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    others = free_port()
+    server = NameServer(others)
+    with with_dns("--consul-script-checks=on", f"--consul-recursors=127.0.0.1:{free_port()},127.0.0.1:{others}") as cluster:
+        yield cluster
+    server.packets.close()
+
+
+@pytest.fixture(scope="module")
+def plain():
+    """A server without script checks and recursors."""
+    with with_dns() as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def client(cluster):
+    return cluster.of(cluster.members[0])
+
+
+@pytest.fixture
+def refusing(plain):
+    return plain.of(plain.members[0])
+
+
+def test_a_check_runs_a_program(client: Client, refusing: Client) -> None:
     """The exit code says how it is; one that hangs is ended; none runs where that is not allowed."""
     command = {"Name": "s", "Args": ["/bin/true"], "Interval": "1s"}
     code, answer, _ = refusing.ask("PUT", "agent/check/register", command)
-    expect(code == 500 and "Scripts are disabled" in answer, f"{code} {answer}")
+    assert code == 500 and "Scripts are disabled" in answer, f"{code} {answer}"
     for exit_code, wanted in ((0, "passing"), (1, "warning"), (2, "critical")):
         register(client, f"exit {exit_code}", Args=["/bin/sh", "-c", f"echo said; exit {exit_code}"], Interval="1s")
         until(20, lambda: client.get("agent/checks")[f"exit {exit_code}"]["Output"] == "said\n", "it was not run")  # noqa: B023
-        expect(status(client, f"exit {exit_code}") == wanted, f"{exit_code} is {status(client, f'exit {exit_code}')}")
+        assert status(client, f"exit {exit_code}") == wanted, f"{exit_code} is {status(client, f'exit {exit_code}')}"
     register(client, "hangs", Args=["/bin/sh", "-c", "sleep 60 & wait"], Interval="1s", Timeout="1s", Status="passing")
     until(20, lambda: status(client, "hangs") == "critical", "one that hangs is well")
     # Its output is closed, and it goes on.
@@ -42,10 +75,9 @@ def runs_programs(client: Client, refusing: Client) -> str:
     until(20, lambda: status(client, "silent") == "critical", "one that hangs without a word is well")
     register(client, "gone", ScriptArgs=["/nonesuch"], Interval="1s", Status="passing")
     until(20, lambda: status(client, "gone") == "critical", "one that is not there is well")
-    return ""
 
 
-def follows_others(client: Client) -> str:
+def test_an_alias_check_follows_its_service(client: Client) -> None:
     """A check that stands for a service is as well as that."""
     for check in client.get("agent/checks"):
         client.put(f"agent/check/deregister/{check}".replace(" ", "%20"))
@@ -54,10 +86,9 @@ def follows_others(client: Client) -> str:
     for way, wanted in (("pass", "passing"), ("warn", "warning"), ("fail", "critical"), ("pass", "passing")):
         client.put(f"agent/check/{way}/t")
         until(20, lambda: status(client, "a") == wanted, f"it is {status(client, 'a')} and not {wanted}")  # noqa: B023
-    return ""
 
 
-def sends_packets(client: Client) -> str:
+def test_a_check_sends_udp_packets(client: Client) -> None:
     """Who listens need not answer; a port where nobody does is critical."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as listener:
         listener.bind(("127.0.0.1", 0))
@@ -65,37 +96,9 @@ def sends_packets(client: Client) -> str:
         register(client, "unheard", UDP=f"127.0.0.1:{free_port()}", Interval="1s", Timeout="1s", Status="passing")
         until(20, lambda: status(client, "heard") == "passing", "a port that listens is critical")
         until(20, lambda: status(client, "unheard") == "critical", "a port where nobody listens is well")
-    return ""
 
 
-def calls(client: Client, plain: str, folder: str) -> str:
-    """The servers are members, which say how well they are to etcd's clients by gRPC's own protocol for that."""
-    with Cluster("synod", directory=folder, encryption=OwnCertificate) as secure:
-        for name, wanted, output, fields in (
-                ("call", "passing", "success", {"GRPC": plain}),
-                ("unknown service", "critical", "rpc error", {"GRPC": f"{plain}/{'long' * 40}"}),
-                ("nobody", "critical", "refused", {"GRPC": f"127.0.0.1:{free_port()}"}),
-                ("secure call", "passing", "success", {"GRPC": secure.endpoints, "GRPCUseTLS": True, "TLSSkipVerify": True}),
-                ("doubted call", "critical", "not a trusted CA", {"GRPC": secure.endpoints, "GRPCUseTLS": True})):
-            register(client, name, Interval="1s", Status="warning", **fields)
-            until(20, lambda: status(client, name) == wanted, f"{name} is not {wanted}")  # noqa: B023
-            check = client.get("agent/checks")[name]
-            expect(output in check["Output"] and check["Type"] == "grpc", str(check))
-    return ""
-
-
-def follows_log(client: Client, member: Member) -> str:
-    """Who follows the log hears of a stranger at the peers' port, and the answer ends when the member stops."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{client.port}/v1/agent/monitor?loglevel=warn&logjson", timeout=20) as log:
-        with socket.create_connection(("127.0.0.1", member.peer_port)) as stranger:
-            stranger.sendall(b"no greeting at all")
-            line = json.loads(log.readline())
-        expect(line["level"] == "warn" and "closed the connection of a peer" in line["msg"], str(line))
-        expect(member.stop() == 0 and b"stopping" not in log.read(), "a line below the level is told")
-    return ""
-
-
-def speaks_tls(client: Client, folder: str) -> str:
+def test_a_check_uses_tls(client: Client, tmp_path) -> None:
     """A server whose certificate nobody vouches for is well only for who does not ask."""
     class Answer(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -106,8 +109,7 @@ def speaks_tls(client: Client, folder: str) -> str:
         def log_message(self, *words: Any) -> None:
             pass
 
-    os.mkdir(folder)
-    authority = Authority(folder)
+    authority = Authority(str(tmp_path))
     authority.sign("server")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Answer)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -120,7 +122,35 @@ def speaks_tls(client: Client, folder: str) -> str:
     until(20, lambda: status(client, "any") == "passing", f"{client.get('agent/checks')['any']}")
     until(20, lambda: status(client, "trusted") == "critical", "a certificate of nobody's is trusted")
     server.shutdown()
-    return ""
+
+
+def test_other_names_are_forwarded_to_the_recursors(cluster: Agents, plain: Agents) -> None:
+    """Of two name servers the first is not there."""
+    names, without = cluster.dns_port, plain.dns_port
+    answer = look_up(names, "example.com")
+    assert answer[:2] == question("x")[:2] and answer[-4:] == bytes([10, 9, 8, 7]), f"{answer!r}"
+    with socket.create_connection(("127.0.0.1", names), timeout=20) as link:
+        packet = question("example.org")
+        link.sendall(struct.pack(">H", len(packet)) + packet)
+        length = struct.unpack(">H", link.recv(2, socket.MSG_WAITALL))[0]
+        assert link.recv(length, socket.MSG_WAITALL)[-4:] == bytes([10, 9, 8, 7]), "another answer over TCP"
+    assert look_up(names, "none.service.consul")[3] & 15 == 3, "a name of ours is asked of others"
+    assert look_up(without, "example.com")[3] & 15 == 5, "others' names are not refused"
+
+
+def test_a_check_uses_grpc(client: Client, plain: Agents, tmp_path) -> None:
+    """The servers are members, which say how well they are to etcd's clients by gRPC's own protocol for that."""
+    with Cluster("synod", directory=str(tmp_path), encryption=OwnCertificate) as secure:
+        for name, wanted, output, fields in (
+                ("call", "passing", "success", {"GRPC": plain.endpoints}),
+                ("unknown service", "critical", "rpc error", {"GRPC": f"{plain.endpoints}/{'long' * 40}"}),
+                ("nobody", "critical", "refused", {"GRPC": f"127.0.0.1:{free_port()}"}),
+                ("secure call", "passing", "success", {"GRPC": secure.endpoints, "GRPCUseTLS": True, "TLSSkipVerify": True}),
+                ("doubted call", "critical", "not a trusted CA", {"GRPC": secure.endpoints, "GRPCUseTLS": True})):
+            register(client, name, Interval="1s", Status="warning", **fields)
+            until(20, lambda: status(client, name) == wanted, f"{name} is not {wanted}")  # noqa: B023
+            check = client.get("agent/checks")[name]
+            assert output in check["Output"] and check["Type"] == "grpc", str(check)
 
 
 class NameServer:
@@ -164,40 +194,12 @@ def look_up(port: int, name: str) -> bytes:
         return link.recv(4096)
 
 
-def hands_on(names: int, without: int) -> str:
-    """Of two name servers the first is not there."""
-    answer = look_up(names, "example.com")
-    expect(answer[:2] == question("x")[:2] and answer[-4:] == bytes([10, 9, 8, 7]), f"{answer!r}")
-    with socket.create_connection(("127.0.0.1", names), timeout=20) as link:
-        packet = question("example.org")
-        link.sendall(struct.pack(">H", len(packet)) + packet)
-        length = struct.unpack(">H", link.recv(2, socket.MSG_WAITALL))[0]
-        expect(link.recv(length, socket.MSG_WAITALL)[-4:] == bytes([10, 9, 8, 7]), "another answer over TCP")
-    expect(look_up(names, "none.service.consul")[3] & 15 == 3, "a name of ours is asked of others")
-    expect(look_up(without, "example.com")[3] & 15 == 5, "others' names are not refused")
-    return ""
-
-
-def main() -> int:
-    report = Report("checks and names of others")
-    names, others, without = free_port(), free_port(), free_port()
-    server = NameServer(others)
-    flags = ["--consul-script-checks=on", f"--listen-consul-dns=127.0.0.1:{names}",
-             f"--consul-recursors=127.0.0.1:{free_port()},127.0.0.1:{others}"]
-    with Agents(1, *flags) as cluster, Agents(1, f"--listen-consul-dns=127.0.0.1:{without}") as plain:
-        client, refusing = cluster.of(cluster.members[0]), plain.of(plain.members[0])
-        for each in client, refusing:
-            until(20, lambda: each.ask("GET", "status/leader")[1], "no leader")  # noqa: B023
-        report.check("checks that are programs", runs_programs, client, refusing)
-        report.check("checks that stand for a service", follows_others, client)
-        report.check("checks by packets", sends_packets, client)
-        report.check("checks over TLS", speaks_tls, client, os.path.join(cluster.directory, "authority"))
-        report.check("names that others know", hands_on, names, without)
-        report.check("checks over gRPC", calls, client, plain.endpoints, os.path.join(cluster.directory, "authority"))
-        report.check("a client that follows the log", follows_log, refusing, plain.members[0])
-    server.packets.close()
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+def test_a_client_follows_the_log(refusing: Client, plain: Agents) -> None:
+    """Who follows the log hears of a stranger at the peers' port, and the answer ends when the member stops."""
+    member = plain.members[0]
+    with urllib.request.urlopen(f"http://127.0.0.1:{refusing.port}/v1/agent/monitor?loglevel=warn&logjson", timeout=20) as log:
+        with socket.create_connection(("127.0.0.1", member.peer_port)) as stranger:
+            stranger.sendall(b"no greeting at all")
+            line = json.loads(log.readline())
+        assert line["level"] == "warn" and "closed the connection of a peer" in line["msg"], str(line)
+        assert member.stop() == 0 and b"stopping" not in log.read(), "a line below the level is told"

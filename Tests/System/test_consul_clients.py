@@ -1,49 +1,27 @@
-#!/usr/bin/env python3
 """What Consul's clients rely on, with and without a member that dies: locks that fence, sessions, reads that wait."""
 
-import argparse
 import base64
 import random
 import socket
-import sys
 import threading
 import time
 from typing import Any
 
+import pytest
+from harness import options
 from harness.consul import Agents
-from harness.report import Report, expect
 from harness.servers import until
 
 
-def takes_over(cluster: Agents) -> str:
-    """Who held a lock is told apart from who holds it, whoever leads, and nobody is early."""
-    leader = cluster.leader()
-    client = next(cluster.of(member) for member in cluster.members if member is not leader)
-    first = client.put("session/create", {"TTL": "10s", "LockDelay": "2s"})["ID"]
-    second = client.put("session/create", {})["ID"]
-    expect(client.put(f"kv/lock?acquire={first}", "one"), "the lock was free")
-    old = client.get("kv/lock")[0]["LockIndex"]
-    began = time.monotonic()
-    leader.kill()
-    # Another must lead first.
-    def refused() -> bool:
-        status, answer, _ = client.ask("PUT", f"kv/lock?acquire={second}", "two")
-        return status == 200 and answer is False
-    until(20, refused, "nobody else may have the lock yet")
-    until(60, lambda: client.ask("PUT", f"kv/lock?acquire={second}", "two")[1] is True, "the lock is never free")
-    waited = time.monotonic() - began
-    # A session lasts at least its TTL from when it was heard last, and then comes the delay.
-    expect(waited > 11, f"the lock was free after {waited:.1f} s")
-    new = client.get("kv/lock")[0]["LockIndex"]
-    expect(new > old, f"the lock's number was {old} and is {new}")
-    expect(client.put(f"fence/{old}/lock", "late") is False, "a late holder has written")
-    expect(client.put(f"fence/{new}/lock", "in time") is True, "the holder cannot write")
-    leader.start()
-    cluster.wait_ready()
-    return f"free after {waited:.1f} s"
+@pytest.fixture(scope="module")
+def cluster():
+    with Agents(3) as cluster:
+        for member in cluster.members:
+            until(20, lambda: cluster.of(member).ask("GET", "status/leader")[1], "no leader")  # noqa: B023
+        yield cluster
 
 
-def wakes(cluster: Agents) -> str:
+def test_a_blocking_query_hears_of_its_own_key_only(cluster: Agents) -> None:
     """A read that waits hears of its own key from another member, and of no other."""
     here, there = (cluster.of(member) for member in cluster.members[:2])
     here.put("kv/watched/a", "1")
@@ -55,28 +33,54 @@ def wakes(cluster: Agents) -> str:
         there.put(f"kv/other/{number}", "x")
     there.put("kv/watched/a", "1")
     waiting.join(0.5)
-    expect(waiting.is_alive(), f"woken by what changes nothing for it: {found}")
+    assert waiting.is_alive(), f"woken by what changes nothing for it: {found}"
     there.put("kv/watched/a", "2")
     waiting.join(10)
-    expect(found and base64.b64decode(found[0][1][0]["Value"]) == b"2", f"{found}")
-    expect(found[0][2] > index, f"its index was {index} and is {found[0][2]}")
-    return f"from {index} to {found[0][2]}"
+    assert found and base64.b64decode(found[0][1][0]["Value"]) == b"2", f"{found}"
+    assert found[0][2] > index, f"its index was {index} and is {found[0][2]}"
+    print(f"from {index} to {found[0][2]}")
 
 
-def follows(cluster: Agents) -> str:
+def test_a_service_is_healthy_while_its_client_says_so(cluster: Agents) -> None:
     """A service is on the list of those that are well for as long as its client says so."""
     agent, other = (cluster.of(member) for member in cluster.members[:2])
     agent.put("agent/service/register", {"Name": "web", "Port": 80, "Check": {"TTL": "1s"}})
-    expect(other.get("health/service/web?passing") == [], "nobody has said yet that it is well")
+    assert other.get("health/service/web?passing") == [], "nobody has said yet that it is well"
     agent.put("agent/check/pass/service:web")
     began = time.monotonic()
-    expect(len(other.get("health/service/web?passing")) == 1, "it is well")
+    assert len(other.get("health/service/web?passing")) == 1, "it is well"
     until(10, lambda: other.get("health/service/web?passing") == [], "nobody says any more that it is well")
     lasted = time.monotonic() - began
-    expect(1 <= lasted < 4, f"it was well for {lasted:.1f} s, and not for one second or a little more")
+    assert 1 <= lasted < 4, f"it was well for {lasted:.1f} s, and not for one second or a little more"
     agent.put("agent/service/deregister/web")
-    expect(other.get("health/service/web") == [], "it is gone")
-    return f"well for {lasted:.1f} s"
+    assert other.get("health/service/web") == [], "it is gone"
+    print(f"well for {lasted:.1f} s")
+
+
+def test_broken_requests_disturb_nobody(cluster: Agents) -> None:
+    """Whatever bytes come, others are served, and nothing stays of who sent them."""
+    seed, count = options.seed(), 2000
+    chance = random.Random(seed)
+    member = cluster.members[0]
+    client, answered = cluster.of(member), 0
+    client.put("kv/kept", "here")
+    descriptors = member.descriptors
+    for number in range(count):
+        with socket.create_connection(("127.0.0.1", client.port), timeout=5) as link:
+            try:
+                link.sendall(broken(chance))
+                link.shutdown(socket.SHUT_WR)
+                answered += bool(link.recv(65536))
+            except TimeoutError:
+                raise
+            except OSError:
+                # It was refused before all of it was sent.
+                pass
+        if number % 100 == 0:
+            assert client.get("kv/kept?raw") == "here", f"seed {seed}: after {number} requests"
+    assert member.running, f"seed {seed}: the server has ended"
+    until(10, lambda: member.descriptors <= descriptors + 5, f"seed {seed}: connections stay open")
+    print(f"seed {seed}, {count} requests, {answered} answered")
 
 
 WHOLE = [
@@ -116,46 +120,29 @@ def broken(chance: random.Random) -> bytes:
     return bytes(parts[0] + parts[1])
 
 
-def refuses(cluster: Agents, seed: int, count: int) -> str:
-    """Whatever bytes come, others are served, and nothing stays of who sent them."""
-    chance = random.Random(seed)
-    member = cluster.members[0]
-    client, answered = cluster.of(member), 0
-    client.put("kv/kept", "here")
-    descriptors = member.descriptors
-    for number in range(count):
-        with socket.create_connection(("127.0.0.1", client.port), timeout=5) as link:
-            try:
-                link.sendall(broken(chance))
-                link.shutdown(socket.SHUT_WR)
-                answered += bool(link.recv(65536))
-            except TimeoutError:
-                raise
-            except OSError:
-                # It was refused before all of it was sent.
-                pass
-        if number % 100 == 0:
-            expect(client.get("kv/kept?raw") == "here", f"seed {seed}: after {number} requests")
-    expect(member.running, f"seed {seed}: the server has ended")
-    until(10, lambda: member.descriptors <= descriptors + 5, f"seed {seed}: connections stay open")
-    return f"seed {seed}, {count} requests, {answered} answered"
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
-    parser.add_argument("--broken", type=int, default=2000, help="how many broken requests")
-    chosen = parser.parse_args()
-    report = Report("Consul's clients")
-    with Agents(3) as cluster:
-        for member in cluster.members:
-            until(20, lambda: cluster.of(member).ask("GET", "status/leader")[1], "no leader")  # noqa: B023
-        report.check("a read that waits hears of its own key only", wakes, cluster)
-        report.check("a service is well while its client says so", follows, cluster)
-        report.check("broken requests disturb nobody", refuses, cluster, chosen.seed, chosen.broken)
-        report.check("a lock fences through the death of the leader", takes_over, cluster)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+def test_a_lock_fences_through_the_death_of_the_leader(cluster: Agents) -> None:
+    """Who held a lock is told apart from who holds it, whoever leads, and nobody is early."""
+    leader = cluster.leader()
+    client = next(cluster.of(member) for member in cluster.members if member is not leader)
+    first = client.put("session/create", {"TTL": "10s", "LockDelay": "2s"})["ID"]
+    second = client.put("session/create", {})["ID"]
+    assert client.put(f"kv/lock?acquire={first}", "one"), "the lock was free"
+    old = client.get("kv/lock")[0]["LockIndex"]
+    began = time.monotonic()
+    leader.kill()
+    # Another must lead first.
+    def refused() -> bool:
+        status, answer, _ = client.ask("PUT", f"kv/lock?acquire={second}", "two")
+        return status == 200 and answer is False
+    until(20, refused, "nobody else may have the lock yet")
+    until(60, lambda: client.ask("PUT", f"kv/lock?acquire={second}", "two")[1] is True, "the lock is never free")
+    waited = time.monotonic() - began
+    # A session lasts at least its TTL from when it was heard last, and then comes the delay.
+    assert waited > 11, f"the lock was free after {waited:.1f} s"
+    new = client.get("kv/lock")[0]["LockIndex"]
+    assert new > old, f"the lock's number was {old} and is {new}"
+    assert client.put(f"fence/{old}/lock", "late") is False, "a late holder has written"
+    assert client.put(f"fence/{new}/lock", "in time") is True, "the holder cannot write"
+    leader.start()
+    cluster.wait_ready()
+    print(f"free after {waited:.1f} s")

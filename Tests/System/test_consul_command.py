@@ -1,15 +1,13 @@
-#!/usr/bin/env python3
 """What `synod consul` does as a client beyond single answers: copies a cluster, holds locks, runs programs after changes."""
 
 import json
 import os
 import subprocess
-import sys
 from typing import Any
 
+import pytest
 from harness import places
 from harness.consul import Agents, Client
-from harness.report import Report, expect
 from harness.servers import until
 
 
@@ -21,7 +19,7 @@ def consul(client: Client, *words: str, token: str = "", given: str | None = Non
 
 def must(client: Client, *words: str, **more: Any) -> str:
     done = consul(client, *words, **more)
-    expect(done.returncode == 0, f"consul {' '.join(words)}: {done.returncode} {done.stdout}{done.stderr}")
+    assert done.returncode == 0, f"consul {' '.join(words)}: {done.returncode} {done.stdout}{done.stderr}"
     return done.stdout
 
 
@@ -29,7 +27,15 @@ def field(name: str, text: str) -> str:
     return next(line.split(":", 1)[1].strip() for line in text.splitlines() if line.startswith(name + ":"))
 
 
-def copies() -> str:
+@pytest.fixture(scope="module")
+def client():
+    with Agents(1) as cluster:
+        client = cluster.of(cluster.members[0])
+        until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")
+        yield client
+
+
+def test_a_cluster_is_copied() -> None:
     """Everything is there afterwards, bytes and secrets included, and a second copy changes nothing."""
     with Agents(1, "--consul-acl=deny") as old, Agents(1, "--consul-acl=deny") as new:
         source, target = old.of(old.members[0]), new.of(new.members[0])
@@ -52,50 +58,50 @@ def copies() -> str:
         for _ in range(2):
             must(target, "copy", f"-from=127.0.0.1:{source.port}", f"-from-token={read}", token=write)
             exported = must(target, "kv", "export", token=write)
-            expect(exported == must(source, "kv", "export", token=read), "other keys than there")
-        expect(must(target, "kv", "get", "k/7", token=secret) == "value\n", "a token counts no more")
+            assert exported == must(source, "kv", "export", token=read), "other keys than there"
+        assert must(target, "kv", "get", "k/7", token=secret) == "value\n", "a token counts no more"
         refused = consul(target, "kv", "put", "k/7", "x", token=secret)
-        expect(refused.returncode == 1 and "Permission denied" in refused.stderr, f"a token may do more: {refused}")
+        assert refused.returncode == 1 and "Permission denied" in refused.stderr, f"a token may do more: {refused}"
         found = Client(target.port, write).get("health/service/db")
-        expect([(each["Node"]["Node"], each["Service"]["Port"], each["Checks"][0]["Status"]) for each in found]
-               == [("ext", 5432, "warning")], f"other services than there: {found}")
-        return f"{len(keys) + 1} keys"
+        assert (
+            [(each["Node"]["Node"], each["Service"]["Port"], each["Checks"][0]["Status"]) for each in found]
+            == [("ext", 5432, "warning")]
+        ), f"other services than there: {found}"
+        print(f"{len(keys) + 1} keys")
 
 
-def locks(client: Client, folder: str, count: int, *flags: str) -> str:
-    """No more hold the lock at once than may."""
+@pytest.mark.parametrize("count, flags", [(1, []), (3, ["-n=3"])])
+def test_no_more_hold_a_lock_at_once_than_may(client: Client, tmp_path, count: int, flags: list[str]) -> None:
     script = "echo in; sleep 0.2; echo out"
-    record = os.path.join(folder, f"locks-{count}")
+    record = os.path.join(tmp_path, f"locks-{count}")
     running = [subprocess.Popen(
         [places.synod(), "consul", "lock", f"-http-addr=127.0.0.1:{client.port}", *flags, f"own/{count}", f"({script}) >> {record}"])
         for _ in range(8)]
-    expect(all(process.wait(60) == 0 for process in running), "not all have had the lock")
+    assert all(process.wait(60) == 0 for process in running), "not all have had the lock"
     holders, most = 0, 0
     with open(record, encoding="utf-8") as file:
         for line in file:
             holders += 1 if line == "in\n" else -1
             most = max(most, holders)
-    expect(holders == 0 and 1 <= most <= count, f"{most} have had the lock at once")
-    expect(must(client, "kv", "get", "-keys", "own/") == "", "something is left of the lock")
-    return f"{most} at once"
+    assert holders == 0 and 1 <= most <= count, f"{most} have had the lock at once"
+    assert must(client, "kv", "get", "-keys", "own/") == "", "something is left of the lock"
+    print(f"{most} at once")
 
 
-def loses(client: Client) -> str:
-    """A child whose lock is taken away is told to end."""
+def test_a_child_whose_lock_is_taken_away_is_told_to_end(client: Client) -> None:
     holder = subprocess.Popen(
         [places.synod(), "consul", "lock", f"-http-addr=127.0.0.1:{client.port}", "lost",
          "trap 'echo told; exit 0' TERM; echo held; while true; do sleep 0.1; done"], stdout=subprocess.PIPE, text=True)
     assert holder.stdout
-    expect(holder.stdout.readline() == "held\n", "it has no lock")
+    assert holder.stdout.readline() == "held\n", "it has no lock"
     client.ask("DELETE", "kv/lost/.lock")
-    expect(holder.stdout.readline() == "told\n", "the child goes on without the lock")
-    expect(holder.wait(30) == 2, "it does not report the loss")
-    return ""
+    assert holder.stdout.readline() == "told\n", "the child goes on without the lock"
+    assert holder.wait(30) == 2, "it does not report the loss"
 
 
-def watches(client: Client, folder: str) -> str:
+def test_a_watch_runs_its_program_after_each_change(client: Client, tmp_path) -> None:
     """A program runs for what there is and after each change, also of a key that is not there yet."""
-    record = os.path.join(folder, "watched")
+    record = os.path.join(tmp_path, "watched")
     watcher = subprocess.Popen(
         [places.synod(), "consul", "watch", f"-http-addr=127.0.0.1:{client.port}", "-type=key", "-key=seen", f"cat >> {record}"])
 
@@ -111,22 +117,4 @@ def watches(client: Client, folder: str) -> str:
         client.put("kv/seen", "ab"[number])
         until(20, lambda: seen()[1:] == ["YQ==", "Yg=="][:number + 1], f"it is not run for {value}")  # noqa: B023
     watcher.terminate()
-    expect(watcher.wait(20) == 0, "it does not end in order")
-    return ""
-
-
-def main() -> int:
-    report = Report("our own consul command")
-    report.check("a cluster is copied", copies)
-    with Agents(1) as cluster:
-        client = cluster.of(cluster.members[0])
-        until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")
-        report.check("a lock for one", locks, client, cluster.directory, 1)
-        report.check("a lock for three", locks, client, cluster.directory, 3, "-n=3")
-        report.check("a lock that is lost", loses, client)
-        report.check("a program after each change", watches, client, cluster.directory)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert watcher.wait(20) == 0, "it does not end in order"

@@ -1,15 +1,13 @@
-#!/usr/bin/env python3
 """Consul health checks leak no descriptors or credentials, and costly requests run on the pool within its limits."""
 
 import concurrent.futures
 import http.server
-import sys
 import threading
 import urllib.parse
 from typing import Any
 
+import pytest
 from harness.consul import Agents, Client
-from harness.report import Report, expect
 from harness.servers import until
 
 SECRETS = {"Authorization": "Bearer secret", "Cookie": "session=secret", "Host": "service.example"}
@@ -51,18 +49,25 @@ def run_check(client: Client, name: str, **fields: Any) -> str:
     client.put("agent/check/register", {"Name": name, "Interval": "1h", **fields})
     until(20, lambda: client.get("agent/checks")[name]["Output"], f"check {name} has no result")
     check = client.get("agent/checks")[name]
-    expect(check["Status"] == "passing", f"check {name}: {check['Output']}")
+    assert check["Status"] == "passing", f"check {name}: {check['Output']}"
     return check["Output"]
 
 
-def script_descriptors(client: Client) -> str:
+@pytest.fixture(scope="module")
+def client(request):
+    with Agents(1, getattr(request, "param", "--consul-script-checks=on")) as cluster:
+        client = cluster.of(cluster.members[0])
+        until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")
+        yield client
+
+
+def test_a_script_inherits_no_descriptor(client: Client) -> None:
     # The trailing command keeps the shell from replacing itself with ls, which has the directory open.
     output = run_check(client, "descriptors", Args=["/bin/sh", "-c", "ls /proc/$$/fd; true"])
-    expect(output.split() == ["0", "1", "2"], f"the script has the descriptors {output.split()}")
-    return ""
+    assert output.split() == ["0", "1", "2"], f"the script has the descriptors {output.split()}"
 
 
-def redirect_credentials(client: Client) -> str:
+def test_a_redirect_to_another_host_drops_credentials(client: Client) -> None:
     with Target("127.0.0.1") as first, Target("127.0.0.2") as second:
         first.redirects = {"/start": (302, "/same"), "/same": (302, second.url + "/other")}
         second.redirects = {"/other": (302, first.url + "/back")}
@@ -71,11 +76,10 @@ def redirect_credentials(client: Client) -> str:
         for target, path, expected in (first, "/same", list(SECRETS)), (second, "/other", []), (first, "/back", []):
             received = target.requests[path][1]
             sent = [name for name, value in SECRETS.items() if received.get(name) == value]
-            expect(sent == expected and received.get("X-Trace") == "1", f"{path} received {received}")
-    return ""
+            assert sent == expected and received.get("X-Trace") == "1", f"{path} received {received}"
 
 
-def redirect_forms(client: Client) -> str:
+def test_relative_redirects_are_followed_with_the_right_method(client: Client) -> None:
     with Target("127.0.0.1") as target:
         target.redirects = {
             "/a/b/start": (307, "../next?x=1#part"), "/a/next?x=1": (308, "?x=2"),
@@ -83,18 +87,18 @@ def redirect_forms(client: Client) -> str:
         run_check(client, "forms", HTTP=target.url + "/a/b/start", Method="POST", Body="body",
                   Timeout="9223372036s")
         seen = [(method, body) for method, _, body in target.requests.values()]
-        expect(seen == [("POST", b"body")] * 3 + [("GET", b"")], f"the requests were {seen}")
+        assert seen == [("POST", b"body")] * 3 + [("GET", b"")], f"the requests were {seen}"
         target.redirects = {"/cached": (304, "/elsewhere")}
         client.put("agent/check/register", {"Name": "cached", "Interval": "1h", "HTTP": target.url + "/cached"})
         until(20, lambda: "304 Not Modified" in client.get("agent/checks")["cached"]["Output"], "304 is followed")
-    return ""
 
 
 def counter(client: Client, name: str) -> int:
     return sum(each["Count"] for each in client.get("agent/metrics")["Counters"] if each["Name"] == name)
 
 
-def costly_requests(client: Client) -> str:
+@pytest.mark.parametrize("client", ["--consul-max-request-work=10000"], indirect=True)
+def test_costly_requests_run_on_the_pool_within_its_limit(client: Client) -> None:
     """Concurrent handlers on real worker threads, and the work limit with its metric."""
     def register(number: int) -> int:
         checks = [{"TTL": "1h", "Status": "passing", "Notes": "n" * 400}] * 50
@@ -102,29 +106,9 @@ def costly_requests(client: Client) -> str:
         return sum(check["ServiceID"] == f"s{number}" for check in client.get("agent/checks").values())
 
     with concurrent.futures.ThreadPoolExecutor(6) as executor:
-        expect(list(executor.map(register, range(6))) == [50] * 6, "a registration lost checks")
-    expect(counter(client, "consul.pool.started") >= 12, "the requests did not run on the pool")
+        assert list(executor.map(register, range(6))) == [50] * 6, "a registration lost checks"
+    assert counter(client, "consul.pool.started") >= 12, "the requests did not run on the pool"
     costly = urllib.parse.quote('Notes matches ".{0,200}x"')
     status, text, _ = client.ask("GET", "agent/checks?filter=" + costly)
-    expect(status == 422 and "--consul-max-request-work" in text, f"{status} {text}")
-    expect(counter(client, "consul.pool.refused.work") == 1, "the refusal is not counted")
-    return ""
-
-
-def main() -> int:
-    report = Report("limits of Consul requests and checks")
-    with Agents(1, "--consul-script-checks=on") as cluster:
-        client = cluster.of(cluster.members[0])
-        until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")
-        report.check("a script inherits no descriptor", script_descriptors, client)
-        report.check("a redirect to another host drops credentials", redirect_credentials, client)
-        report.check("relative redirects, and the method after a redirect", redirect_forms, client)
-    with Agents(1, "--consul-max-request-work=10000") as cluster:
-        client = cluster.of(cluster.members[0])
-        until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")
-        report.check("costly requests run on the pool within its limit", costly_requests, client)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert status == 422 and "--consul-max-request-work" in text, f"{status} {text}"
+    assert counter(client, "consul.pool.refused.work") == 1, "the refusal is not counted"

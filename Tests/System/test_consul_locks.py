@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """Clients of Consul contend for locks while members are killed and stopped.
-
-    consul_locks.py [--clients 200] [--locks 20] [--seconds 600]
 
 Each client has a session, gets a lock, writes some values under the number that it got, and lets go, ends its session or just
 stops writing. Every value is written once, so that the index of a key says which is which. What must hold:
@@ -9,23 +6,24 @@ stops writing. Every value is written once, so that the index of a key says whic
 - writes and reads of a key have one order that agrees with the time at which clients asked and were answered;
 - nothing is written under a number once somebody has a higher one;
 - nobody gets a lock before its delay is over, counted from when it was last seen to be held by a session that ended.
+
+Sixty clients contend for 30 s. With SYNOD_LONG_TESTS=1, 200 do for ten minutes.
 """
 
-import argparse
 import base64
 import http.client
 import random
 import signal
-import sys
 import threading
 import time
 from dataclasses import dataclass, field
 from typing import Any
 
+from harness import options
 from harness.consul import Agents, Client
-from harness.report import Report, expect
 
 DELAY = 2.0
+CLIENTS, LOCKS, SECONDS = (200, 20, 600) if options.IS_LONG else (60, 8, 30)
 
 
 @dataclass
@@ -137,18 +135,19 @@ def judge(name: str, lock: Lock) -> tuple[int, int]:
             newest = max(newest, answered[place].index)
             place += 1
         least = newest if event.kind == "read" else newest + 1
-        expect(event.index >= least, f"{name}: a {event.kind} at index {event.index} after {newest} was known")
+        assert event.index >= least, f"{name}: a {event.kind} at index {event.index} after {newest} was known"
     highest = 0
     for event in sorted((event for event in lock.events if event.kind != "read"), key=lambda event: event.index):
-        expect(event.number >= highest, f"{name}: {event.kind} under {event.number}, and {highest} was given")
+        assert event.number >= highest, f"{name}: {event.kind} under {event.number}, and {highest} was given"
         highest = max(highest, event.number)
     taken = {event.number: event for event in lock.events if event.kind == "lock"}
-    expect(len(taken) == sum(event.kind == "lock" for event in lock.events), f"{name}: two have the same number")
+    assert len(taken) == sum(event.kind == "lock" for event in lock.events), f"{name}: two have the same number"
     waits = 0
     for ended, number in lock.ends:
         if following := taken.get(number + 1):
             waits += 1
-            expect(following.ended - ended >= DELAY, f"{name}: had again {following.ended - ended:.3f} s after its holder's end")
+            assert following.ended - ended >= DELAY, (
+                f"{name}: had again {following.ended - ended:.3f} s after its holder's end")
     return len(lock.events), waits
 
 
@@ -174,39 +173,22 @@ def trouble(cluster: Agents, until: float, seed: int) -> str:
     return f"{kills} kills and {stops} stops"
 
 
-def contend(options: argparse.Namespace) -> str:
-    until = time.monotonic() + options.seconds
-    locks = {f"locks/{number}": Lock() for number in range(options.locks)}
+def test_locks_fence_and_last_while_members_are_killed_and_stopped() -> None:
+    until, seed = time.monotonic() + SECONDS, options.seed()
+    locks = {f"locks/{number}": Lock() for number in range(LOCKS)}
     with Agents(3) as cluster:
-        clients = [Contender(cluster, locks, options.seed + number, until) for number in range(options.clients)]
+        clients = [Contender(cluster, locks, seed + number, until) for number in range(CLIENTS)]
         for client in clients:
             client.start()
-        struck = trouble(cluster, until, options.seed)
+        struck = trouble(cluster, until, seed)
         for client in clients:
             client.join(60)
     faults = {client.fault for client in clients if client.fault}
-    expect(not faults, f"clients ended with {faults}")
+    assert not faults, f"clients ended with {faults}"
     events = waits = 0
     for name, lock in locks.items():
         found = judge(name, lock)
         events, waits = events + found[0], waits + found[1]
-    expect(events > options.clients and waits > 0, f"{events} events and {waits} delays show nothing")
+    assert events > CLIENTS and waits > 0, f"{events} events and {waits} delays show nothing"
     held = sum(event.kind == "lock" for lock in locks.values() for event in lock.events)
-    return f"{events} events, {held} locks had, {waits} delays; {struck}; {sum(c.unanswered for c in clients)} without an answer"
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--clients", type=int, default=200)
-    parser.add_argument("--locks", type=int, default=20)
-    parser.add_argument("--seconds", type=float, default=600)
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
-    options = parser.parse_args()
-    print(f"locks of Consul's clients, seed {options.seed}")
-    report = Report("Consul's locks")
-    report.check("they fence, and last, while members are killed and stopped", contend, options)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    print(f"{events} events, {held} locks had, {waits} delays; {struck}; {sum(c.unanswered for c in clients)} without an answer")

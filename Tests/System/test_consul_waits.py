@@ -1,27 +1,25 @@
-#!/usr/bin/env python3
 """Many clients of Consul wait, each for a key of its own: what that costs, and whom a change wakes.
 
-    consul_waits.py [--waits 10000]
+There are 3,000 of them, or 10,000 with SYNOD_LONG_TESTS=1.
 """
 
-import argparse
 import resource
 import selectors
 import socket
-import sys
 import time
 
+from harness import options
 from harness.consul import Agents
-from harness.report import Report, expect
 
 MOST_BYTES = 16 << 10
 QUIET_SECONDS = 5.0
 
 
-def wait(count: int) -> str:
+def test_a_change_wakes_only_the_client_that_waits_for_its_key() -> None:
+    count = 10_000 if options.IS_LONG else 3000
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    expect(hard > count + 200, f"{hard} open files are allowed, and {count} connections wanted")
+    assert hard > count + 200, f"{hard} open files are allowed, and {count} connections wanted"
     with Agents(1) as cluster:
         member, client = cluster.members[0], cluster.of(cluster.members[0])
         for start in range(0, count, 100):
@@ -45,28 +43,15 @@ def wait(count: int) -> str:
         woken = count // 2
         client.put(f"kv/w/{woken}", "y")
         links[woken].settimeout(5)
-        expect(b"200 OK" in links[woken].recv(4096), "who waited for the key is not told")
+        assert b"200 OK" in links[woken].recv(4096), "who waited for the key is not told"
         time.sleep(0.2)
         with selectors.DefaultSelector() as selector:
             for number, link in enumerate(links):
                 selector.register(link, selectors.EVENT_READ, number)
             others = [key.data for key, _ in selector.select(0) if key.data != woken]
-        expect(not others, f"{len(others)} others are woken")
+        assert not others, f"{len(others)} others are woken"
         for link in links:
             link.close()
         said = f"{each / 1024:.1f} KiB each, {cpu * 100:.1f} % of a core while nothing changes"
-        expect(each < MOST_BYTES, said)
-        return said
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--waits", type=int, default=10_000)
-    options = parser.parse_args()
-    report = Report("waits of Consul's clients")
-    report.check(f"{options.waits} wait, and a change wakes its own alone", wait, options.waits)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        assert each < MOST_BYTES, said
+        print(said)

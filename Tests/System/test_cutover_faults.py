@@ -1,13 +1,12 @@
-#!/usr/bin/env python3
 """Cutovers from real etcd, ZooKeeper and Consul servers, with kills, freezes, firewalls and partitions.
 
 Three servers move to three members while clients write to both sides. The faults hit the source, the target, the fence commands
-and the network, mostly while the source is being fenced. After a failed cutover the script does what the message says, and the
+and the network, mostly while the source is being fenced. After a failed cutover the test does what the message says, and the
 source must serve again. After a successful one it starts the old servers again, and they must accept no write.
 
-It needs root and nft, and runs in a network namespace of its own."""
+It needs root and nft, and runs in a network namespace of its own. SYNOD_TEST_MIGRATIONS sets the number of cutovers from each
+source, and SYNOD_TEST_FIRST_SEED the seed of the first."""
 
-import argparse
 import collections
 import contextlib
 import os
@@ -15,13 +14,15 @@ import random
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
-from harness.report import Report, Skip
+import pytest
+from harness.namespaces import isolated
 from harness.servers import until
 from harness.site import ADMIN_PORT, CLIENT_PORTS, FAILURES, PATIENCE, Client, Load, Site, call
 
+FIRST = int(os.environ.get("SYNOD_TEST_FIRST_SEED", "1"))
+SEEDS = range(FIRST, FIRST + int(os.environ.get("SYNOD_TEST_MIGRATIONS", "1")))
 FAULTY_ATTEMPTS = 2
 tally = collections.Counter()
 
@@ -101,12 +102,16 @@ def recover(site, sides, old, text):
     until(PATIENCE, serves, f"neither side serves after: {text}")
 
 
-def run(kind, seed):
+@pytest.mark.skipif(os.getuid() != 0 or not shutil.which("nft"), reason="this needs root and nft")
+@pytest.mark.parametrize("kind", CLIENT_PORTS)
+@pytest.mark.parametrize("seed", SEEDS)
+@isolated("unshare", "--net")
+def test_a_cutover_under_faults_loses_no_write(kind, seed):
     chance = random.Random(f"{kind} {seed}")
     with Site(flags=("--heartbeat-interval=50", "--election-timeout=500"), has_groups=True) as site:
         servers = site.start_source(kind)
         site.follow(kind, servers)
-        # Clients of this script do not read the ensemble's configuration.
+        # Clients of this test do not read the ensemble's configuration.
         flags, living = ["--accept=client-addresses"], list(servers)
         if chance.random() < 0.2:
             dead = living.pop(chance.randrange(3))
@@ -139,33 +144,5 @@ def run(kind, seed):
         until(PATIENCE, lambda: reader.put(f"last-{time.monotonic()}"), "the target does not serve")
         lost = {name for name, _, _ in old.acknowledged + new.acknowledged} - reader.names()
         assert not lost, f"{len(lost)} acknowledged writes are lost, such as {min(lost)}"
-        tally.update({"cutovers": 1, "writes": len(old.acknowledged)})
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--sources", default=",".join(CLIENT_PORTS), help="separated by commas")
-    parser.add_argument("--count", type=int, default=1, help="cutovers from each source")
-    parser.add_argument("--first-seed", type=int, default=1)
-    options = parser.parse_args()
-    is_possible = os.getuid() == 0 and shutil.which("nft") and subprocess.run(["unshare", "--net", "true"]).returncode == 0
-    if is_possible and not os.environ.get("SYNOD_TEST_IS_ISOLATED"):
-        os.environ["SYNOD_TEST_IS_ISOLATED"] = "1"
-        os.execvp("unshare", ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-u", *sys.argv])
-
-    def check(kind, seed):
-        if not is_possible:
-            raise Skip("this needs root, nft and network namespaces")
-        subprocess.run(["nft", "flush", "ruleset"], check=True)
-        run(kind, seed)
-
-    report = Report("cutover-faults")
-    for seed in range(options.first_seed, options.first_seed + options.count):
-        for kind in options.sources.split(","):
-            report.check(f"from {kind}, seed {seed}", lambda kind=kind, seed=seed: check(kind, seed))
-    print(", ".join(f"{name}: {count}" for name, count in sorted(tally.items())))
-    sys.exit(report.close())
-
-
-if __name__ == "__main__":
-    main()
+        tally["writes"] = len(old.acknowledged)
+        print(", ".join(f"{name}: {count}" for name, count in sorted(tally.items())))

@@ -1,11 +1,8 @@
-#!/usr/bin/env python3
 """Everything that can stand under a data directory, damaged in every way: what the server says last, and how it ends.
-
-    damaged_directory.py [--list]
 
 Each path of a member's data directory is damaged in each way on a copy of its own, and a server is started on it. It
 either serves everything that was acknowledged, or ends with exit code 1 and a last line that says what is wrong, where,
-and what to do next: both are held against TABLE. --list prints what happens instead.
+and what to do next: both are held against TABLE. `pytest -s` prints what happens.
 """
 
 import os
@@ -13,12 +10,11 @@ import random
 import re
 import shutil
 import subprocess
-import sys
 import time
 
+import pytest
 from harness import places
 from harness.gateway import Gateway, GatewayError
-from harness.report import Report, Skip, expect
 from harness.servers import free_port
 
 NOBODY = 65534
@@ -82,7 +78,7 @@ class Case:
         gateway, deadline = Gateway("127.0.0.1", self.client, timeout=2), time.monotonic() + 60
         try:
             while process.poll() is None:
-                expect(time.monotonic() < deadline, "it neither serves nor ends")
+                assert time.monotonic() < deadline, "it neither serves nor ends"
                 try:
                     answer = gateway.range("kept/", "kept0")
                 except GatewayError as error:
@@ -93,9 +89,9 @@ class Case:
                 except OSError:
                     time.sleep(0.02)
                     continue
-                expect(answer.get("count") == "50", f"it serves, and not all that was acknowledged: {answer.get('count')}")
+                assert answer.get("count") == "50", f"it serves, and not all that was acknowledged: {answer.get('count')}"
                 process.terminate()
-                expect(process.wait(20) == 0, "exit code after SIGTERM")
+                assert process.wait(20) == 0, "exit code after SIGTERM"
                 return SERVES
             errors = process.stderr.read()
             lines = errors.strip().splitlines() or [""]
@@ -159,7 +155,8 @@ def kinds(path, is_whole):
     return both + (["a file", "not writable", "empty"] if os.path.isdir(path) else ["emptied", "garbage", "a directory"])
 
 
-def template():
+@pytest.fixture(scope="module")
+def source():
     """The directory of a member that has acknowledged some puts and was ended by SIGKILL, as after a crash."""
     folder = places.scratch("template")
     os.chmod(folder, 0o755)
@@ -171,15 +168,16 @@ def template():
             gateway.range("kept/")
             break
         except (OSError, GatewayError):
-            expect(process.poll() is None and time.monotonic() < deadline, "it does not start")
+            assert process.poll() is None and time.monotonic() < deadline, "it does not start"
             time.sleep(0.05)
     for n in range(50):
         gateway.put(f"kept/{n:02}", "v" * 100)
     gateway.close()
     process.terminate()
-    expect(process.wait(20) == 0, "exit code")
+    assert process.wait(20) == 0, "exit code"
     process.stderr.close()
-    return case.directory
+    yield case.directory
+    shutil.rmtree(folder, ignore_errors=True)
 
 
 def paths(directory):
@@ -196,7 +194,7 @@ def expected(relative, kind):
     return None
 
 
-def every_path(source, lists):
+def test_whatever_is_damaged_it_serves_all_or_says_what_to_do_next(source):
     """Damages everything, and says which of it did not end as the table has it."""
     wrong, count = [], 0
     for relative in paths(source):
@@ -211,25 +209,24 @@ def every_path(source, lists):
                 except AssertionError as error:
                     outcome = f"wrong: {error}"
                 count += 1
-                if lists:
-                    print(f"{relative:28} {kind:14} {outcome}", flush=True)
+                print(f"{relative:28} {kind:14} {outcome}")
                 wanted = expected(relative, kind)
                 if wanted is None or not re.search(wanted, outcome) or not re.match(r"serves$|1: cannot start: |refuses: ", outcome):
                     wrong.append(f"{relative}, {kind}: {outcome} (expected {wanted})")
             finally:
                 subprocess.run(["chmod", "-R", "u+rwX", folder], check=False)
                 shutil.rmtree(folder, ignore_errors=True)
-    expect(not wrong, "\n".join(wrong))
-    return f"{count} damages"
+    assert not wrong, "\n".join(wrong)
+    print(f"{count} damages")
 
 
 def refused(case, wanted, **options):
     outcome = case.outcome(**options)
-    expect(re.match("1: cannot start: ", outcome) and re.search(wanted, outcome), outcome)
+    assert re.match("1: cannot start: ", outcome) and re.search(wanted, outcome), outcome
     return outcome
 
 
-def in_use(source):
+def test_a_directory_in_use_names_the_process(source):
     """A lock that another process holds: it is named."""
     folder = places.scratch("locked")
     os.chmod(folder, 0o755)
@@ -242,18 +239,18 @@ def in_use(source):
                 gateway.range("x")
                 break
             except (OSError, GatewayError):
-                expect(first.poll() is None and time.monotonic() < deadline, "it does not start")
+                assert first.poll() is None and time.monotonic() < deadline, "it does not start"
                 time.sleep(0.05)
         gateway.close()
         case.client, case.peer = free_port(), free_port()
-        return refused(case, f"is in use by process {first.pid}: stop that process or choose another data directory")
+        print(refused(case, f"is in use by process {first.pid}: stop that process or choose another data directory"))
     finally:
         first.kill()
         first.communicate()
         shutil.rmtree(folder, ignore_errors=True)
 
 
-def elsewhere(source):
+def test_a_place_that_cannot_be_used_says_why(source):
     """A parent that is a file, is missing, or belongs to somebody else; a log that cannot be written."""
     folder = places.scratch("elsewhere")
     os.chmod(folder, 0o755)
@@ -264,47 +261,26 @@ def elsewhere(source):
         if IS_ROOT:
             refused(case, OWNER, directory=os.path.join(folder, "new", "d"))
             outcome = case.outcome(log_outputs=os.path.join(folder, "log"))
-            expect(outcome.startswith("1: ") and "--log-outputs: cannot write to" in outcome, outcome)
+            assert outcome.startswith("1: ") and "--log-outputs: cannot write to" in outcome, outcome
         outcome = case.outcome(log_outputs=os.path.join(folder, "none", "log"))
-        expect(outcome.startswith("1: ") and "No such file or directory" in outcome, outcome)
+        assert outcome.startswith("1: ") and "No such file or directory" in outcome, outcome
     finally:
         shutil.rmtree(folder, ignore_errors=True)
 
 
-def read_only(source):
+def test_a_read_only_file_system_is_named(source):
     """A file system that is mounted read-only."""
     if not IS_ROOT:
-        raise Skip("mounting needs root")
+        pytest.skip("mounting needs root")
     folder = places.scratch("read-only")
     os.chmod(folder, 0o755)
     case = Case(os.path.join(folder, "d"), source)
     if subprocess.run(["mount", "--bind", case.directory, case.directory], capture_output=True).returncode:
         shutil.rmtree(folder, ignore_errors=True)
-        raise Skip("a directory cannot be mounted here")
+        pytest.skip("a directory cannot be mounted here")
     try:
         subprocess.run(["mount", "-o", "remount,ro,bind", case.directory], check=True, capture_output=True)
-        return refused(case, "Read-only file system; mount it for writing")
+        print(refused(case, "Read-only file system; mount it for writing"))
     finally:
         subprocess.run(["umount", "-l", case.directory], check=False)
         shutil.rmtree(folder, ignore_errors=True)
-
-
-def main():
-    lists = "--list" in sys.argv[1:]
-    if not places.synod():
-        print("there is no built synod: swift build -c release --product synod")
-        return 1
-    report = Report("damaged directory")
-    source = template()
-    try:
-        report.check("whatever is damaged, it serves all or says what to do next", every_path, source, lists)
-        report.check("a directory in use names the process", in_use, source)
-        report.check("a place that cannot be used says why", elsewhere, source)
-        report.check("a read-only file system is named", read_only, source)
-    finally:
-        shutil.rmtree(os.path.dirname(source), ignore_errors=True)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,21 +1,15 @@
-#!/usr/bin/env python3
 """A cluster whose first members a DNS domain lists.
-
-    discovery.py
 
 A name server of the test's own answers, in a network and with an /etc/resolv.conf that nobody else sees (util-linux
 `unshare`).
 """
 
-import os
 import socket
 import struct
 import subprocess
-import sys
-import tempfile
 import threading
 
-from harness.report import Report, expect
+from harness.namespaces import isolated
 from harness.servers import Cluster
 
 DOMAIN, SERVICE, ADDRESS = "members.example", 33, 1
@@ -61,45 +55,25 @@ class Discovered(Cluster):
                 f"--discovery-srv={DOMAIN}", f"--initial-advertise-peer-urls=http://{member.name}.{DOMAIN}:{member.peer_port}"]
 
 
-def forms():
+def start_name_server(resolver):
+    resolver.write_text("nameserver 127.0.0.1\n")
+    subprocess.run(["mount", "--bind", resolver, "/etc/resolv.conf"], check=True)
+    port = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    port.bind(("127.0.0.1", 53))
+    threading.Thread(target=serve, args=(port,), daemon=True).start()
+
+
+@isolated("unshare", "--net", "--mount")
+def test_three_members_that_know_a_domain_form_a_cluster(tmp_path):
+    start_name_server(tmp_path / "resolv.conf")
     with Discovered() as cluster:
         cluster.members[0].gateway.put("a", "b")
         listed = cluster.members[2].gateway.call("/v3/cluster/member/list", {})["members"]
-        expect(sorted(each["name"] for each in listed) == sorted(PORTS), f"{listed}")
-        expect({url for each in listed for url in each["peerURLs"]} == {
-            f"http://{name}.{DOMAIN}:{port}" for name, port in PORTS.items()}, f"{listed}")
+        assert sorted(each["name"] for each in listed) == sorted(PORTS), f"{listed}"
+        assert {url for each in listed for url in each["peerURLs"]} == {
+            f"http://{name}.{DOMAIN}:{port}" for name, port in PORTS.items()}
         # Who has data asks nobody any more.
         cluster.members[1].told[0] = "--discovery-srv=nowhere.example"
         cluster.members[1].stop()
         cluster.members[1].start()
         cluster.wait_ready()
-
-
-def inside():
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    with tempfile.NamedTemporaryFile("w") as resolver:
-        resolver.write("nameserver 127.0.0.1\n")
-        resolver.flush()
-        os.chmod(resolver.name, 0o644)
-        subprocess.run(["mount", "--bind", resolver.name, "/etc/resolv.conf"], check=True)
-        port = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        port.bind(("127.0.0.1", 53))
-        threading.Thread(target=serve, args=(port,), daemon=True).start()
-        report = Report("discovery")
-        report.check("three members that know a domain form a cluster", forms)
-        return report.close()
-
-
-def main():
-    if sys.argv[1:] == ["--inside"]:
-        return inside()
-    apart = ["unshare", "--net", "--mount"]
-    if subprocess.run([*apart, "ip", "link", "set", "lo", "up"], capture_output=True).returncode != 0:
-        report = Report("discovery")
-        report.skip("all", "namespaces cannot be made here (unshare needs root)")
-        return report.close()
-    return subprocess.run([*apart, sys.executable, "-u", os.path.abspath(__file__), "--inside"]).returncode
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,15 +1,10 @@
-#!/usr/bin/env python3
-"""Every relative link of a page leads to a file and a heading, and every page that the sources name is there.
-
-    documented_links.py
-"""
+"""Every relative link of a page leads to a file and a heading, and every page that the sources name is there."""
 
 import os
 import re
 from pathlib import Path
 
 from harness import places
-from harness.report import Report, expect
 
 ROOT = Path(places.ROOT)
 # The files of earlier releases stay as they were.
@@ -33,7 +28,7 @@ def anchors(page):
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def links():
+def test_every_link_leads_to_a_file_and_a_heading():
     broken, count = [], 0
     for page in files(".md"):
         for link in re.findall(r"\]\(([^)\s:]+)\)", re.sub(r"`[^`]*`", "", prose(page))):
@@ -42,12 +37,12 @@ def links():
             count += 1
             if not target.exists() or (anchor and anchor not in anchors(target)):
                 broken.append(f"{page.relative_to(ROOT)}: {link}")
-    expect(count > 100, f"only {count} links were found")
-    expect(not broken, "\n".join(broken))
-    return f"{count} links"
+    assert count > 100, f"only {count} links were found"
+    assert not broken, "\n".join(broken)
+    print(f"{count} links")
 
 
-def named_pages():
+def test_the_pages_and_headings_that_sources_name_exist():
     # scripts/package writes this one.
     packaged = "docs/operations/flags.md"
     broken = []
@@ -59,21 +54,9 @@ def named_pages():
         for heading in re.findall(r'"([A-Z][\w ]+)\\?" in docs/operations', text):
             if f"\n## {heading}\n" not in prose(ROOT / "docs/operations/README.md"):
                 broken.append(f"{file.relative_to(ROOT)}: {heading}")
-    expect(not broken, "\n".join(broken))
+    assert not broken, "\n".join(broken)
 
 
-def one_page():
+def test_the_architecture_is_one_page():
     lines = len((ROOT / "docs/internals/architecture.md").read_text(encoding="utf-8").splitlines())
-    expect(lines <= ARCHITECTURE_LINES_LIMIT, f"it has {lines} lines; depth belongs in docs/internals")
-
-
-def main():
-    report = Report("documented links")
-    report.check("every link leads to a file and a heading", links)
-    report.check("the pages and headings that sources name are there", named_pages)
-    report.check("the architecture is one page", one_page)
-    return report.close()
-
-
-if __name__ == "__main__":
-    raise SystemExit(main())
+    assert lines <= ARCHITECTURE_LINES_LIMIT, f"it has {lines} lines; depth belongs in docs/internals"

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`synod backup` of a member that is frozen or never joined fails and keeps the existing file.
 
 `synod snapshot status` verifies that file, and tells a damaged backup from a file that is not a backup.
@@ -9,13 +8,12 @@ import json
 import shutil
 import signal
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pytest
 from harness import places
-from harness.report import Report, expect
 from harness.servers import Cluster, until
 
 
@@ -23,16 +21,33 @@ def synod(*words: object) -> subprocess.CompletedProcess[bytes]:
     return subprocess.run([places.synod(), *map(str, words)], capture_output=True, timeout=120)
 
 
-def status(cluster: Cluster, path: Path) -> None:
-    revision = cluster.members[0].gateway.put("key", "value")
-    expect(synod("backup", path, f"--endpoint={cluster.members[0].endpoint}").returncode == 0, "the backup failed")
+@pytest.fixture(scope="module")
+def cluster():
+    with Cluster("synod", 2) as cluster:
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def revision(cluster):
+    return cluster.members[0].gateway.put("key", "value")
+
+
+@pytest.fixture(scope="module")
+def path(cluster, revision):
+    """A good backup at that revision."""
+    path = Path(cluster.directory, "nightly")
+    assert synod("backup", path, f"--endpoint={cluster.members[0].endpoint}").returncode == 0, "the backup failed"
+    return path
+
+
+def test_snapshot_status_verifies_a_backup(path: Path, revision: int) -> None:
     done = synod("snapshot", "status", path, "-w", "json")
-    expect(done.returncode == 0, f"{done}")
+    assert done.returncode == 0, f"{done}"
     summary = json.loads(done.stdout)
-    expect(summary["revision"] == revision and summary["totalSize"] == path.stat().st_size, f"{summary}")
+    assert summary["revision"] == revision and summary["totalSize"] == path.stat().st_size, f"{summary}"
 
 
-def status_of_bad_files(path: Path) -> None:
+def test_snapshot_status_tells_damaged_files_from_foreign_ones(path: Path) -> None:
     good, bad = path.read_bytes(), path.with_name("bad")
 
     def changed(position: int) -> bytes:
@@ -47,12 +62,12 @@ def status_of_bad_files(path: Path) -> None:
             (bytes(16) + bytes.fromhex("edda0ced") + bytes(8192), "is a damaged")):
         bad.write_bytes(content)
         done = synod("snapshot", "status", bad)
-        expect(done.returncode == 1 and words.encode() in done.stderr, f"{content[:20]!r}: {done}")
+        assert done.returncode == 1 and words.encode() in done.stderr, f"{content[:20]!r}: {done}"
     done = synod("snapshot", "status", path.with_name("absent"))
-    expect(done.returncode == 1 and b"status: cannot open" in done.stderr, f"{done}")
+    assert done.returncode == 1 and b"status: cannot open" in done.stderr, f"{done}"
 
 
-def frozen(cluster: Cluster, path: Path) -> None:
+def test_a_backup_of_a_frozen_member_times_out(cluster: Cluster, path: Path) -> None:
     good, member = path.read_bytes(), cluster.members[0]
     # More commands than the backlog of the member's socket holds: some wait for data, the others to connect.
     count = 12
@@ -62,24 +77,24 @@ def frozen(cluster: Cluster, path: Path) -> None:
         start = time.monotonic()
         with ThreadPoolExecutor(count) as pool:
             results = list(pool.map(lambda _: synod("backup", path, f"--data-dir={member.directory}"), range(count)))
-        expect(time.monotonic() - start > 59, "the command gave up early")
+        assert time.monotonic() - start > 59, "the command gave up early"
     finally:
         member.signal(signal.SIGCONT)
     for done in results:
-        expect(done.returncode == 1 and b"sent nothing for 60 s" in done.stderr and not done.stdout, f"{done}")
-    expect(path.read_bytes() == good, "the good backup was overwritten")
-    expect(list(path.parent.glob("nightly*")) == [path], "a temporary file remains")
+        assert done.returncode == 1 and b"sent nothing for 60 s" in done.stderr and not done.stdout, f"{done}"
+    assert path.read_bytes() == good, "the good backup was overwritten"
+    assert list(path.parent.glob("nightly*")) == [path], "a temporary file remains"
 
 
-def never_joined(cluster: Cluster, path: Path) -> None:
+def test_a_member_that_never_joined_gives_no_backup(cluster: Cluster, path: Path) -> None:
     good, member = path.read_bytes(), cluster.members[0]
 
     def expect_refusal(source: str) -> None:
         for target in (path, "-"):
             done = synod("backup", target, source, "--stale")
-            expect(done.returncode == 1 and b"has not joined a cluster" in done.stderr and not done.stdout, f"{done}")
-        expect(path.read_bytes() == good, "the good backup was overwritten")
-        expect(list(path.parent.glob("nightly*")) == [path], "a temporary file remains")
+            assert done.returncode == 1 and b"has not joined a cluster" in done.stderr and not done.stdout, f"{done}"
+        assert path.read_bytes() == good, "the good backup was overwritten"
+        assert list(path.parent.glob("nightly*")) == [path], "a temporary file remains"
 
     for each in cluster.members:
         each.kill()
@@ -90,18 +105,3 @@ def never_joined(cluster: Cluster, path: Path) -> None:
     expect_refusal(f"--data-dir={member.directory}")
     member.kill()
     expect_refusal(f"--data-dir={member.directory}")
-
-
-def main() -> int:
-    report = Report("empty backup")
-    with Cluster("synod", 2) as cluster:
-        path = Path(cluster.directory, "nightly")
-        report.check("snapshot status verifies a backup", status, cluster, path)
-        report.check("snapshot status tells damaged files from foreign ones", status_of_bad_files, path)
-        report.check("a backup of a frozen member times out", frozen, cluster, path)
-        report.check("a member that never joined gives no backup", never_joined, cluster, path)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,10 +1,8 @@
-#!/usr/bin/env python3
 """etcd's clients over TLS: who is let in, who they are then, and that certificates are renewed under them.
 
-    etcd_security.py [--server synod|etcd-3.5] [--connections 1000] [--streams 300] [--seed N]
+test_etcdctl_commands.py runs the commands of etcdctl over TLS. SYNOD_LONG_TESTS=1 uses more connections and handshakes.
 """
 
-import argparse
 import http.client
 import json
 import multiprocessing
@@ -14,18 +12,19 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 
-from backup import run
-from etcdctl_commands import CASES, Ctl
-from harness import peers, places
+import pytest
+from harness import options, peers, places
+from harness.backups import run
 from harness.certificates import Authority, OwnCertificate
+from harness.etcdctl import Ctl
 from harness.gateway import Gateway, GatewayError, encode
 from harness.handshakes import disturb
-from harness.report import Report, Skip, expect
-from harness.servers import KINDS, Cluster, Member, until
+from harness.servers import Cluster, Member, until
+
+CONNECTIONS, STREAMS = (1000, 300) if options.IS_LONG else (200, 100)
 
 
 def prepare(folder, name="authority"):
@@ -48,7 +47,25 @@ def is_refused(member, context):
         return True
 
 
-def strangers(authority, member):
+@pytest.fixture(scope="module")
+def authority(tmp_path_factory):
+    return prepare(str(tmp_path_factory.mktemp("authority")))
+
+
+@pytest.fixture(scope="module")
+def member(authority):
+    peers.ensure()
+    with Cluster(options.SERVER, encryption=authority) as cluster:
+        yield cluster.members[0]
+
+
+@pytest.fixture(scope="module")
+def etcdctl():
+    peers.ensure()
+    return places.etcdctls()["3.5"]
+
+
+def test_strangers_are_refused(authority, member):
     """Who has no certificate, a stranger's or an old one, and who speaks in the clear, is sent away; the log says why."""
     with tempfile.TemporaryDirectory() as folder:
         other = prepare(folder, "other")
@@ -56,24 +73,30 @@ def strangers(authority, member):
         shutil.copy(other.file("client.key"), authority.file("eve.key"))
     authority.sign("old", days=-1)
     for name in (None, "eve", "old"):
-        expect(is_refused(member, authority.context(name)), f"{name} is let in")
-    expect(is_refused(member, None), "who speaks in the clear is let in")
-    expect(not is_refused(member, authority.context("client")), "the client is refused")
+        assert is_refused(member, authority.context(name)), f"{name} is let in"
+    assert is_refused(member, None), "who speaks in the clear is let in"
+    assert not is_refused(member, authority.context("client")), "the client is refused"
     if member.cluster.kind == "synod":
-        expect("TLS handshake with 127.0.0.1 failed" in open(member.log).read(), "the log says nothing of them")
+        assert "TLS handshake with 127.0.0.1 failed" in open(member.log).read(), "the log says nothing of them"
 
 
-def plain_port(authority, member):
+def test_a_plain_port_refuses_tls(authority):
     """A client that begins with TLS where none is spoken gets an answer that is none."""
-    with Cluster(member.cluster.kind) as cluster:
-        expect(is_refused(cluster.members[0], authority.context("client")), "TLS without a certificate")
+    with Cluster(options.SERVER) as cluster:
+        assert is_refused(cluster.members[0], authority.context("client")), "TLS without a certificate"
         cluster.members[0].gateway.range("a")
 
 
-def renewal(authority, member, count):
+def test_certificates_are_renewed_under_open_connections(tmp_path):
     """Connections stay open while certificate and authorities are replaced, and new ones need the new."""
+    authority = prepare(str(tmp_path))
+    with Cluster(options.SERVER, encryption=authority) as cluster:
+        renew(authority, cluster.members[0])
+
+
+def renew(authority, member):
     opened = []
-    for _ in range(count):
+    for _ in range(CONNECTIONS):
         connection = gateway(member, authority.context("client"))
         connection.range("a")
         opened.append(connection)
@@ -91,30 +114,29 @@ def renewal(authority, member, count):
             old = authority.context()
             old.load_verify_locations(new.path)
             old.load_cert_chain(authority.file("client.pem"), authority.file("client.key"))
-            expect(is_refused(member, old) != is_old_welcome, f"an old client, trusted: {is_old_welcome}")
+            assert is_refused(member, old) != is_old_welcome, f"an old client, trusted: {is_old_welcome}"
             for connection in opened:
                 connection.range("a")
     for connection in opened:
         connection.close()
-    return f"{count} connections"
 
 
-def names(authority, kind):
+def test_the_name_in_a_certificate_is_a_user(authority, etcdctl):
     """A certificate's common name is a user's, but a token counts more, and it never is one over the gateway."""
     authority.sign("root", "/CN=root")
-    with Cluster(kind, encryption=authority) as cluster:
+    with Cluster(options.SERVER, encryption=authority) as cluster:
         member = cluster.members[0]
-        client, root = (Ctl(places.etcdctls()["3.5"], "3.5", cluster, name) for name in ("client", "root"))
+        client, root = (Ctl(etcdctl, "3.5", cluster, name) for name in ("client", "root"))
         for command in ("user add root --no-password", "user add ann:secret", "user grant-role root root", "auth enable"):
             client(*command.split())
-        expect(root("put", "a", "b") == "OK\n", "root is not known by its certificate")
-        expect("permission denied" in root("--user", "ann:secret", "get", "a", fails=True), "ann is taken for root")
-        expect("permission denied" in client("get", "a", fails=True), "a user that is none may read")
+        assert root("put", "a", "b") == "OK\n", "root is not known by its certificate"
+        assert "permission denied" in root("--user", "ann:secret", "get", "a", fails=True), "ann is taken for root"
+        assert "permission denied" in client("get", "a", fails=True), "a user that is none may read"
         try:
             gateway(member, authority.context("root")).range("a")
             raise AssertionError("a certificate counts over the gateway")
         except GatewayError as error:
-            expect("user name is empty" in error.message, error.message)
+            assert "user name is empty" in error.message, error.message
         root("auth", "disable")
 
 
@@ -128,13 +150,13 @@ def backup(authority, member, name, password):
         connection.request("GET", "/synod/backup", headers=headers)
         answer = connection.getresponse()
         content = answer.read()
-        expect(answer.status == status, f"{headers}: {answer.status} {content[:100]}")
+        assert answer.status == status, f"{headers}: {answer.status} {content[:100]}"
         connection.close()
     path = authority.file("backup")
     with open(path, "wb") as file:
         file.write(content)
     done = run("restore", path, f"--data-dir={path}.data")
-    expect(done.returncode == 0, done.stderr)
+    assert done.returncode == 0, done.stderr
     command(authority, member, name, password)
 
 
@@ -147,17 +169,17 @@ def command(authority: Authority, member: Member, name: str, password: str) -> N
             ([trust, *both], "user name is empty"), ([trust, *both, f"--user={name}:wrong"], "authentication failed"),
             (both, "TLS error"), ([trust], "certificate"), ([f"--endpoint={member.endpoint}"], "")):
         done = run("backup", path, endpoint, *flags)
-        expect(done.returncode == 1 and reason in done.stderr, f"{flags}: {done.returncode}, {done.stderr}")
-        expect(not os.path.exists(path), f"{flags}: something stands where the backup should")
+        assert done.returncode == 1 and reason in done.stderr, f"{flags}: {done.returncode}, {done.stderr}"
+        assert not os.path.exists(path), f"{flags}: something stands where the backup should"
     for user in ([f"--user={name}:{password}"], [f"--user={name}", f"--password={password}"]):
         done = run("backup", path, endpoint, trust, *both, *user)
-        expect(done.returncode == 0 and "holds revision" in done.stdout, done.stderr)
+        assert done.returncode == 0 and "holds revision" in done.stdout, done.stderr
 
 
-def saved(authority, kind):
+def test_a_snapshot_has_the_users(authority, etcdctl):
     """A snapshot has the users: whoever is made from it lets the same in."""
-    with Cluster(kind, encryption=authority) as cluster:
-        ctl = Ctl(places.etcdctls()["3.5"], "3.5", cluster)
+    with Cluster(options.SERVER, encryption=authority) as cluster:
+        ctl = Ctl(etcdctl, "3.5", cluster)
         for command in (
                 "user add root:mighty", "user grant-role root root", "user add ann:secret", "role add reader",
                 "role grant-permission reader read a/ --prefix", "user grant-role ann reader", "put a/1 one", "put b two",
@@ -166,59 +188,59 @@ def saved(authority, kind):
         path = authority.file("snapshot")
         ctl("--user=root:mighty", "snapshot", "save", path)
         ctl("--user=ann:secret", "snapshot", "save", path + "2", fails=True)
-        if kind == "synod":
+        if options.SERVER == "synod":
             backup(authority, cluster.members[0], "root", "mighty")
     restored = Cluster("etcd-3.5")
     member = restored.members[0]
-    ctl = Ctl(places.etcdctls()["3.5"], "3.5", restored)
+    ctl = Ctl(etcdctl, "3.5", restored)
     ctl("snapshot", "restore", path, f"--data-dir={member.directory}", f"--name={member.name}",
         f"--initial-cluster={member.name}={member.peer_url}", f"--initial-advertise-peer-urls={member.peer_url}")
     member.start()
     try:
         until(20, lambda: "permission denied" in ctl("--user=ann:secret", "get", "b", fails=True), "ann may read all")
-        expect(ctl("--user=ann:secret", "get", "a/1") == "a/1\none\n", "ann may not read what is hers")
+        assert ctl("--user=ann:secret", "get", "a/1") == "a/1\none\n", "ann may not read what is hers"
         ctl("get", "a/1", fails=True)
         ctl("--user=ann:wrong", "get", "a/1", fails=True)
     finally:
         restored.__exit__(None, None, None)
 
 
-def limits(authority, kind):
+def test_revoked_certificates_and_those_for_other_hosts_are_refused(authority):
     """Certificates that were revoked, and those for other names."""
     for name in ("gone", "kept"):
         authority.sign(name)
     revoked = authority.revoke("gone")
-    with Cluster(kind, flags=[f"--client-crl-file={revoked}"], encryption=authority) as cluster:
-        expect(is_refused(cluster.members[0], authority.context("gone")), "a revoked certificate")
-        expect(not is_refused(cluster.members[0], authority.context("kept")), "one that was not")
+    with Cluster(options.SERVER, flags=[f"--client-crl-file={revoked}"], encryption=authority) as cluster:
+        assert is_refused(cluster.members[0], authority.context("gone")), "a revoked certificate"
+        assert not is_refused(cluster.members[0], authority.context("kept")), "one that was not"
     authority.sign("elsewhere", names="subjectAltName=DNS:elsewhere")
-    with Cluster(kind, flags=["--client-cert-allowed-hostname=localhost"], encryption=authority) as cluster:
-        expect(is_refused(cluster.members[0], authority.context("elsewhere")), "a certificate for another name")
-        expect(not is_refused(cluster.members[0], authority.context("client")), "one for the name")
+    with Cluster(options.SERVER, flags=["--client-cert-allowed-hostname=localhost"], encryption=authority) as cluster:
+        assert is_refused(cluster.members[0], authority.context("elsewhere")), "a certificate for another name"
+        assert not is_refused(cluster.members[0], authority.context("client")), "one for the name"
 
 
-def own_certificate(kind):
+def test_a_server_makes_its_own_certificate(etcdctl):
     """--auto-tls encrypts without any certificate of the operator's."""
-    with Cluster(kind, encryption=OwnCertificate()) as cluster:
-        ctl = Ctl(places.etcdctls()["3.5"], "3.5", cluster)
-        expect(ctl("put", "a", "b") == "OK\n", "etcdctl is not let in")
-        expect(is_refused(cluster.members[0], ssl.create_default_context()), "somebody vouches for it")
+    with Cluster(options.SERVER, encryption=OwnCertificate()) as cluster:
+        ctl = Ctl(etcdctl, "3.5", cluster)
+        assert ctl("put", "a", "b") == "OK\n", "etcdctl is not let in"
+        assert is_refused(cluster.members[0], ssl.create_default_context()), "somebody vouches for it"
 
 
-def protocols(authority, member):
+def test_alpn_chooses_the_protocol(authority, member):
     """HTTP/2 and HTTP/1.1 are chosen by ALPN, and where both are offered it is the one that has calls, pages and JSON."""
     for name, offered in (("h2", ["h2"]), ("http/1.1", ["http/1.1"]), ("h2", ["http/1.1", "h2"])):
         context = authority.context("client")
         context.set_alpn_protocols(offered)
         with socket.create_connection(("127.0.0.1", member.client_port), 5) as stream:
             with context.wrap_socket(stream, server_hostname="localhost") as encrypted:
-                expect(encrypted.selected_alpn_protocol() == name, f"{name}: {encrypted.selected_alpn_protocol()}")
+                assert encrypted.selected_alpn_protocol() == name, f"{name}: {encrypted.selected_alpn_protocol()}"
 
 
-def pages(authority, member):
+def test_pages_are_the_same_over_http2(authority, member):
     """Pages and JSON are over HTTP/2 what they are over HTTP/1.1."""
     if not shutil.which("curl"):
-        raise Skip("curl is not on this machine")
+        pytest.skip("curl is not on this machine")
     identity = ["--cacert", authority.path, "--cert", authority.file("client.pem"), "--key", authority.file("client.key")]
 
     def ask(version, path, body=None):
@@ -229,23 +251,23 @@ def pages(authority, member):
         done = subprocess.run([*command, url], input=(body or "").encode(), capture_output=True, timeout=30, check=True)
         text, _, end = done.stdout.rpartition(b"\n")
         spoken, status = end.decode().split()
-        expect(spoken == version, f"HTTP/{spoken} is spoken")
+        assert spoken == version, f"HTTP/{spoken} is spoken"
         return status, text
 
     key, value = encode("pages"), encode("x" * 1_000_000)
-    expect(ask("2", "/v3/kv/put", json.dumps({"key": key, "value": value}))[0] == "200", "a large value is not taken")
+    assert ask("2", "/v3/kv/put", json.dumps({"key": key, "value": value}))[0] == "200", "a large value is not taken"
     found = ask("2", "/v3/kv/range", json.dumps({"key": key}))
-    expect(value.encode() in found[1], "a large value is not given")
+    assert value.encode() in found[1], "a large value is not given"
     for path, body in (("/health", None), ("/version", None), ("/nothing", None), ("/v3/kv/range", json.dumps({"key": key})),
                        ("/v3/kv/range", "{"), ("/v3/kv/nothing", "{}")):
         one, other = ask("2", path, body), ask("1.1", path, body)
-        expect(one == other, f"{path}: {one[0]} {one[1][:99]}, and over HTTP/1.1 {other[0]} {other[1][:99]}")
+        assert one == other, f"{path}: {one[0]} {one[1][:99]}, and over HTTP/1.1 {other[0]} {other[1][:99]}"
 
 
-def browsers(kind):
+def test_browsers_need_an_allowed_origin_and_host():
     """Pages may use the API where their origin is named, and no name but the server's own is taken in the clear."""
     page, other = "http://page.example:81", "http://other.example:81"
-    with Cluster(kind, flags=[f"--cors={page}", "--host-whitelist=127.0.0.1,db.example"]) as cluster:
+    with Cluster(options.SERVER, flags=[f"--cors={page}", "--host-whitelist=127.0.0.1,db.example"]) as cluster:
         for host, origin, status, allowed in (
                 (None, page, 200, page), (None, other, 403, None), (None, None, 200, None),
                 ("db.example", page, 200, page), ("db.example:2379", page, 200, page), ("evil.example", page, 421, None)):
@@ -253,9 +275,9 @@ def browsers(kind):
             headers = {name: value for name, value in (("Host", host), ("Origin", origin)) if value}
             connection.request("GET", "/version", headers=headers)
             answer = connection.getresponse()
-            expect(answer.status == status, f"{host}, {origin}: {answer.status}, not {status}")
+            assert answer.status == status, f"{host}, {origin}: {answer.status}, not {status}"
             found = answer.getheader("Access-Control-Allow-Origin")
-            expect(status != 200 or found == allowed, f"{host}, {origin}: {found}, not {allowed}")
+            assert status != 200 or found == allowed, f"{host}, {origin}: {found}, not {allowed}"
             connection.close()
 
 
@@ -272,14 +294,14 @@ def is_heard(port, context):
     return False
 
 
-def between_members(authority, kind):
+def test_members_reach_each_other_over_tls(authority):
     """Members reach each other over TLS, with whole checkpoints too, and go on when their certificates are renewed."""
     for _ in range(2):
         authority.sign("member")
     flags = ["--snapshot-count=100", "--peer-cert-allowed-cn=member"]
-    if kind == "synod":
+    if options.SERVER == "synod":
         flags.append("--snapshot-catchup-entries=10")
-    with Cluster(kind, 3, flags=flags, peer_encryption=authority) as cluster:
+    with Cluster(options.SERVER, 3, flags=flags, peer_encryption=authority) as cluster:
         for member in cluster.members:
             member.kill()
             others = [other for other in cluster.members if other is not member]
@@ -291,14 +313,14 @@ def between_members(authority, kind):
             until(20, lambda: member.gateway.range("a", serializable=True)["header"]["revision"] == str(revision),
                   f"{member.name} does not catch up")
         port = cluster.members[0].peer_port
-        expect(is_heard(port, authority.context("member")), "a member is not heard")
+        assert is_heard(port, authority.context("member")), "a member is not heard"
         for name in (None, "client"):
-            expect(not is_heard(port, authority.context(name)), f"{name} is heard as a member")
+            assert not is_heard(port, authority.context(name)), f"{name} is heard as a member"
 
 
-def own_certificates_of_members(kind):
+def test_members_make_their_own_certificates():
     """--peer-auto-tls encrypts between members without any certificate of the operator's."""
-    with Cluster(kind, 3, peer_encryption=OwnCertificate()) as cluster:
+    with Cluster(options.SERVER, 3, peer_encryption=OwnCertificate()) as cluster:
         for member in cluster.members:
             member.gateway.put("a", member.name)
 
@@ -328,20 +350,20 @@ def p99_beside(authority, port, body):
     return found
 
 
-def bad_handshakes(authority, member, options):
+def test_bad_handshakes_leave_nothing_behind(authority, member):
     """Handshakes that go wrong cost the server no more than those that go well, and nothing stays of them."""
     context, port = authority.context("client"), member.client_port
 
     def shake_hands():
-        for _ in range(options.streams // 10):
+        for _ in range(STREAMS // 10):
             with socket.create_connection(("127.0.0.1", port), 5) as stream:
                 context.wrap_socket(stream, server_hostname="localhost").close()
 
     def disturb_all():
-        chance = random.Random(options.seed)
-        for _ in range(options.streams):
+        chance = random.Random(options.seed())
+        for _ in range(STREAMS):
             disturb(context, port, chance)
-            expect(member.running, f"the server ended with {member.process.returncode}")
+            assert member.running, f"the server ended with {member.process.returncode}"
 
     good = p99_beside(authority, port, shake_hands)
     member.gateway.range("a")
@@ -350,47 +372,6 @@ def bad_handshakes(authority, member, options):
     member.gateway.range("a")
     until(20, lambda: member.descriptors <= before + 3, f"{before} descriptors before, and more stay")
     grown = (member.reading("VmRSS") - memory) / 1024
-    expect(grown < 64, f"memory grew by {grown:.0f} MiB over {options.streams} streams")
-    return (f"{options.streams} streams, memory {grown:+.1f} MiB; another client's p99 {bad:.2f} ms, beside good handshakes "
-            f"{good:.2f} ms")
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--server", choices=KINDS, default="synod")
-    parser.add_argument("--connections", type=int, default=1000)
-    parser.add_argument("--streams", type=int, default=300)
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
-    options = parser.parse_args()
-    print(f"etcd's clients over TLS to {options.server}, seed {options.seed}")
-    report = Report("etcd security")
-    peers.ensure()
-    try:
-        with tempfile.TemporaryDirectory(prefix="synod-security-") as folder:
-            authority = prepare(folder)
-            with Cluster(options.server, encryption=authority) as cluster:
-                member = cluster.members[0]
-                for version, path in places.etcdctls().items():
-                    for name, case in CASES.items():
-                        report.check(f"{name} (etcdctl {version})", case, Ctl(path, version, cluster))
-                report.check("strangers", strangers, authority, member)
-                report.check("TLS where none is spoken", plain_port, authority, member)
-                report.check("protocols", protocols, authority, member)
-                report.check("pages over HTTP/2", pages, authority, member)
-                report.check("bad handshakes", bad_handshakes, authority, member, options)
-            report.check("names in certificates", names, authority, options.server)
-            report.check("users in snapshots", saved, authority, options.server)
-            report.check("revoked, and for others", limits, authority, options.server)
-            report.check("a certificate of its own", own_certificate, options.server)
-            report.check("browsers", browsers, options.server)
-            report.check("between members", between_members, authority, options.server)
-            report.check("certificates of their own", own_certificates_of_members, options.server)
-            with Cluster(options.server, encryption=authority) as cluster:
-                report.check("renewal", renewal, authority, cluster.members[0], options.connections)
-    except Skip as reason:
-        report.skip("all", reason)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert grown < 64, f"memory grew by {grown:.0f} MiB over {STREAMS} streams"
+    print(f"{STREAMS} streams, memory {grown:+.1f} MiB; another client's p99 {bad:.2f} ms, beside good handshakes "
+          f"{good:.2f} ms")

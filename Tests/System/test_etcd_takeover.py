@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What scripts and operators of an etcd rely on: when it says that it is ready, why it refuses a client, where its files lie."""
 
 import contextlib
@@ -6,23 +5,22 @@ import os
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 from unittest import mock
 
+import pytest
 from harness import places
 from harness.certificates import NAMES, Authority, OwnCertificate
+from harness.etcdctl import save
 from harness.gateway import Gateway
-from harness.report import Report, Skip, expect
+from harness.membership import QUIET, says, unstarted
 from harness.servers import Cluster, Member, free_port, until
-from moved_members import QUIET, says, unstarted
-from snapshots import save
 
 READY = "ready to serve client requests"
 
 
-def ready_with_cluster():
+def test_a_member_is_ready_only_with_its_cluster():
     """The first of two answers questions, and is ready for nobody until the second is there."""
     with unstarted(2) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         first, second = cluster.members
@@ -32,17 +30,17 @@ def ready_with_cluster():
             first.start()
         until(30, lambda: first.gateway.get("/readyz")[0] == 503, "it does not say that it is not ready")
         with contextlib.suppress(BlockingIOError):
-            expect(False, f"the service manager is told {manager.recv(100, socket.MSG_DONTWAIT)}")
-        expect(READY not in Path(first.log).read_text(), "the log says that it is ready")
+            pytest.fail(f"the service manager is told {manager.recv(100, socket.MSG_DONTWAIT)}")
+        assert READY not in Path(first.log).read_text(), "the log says that it is ready"
         second.start()
         manager.settimeout(30)
-        expect(manager.recv(100) == b"READY=1" and first.gateway.get("/readyz")[0] == 200, "it is not ready for all")
+        assert manager.recv(100) == b"READY=1" and first.gateway.get("/readyz")[0] == 200, "it is not ready for all"
         says(first, READY)
         says(first, f"serving clients on http://{first.endpoint}, peers on {first.peer_url}")
         says(first, "established TCP streaming connection with remote peer")
 
 
-def refused_certificates():
+def test_the_log_says_why_a_client_certificate_is_refused():
     with tempfile.TemporaryDirectory() as folder:
         authority = Authority(folder)
         for name in ("server", "client"):
@@ -56,51 +54,51 @@ def refused_certificates():
                 def is_told():
                     with contextlib.suppress(OSError):
                         Gateway("127.0.0.1", member.client_port, context=authority.context(name)).get("/health")
-                        expect(False, f"{name} is let in")
+                        pytest.fail(f"{name} is let in")
                     return f"(CN={name}) {reason}" in member.log_tail()
                 until(20, is_told, f"the log does not say that {name} {reason}")
 
 
-def own_certificate():
+def test_a_server_keeps_the_certificate_that_it_made():
     """Clients that were given it trust the server after a restart too."""
     with Cluster("synod", 1, [*QUIET, "--cipher-suites=TLS_AES_128_GCM_SHA256"], encryption=OwnCertificate) as cluster:
         member = cluster.members[0]
         folder = Path(member.directory, "fixtures", "client")
         context = ssl.create_default_context(cafile=folder / "cert.pem")
         context.load_cert_chain(folder / "cert.pem", folder / "key.pem")
-        expect((folder / "key.pem").stat().st_mode & 0o077 == 0, "others may read the key")
+        assert (folder / "key.pem").stat().st_mode & 0o077 == 0, "others may read the key"
         member.stop()
         member.start()
         cluster.wait_ready()
         Gateway("127.0.0.1", member.client_port, context=context).put("a", "b")
 
 
-def cluster_without_port():
+def test_a_local_cluster_ends_if_a_member_cannot_listen():
     base = free_port()
     with tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1", base + 10)):
         done = subprocess.run([places.synod(), "cluster", f"--base-port={base}", "--", *QUIET], cwd=folder,
                               capture_output=True, text=True, timeout=30)
-    expect(done.returncode == 1 and "s2 could not start" in done.stdout, str(done))
+    assert done.returncode == 1 and "s2 could not start" in done.stdout, str(done)
 
 
-def without_proc():
+def test_the_program_says_when_proc_is_missing():
     hidden = ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none /proc && exec "$@"', "sh"]
     if subprocess.run([*hidden, "true"], capture_output=True).returncode != 0:
-        raise Skip("/proc cannot be hidden here")
+        pytest.skip("/proc cannot be hidden here")
     done = subprocess.run([*hidden, places.synod(), "version"], capture_output=True, text=True, timeout=30)
-    expect(done.returncode == 1 and "/proc is not mounted" in done.stderr, str(done))
+    assert done.returncode == 1 and "/proc is not mounted" in done.stderr, str(done)
 
 
-def restored_where_etcd_starts():
+def test_a_restore_without_a_directory_goes_where_etcd_starts():
     with tempfile.TemporaryDirectory() as folder, Cluster("synod", 1, QUIET) as cluster:
         cluster.members[0].gateway.put("kept", "1")
         save(cluster, os.path.join(folder, "file"))
         os.symlink(places.synod(), os.path.join(folder, "etcdutl"))
         subprocess.run(["./etcdutl", "snapshot", "restore", "file"], cwd=folder, check=True, capture_output=True)
-        expect(sorted(os.listdir(folder)) == ["default.etcd", "etcdutl", "file"], str(os.listdir(folder)))
+        assert sorted(os.listdir(folder)) == ["default.etcd", "etcdutl", "file"], str(os.listdir(folder))
 
 
-def two_added():
+def test_a_member_joins_while_another_added_one_has_not_started():
     """etcdctl prints a member that has not started without a name."""
     with Cluster("synod", 3, QUIET) as cluster:
         absent, added = Member(cluster, 3), Member(cluster, 4)
@@ -113,7 +111,7 @@ def two_added():
         cluster.wait_ready()
 
 
-def file_as_typed():
+def test_a_configuration_file_is_read_as_people_save_it():
     """A byte order mark, YAML's other words and numbers, capitals, and a key that stands twice."""
     with unstarted(1) as cluster:
         member = cluster.members[0]
@@ -129,20 +127,3 @@ def file_as_typed():
         member.flags = [f"--config-file={path}"]
         member.start()
         cluster.wait_ready()
-
-
-def main():
-    report = Report("in an etcd's place")
-    report.check("ready only with a cluster", ready_with_cluster)
-    report.check("why a client's certificate is refused", refused_certificates)
-    report.check("the certificate that a server makes itself", own_certificate)
-    report.check("a cluster on one machine whose member has no port ends", cluster_without_port)
-    report.check("a restore without a directory goes where an etcd starts", restored_where_etcd_starts)
-    report.check("a member joins while another that was added has not started", two_added)
-    report.check("a configuration file as people save it", file_as_typed)
-    report.check("without /proc the program says so", without_proc)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

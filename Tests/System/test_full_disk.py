@@ -1,23 +1,18 @@
-#!/usr/bin/env python3
 """A full quota and a full disk: writes get etcd's error, reads and deletes go on, space comes back.
-
-    full_disk.py [--server …] [--only quota|disk]
 
 The disk is a small tmpfs, so that part needs root. etcd itself ends when its disk is full, so only the quota
 is tested on it.
 """
 
-import argparse
 import errno
 import os
 import subprocess
-import sys
 import time
 
-from harness import places
+import pytest
+from harness import options, places
 from harness.gateway import GatewayError, successor
-from harness.report import Report, Skip, expect
-from harness.servers import KINDS, Cluster
+from harness.servers import Cluster
 
 FULL = "etcdserver: mvcc: database space exceeded"
 VALUE = "v" * 64_000
@@ -29,7 +24,7 @@ def fill(gateway, limit):
         try:
             gateway.put(f"fill/{n:06}", VALUE, timeout=30)
         except GatewayError as error:
-            expect(error.message == FULL, f"put {n}: {error}")
+            assert error.message == FULL, f"put {n}: {error}"
             return n
     raise AssertionError(f"{limit} puts of {len(VALUE)} bytes did not fill it")
 
@@ -38,7 +33,7 @@ def wait_for_alarm(gateway):
     """The alarm goes through the log, so it comes a little after the first refusal."""
     deadline = time.monotonic() + 20
     while not gateway.call("/v3/maintenance/status", {}).get("errors"):
-        expect(time.monotonic() < deadline, "puts are refused, and no alarm is raised")
+        assert time.monotonic() < deadline, "puts are refused, and no alarm is raised"
         time.sleep(0.05)
 
 
@@ -51,12 +46,12 @@ def without_a_page(gateway, folder):
             while True:
                 file.write(bytes(4096))
         except OSError as error:
-            expect(error.errno == errno.ENOSPC, str(error))
+            assert error.errno == errno.ENOSPC, str(error)
     try:
         gateway.call("/v3/maintenance/defragment", {}, timeout=60)
     except GatewayError as error:
-        expect("No space left" in error.message or "disk is full" in error.message, str(error))
-    expect(gateway.range("fill/000000", timeout=30).get("count") == "1", "a read after the defragmentation")
+        assert "No space left" in error.message or "disk is full" in error.message, str(error)
+    assert gateway.range("fill/000000", timeout=30).get("count") == "1", "a read after the defragmentation"
     os.remove(ballast)
 
 
@@ -65,32 +60,32 @@ def while_full(cluster, count):
     for member in cluster.members:
         gateway = member.gateway
         wait_for_alarm(gateway)
-        expect(int(gateway.range("fill/", successor("fill/"), count_only=True)["count"]) == count, "linearizable count")
+        assert int(gateway.range("fill/", successor("fill/"), count_only=True)["count"]) == count, "linearizable count"
         answer = gateway.range(f"fill/{count - 1:06}", serializable=True)
-        expect(answer.get("count") == "1", "serializable read of the last acknowledged put")
+        assert answer.get("count") == "1", "serializable read of the last acknowledged put"
         status = gateway.get("/health")
-        expect(status[0] == 503 or "false" in status[1], f"/health says {status}")
+        assert status[0] == 503 or "false" in status[1], f"/health says {status}"
     gateway = cluster.members[0].gateway
     for body in ({"success": [{"request_put": {"key": "eA==", "value": "eA=="}}]},):
         try:
             gateway.call("/v3/kv/txn", body)
             raise AssertionError("a transaction with a put was taken")
         except GatewayError as error:
-            expect(error.message == FULL, str(error))
+            assert error.message == FULL, str(error)
     try:
         gateway.call("/v3/lease/grant", {"TTL": 60})
         raise AssertionError("a lease was granted")
     except GatewayError as error:
-        expect(error.message == FULL, str(error))
+        assert error.message == FULL, str(error)
     alarms = gateway.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms", [])
-    expect(alarms and all(alarm["alarm"] == "NOSPACE" for alarm in alarms), f"alarms: {alarms}")
+    assert alarms and all(alarm["alarm"] == "NOSPACE" for alarm in alarms), f"alarms: {alarms}"
 
 
 def recover(cluster):
     """Deletes, compacts, defragments and disarms, as an operator does, and puts again."""
     gateway = cluster.members[0].gateway
     answer = gateway.delete("fill/", successor("fill/"), timeout=30)
-    expect(int(answer["deleted"]) > 0, "a delete while full")
+    assert int(answer["deleted"]) > 0, "a delete while full"
     gateway.call("/v3/kv/compaction", {"revision": int(answer["header"]["revision"]), "physical": True}, timeout=60)
     for member in cluster.members:
         member.gateway.call("/v3/maintenance/defragment", {}, timeout=60)
@@ -104,60 +99,45 @@ def recover(cluster):
                 gateway.put(f"again/{n}", VALUE, timeout=30)
             return
         except GatewayError as error:
-            expect(error.message == FULL and time.monotonic() < deadline, f"after making room: {error}")
+            assert error.message == FULL and time.monotonic() < deadline, f"after making room: {error}"
             time.sleep(0.5)
 
 
-def quota(options):
-    with Cluster(options.server, options.size, [f"--quota-backend-bytes={16 << 20}"]) as cluster:
+def test_a_full_quota_refuses_puts_serves_the_rest_and_can_be_emptied():
+    with Cluster(options.SERVER, 3, [f"--quota-backend-bytes={16 << 20}"]) as cluster:
         count = fill(cluster.leader().gateway, 2_000)
         while_full(cluster, count)
         recover(cluster)
-        return f"full after {count} puts of {len(VALUE)} bytes"
+        print(f"full after {count} puts of {len(VALUE)} bytes")
 
 
-def disk(options, is_shared=False):
+@pytest.mark.release
+@pytest.mark.skipif(options.SERVER != "synod", reason="etcd ends when its disk is full")
+@pytest.mark.parametrize("is_shared", [False, True], ids=["own-disk", "defragmentation-without-a-free-page"])
+def test_a_full_disk_refuses_puts_serves_the_rest_and_can_be_emptied(is_shared):
     if os.geteuid() != 0:
-        raise Skip("mounting a tmpfs needs root")
+        pytest.skip("mounting a tmpfs needs root")
     folder = places.scratch("disk")
     if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=320m", "tmpfs", folder], capture_output=True).returncode:
         os.rmdir(folder)
-        raise Skip("a tmpfs cannot be mounted here")
+        pytest.skip("a tmpfs cannot be mounted here")
     try:
         # Little is kept behind a checkpoint, so that the log gives space back soon.
         flags = ["--snapshot-count=500", "--snapshot-catchup-entries=100"]
-        with Cluster(options.server, 1, flags, directory=folder) as cluster:
+        with Cluster(options.SERVER, 1, flags, directory=folder) as cluster:
             member = cluster.members[0]
             count = fill(member.gateway, 20_000)
             while_full(cluster, count)
             # The server must also start again from a disk that is full.
-            expect(member.stop() == 0, "exit code on a full disk")
+            assert member.stop() == 0, "exit code on a full disk"
             member.start()
             cluster.wait_ready()
-            expect(int(member.gateway.range("fill/", successor("fill/"), count_only=True)["count"]) == count, "after a restart")
+            assert int(member.gateway.range("fill/", successor("fill/"), count_only=True)["count"]) == count, (
+                "after a restart")
             if is_shared:
                 without_a_page(member.gateway, folder)
             recover(cluster)
-            return f"full after {count} puts of {len(VALUE)} bytes on 320 MiB"
+            print(f"full after {count} puts of {len(VALUE)} bytes on 320 MiB")
     finally:
         subprocess.run(["umount", "-l", folder], check=False)
         os.rmdir(folder)
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--server", choices=KINDS, default="synod")
-    parser.add_argument("--only", choices=("quota", "disk"))
-    parser.add_argument("--size", type=int, default=3, help="processes of the quota's cluster")
-    options = parser.parse_args()
-    report = Report("full disk")
-    if options.only != "disk":
-        report.check("a full quota refuses puts, serves the rest and can be emptied", quota, options)
-    if options.only != "quota" and options.server == "synod":
-        report.check("a full disk refuses puts, serves the rest and can be emptied", disk, options)
-        report.check("the server outlives a defragmentation on a disk without a free page", disk, options, True)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,14 +1,13 @@
-#!/usr/bin/env python3
 """Groups of processes on sockets that multicast while any number of members is killed, stopped, cut off and held up, one fault
 on top of the other. Nobody helps them but by starting again what has ended. In the end they are one group.
 
-    group_faults.py [--seconds 60] [--members 3,5] [--kinds views,state-agreed-uniform,maps,…] [--rate 100] [--beside PROGRAM]
-
 A kind is one of `synod simulate multicast` that has views, the same behind `state-` for members with a state, or `maps` for the
 replicated maps of Examples. Each member has a network of its own (a namespace), which takes the rights of root.
+
+Three maps run for 20 s. With SYNOD_LONG_TESTS=1, every kind runs with three and five members for SYNOD_GROUP_SECONDS=60.
+SYNOD_TEST_BESIDE names a group-member of another build, which every other process then runs.
 """
 
-import argparse
 import os
 import random
 import shutil
@@ -17,11 +16,18 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+from harness import options
 from harness.group_casts import ORDERS, Maps, Recorders
 from harness.group_network import Network
-from harness.report import Report, Skip
 
 KINDS = [f"{state}{order}{uniform}" for state in ("", "state-") for uniform in ("", "-uniform") for order in ORDERS] + ["maps"]
+GROUPS = [(kind, count) for kind in KINDS for count in (3, 5)] if options.IS_LONG else [("maps", 3)]
+SECONDS = float(os.environ.get("SYNOD_GROUP_SECONDS", 60 if options.IS_LONG else 20))
+SEED = int(os.environ.get("SYNOD_TEST_SEED", "0"))
+BESIDE = os.environ.get("SYNOD_TEST_BESIDE")
+# Multicasts of each member in a second.
+RATE = 100
 # Seconds without a fault before members that write down what they see end.
 CALM = 30
 
@@ -96,7 +102,7 @@ class Run:
             for terminal in self.cast.running[member]:
                 if terminal.process.poll() is not None:
                     said = "\n".join(terminal.lines)
-                    # The last two come from an earlier build (--beside).
+                    # The last two come from an earlier build (SYNOD_TEST_BESIDE).
                     reasons = ("cannot find or create the group", "did not admit this process",
                                "nobody answers at", "has not taken this process in")
                     assert any(reason in said for reason in reasons), f"it has ended:\n{said}"
@@ -116,19 +122,20 @@ class Run:
         return f"{self.cast.finish(self.supervise)} ({', '.join(f'{count} {name}' for name, count in self.counts.items())})"
 
 
-def check(options, number, kind, count):
+def run_group(kind, count):
+    number = GROUPS.index((kind, count)) + 1
     if os.geteuid() != 0 or not shutil.which("ip"):
-        raise Skip("networks of its own take root, and the program ip")
+        pytest.skip("networks of its own take root, and the program ip")
     network, directory, cast = Network(number, count), tempfile.mkdtemp(prefix="synod-groups-"), None
     try:
         if kind == "maps":
             cast = Maps(network, directory)
         else:
-            cast = Recorders(network, directory, kind, options.rate, time.time() + options.seconds + CALM)
-            cast.programs += [options.beside] if options.beside else []
-        note = Run(cast, options.seed + number).run(options.seconds)
-    except AssertionError:
-        print(f"the records of {kind}, {count} members, are kept in {directory}")
+            cast = Recorders(network, directory, kind, RATE, time.time() + SECONDS + CALM)
+            cast.programs += [BESIDE] if BESIDE else []
+        note = Run(cast, SEED + number).run(SECONDS)
+    except AssertionError as error:
+        error.add_note(f"the records are kept in {directory}")
         raise
     finally:
         for member in range(count if cast else 0):
@@ -138,26 +145,15 @@ def check(options, number, kind, count):
     return note
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--seconds", type=float, default=60, help="of faults")
-    parser.add_argument("--members", default="3,5")
-    parser.add_argument("--kinds", default=",".join(KINDS))
-    parser.add_argument("--rate", type=float, default=100, help="multicasts of each member a second")
-    parser.add_argument("--at-once", type=int, default=6, help="groups that run at the same time")
-    parser.add_argument("--seed", type=int, default=0)
-    parser.add_argument("--beside", help="a group-member of another build: every other process runs it")
-    options = parser.parse_args()
-    report = Report("group-faults")
-    runs = [(kind, int(count)) for kind in options.kinds.split(",") for count in options.members.split(",")]
-    with ThreadPoolExecutor(options.at_once) as pool:
-        for done in [
-            pool.submit(report.check, f"{kind}, {count} members", check, options, number, kind, count)
-            for number, (kind, count) in enumerate(runs, 1)
-        ]:
-            done.result()
-    return report.close()
+@pytest.fixture(scope="module")
+def runs(request):
+    """Starts the selected groups, six at a time, because each mostly waits."""
+    selected = [item.callspec.params["group"] for item in request.session.items if item.path == request.path]
+    pool = ThreadPoolExecutor(6)
+    yield {group: pool.submit(run_group, *group) for group in selected}
+    pool.shutdown(cancel_futures=True)
 
 
-if __name__ == "__main__":
-    raise SystemExit(main())
+@pytest.mark.parametrize("group", GROUPS, ids=lambda group: f"{group[0]}-{group[1]}")
+def test_the_members_are_one_group_after_the_faults(runs, group):
+    print(runs[group].result())

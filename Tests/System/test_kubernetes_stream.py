@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """What a Kubernetes API server asks of its store, through kills and changes of members, with every answer checked.
-
-    kubernetes_stream.py [--server synod|etcd-3.4|etcd-3.5] [--seconds 600] [--controllers 8] [--watches 1000] [--seed N]
 
 Controllers create, update and delete objects only as they know them (a transaction that compares mod_revision), list them in
 pages of 500 at one revision, and write events that go with a lease of a minute; the history is compacted by whoever wins a
@@ -13,25 +10,27 @@ killed, and with Synod replaced. Afterwards the changes that one watch of everyt
 - what a failed comparison and each page of a list showed is what was there at that revision;
 - each watch told each change of its namespace once and in order;
 - all members have the same history.
+
+It runs for 15 s with 200 watches, or with SYNOD_LONG_TESTS=1 for ten minutes with 1,000.
 """
 
-import argparse
 import asyncio
 import json
 import random
-import sys
 import threading
 import time
 
+from harness import options
 from harness.gateway import Gateway, GatewayError, decode, encode
-from harness.report import Report, expect
-from harness.servers import KINDS, Cluster, until
+from harness.membership import etcdctl, has_vote, joining, members
+from harness.servers import Cluster, until
 from harness.watcher import Watcher
-from membership import etcdctl, has_vote, joining, members
 
 ROOT, END = "/registry/", "/registry0"
 NAMESPACES, PODS = 50, 30
 PAGE = 500
+CONTROLLERS = 8
+SECONDS, WATCHES = (600, 1000) if options.IS_LONG else (15, 200)
 
 
 class Everything(Watcher):
@@ -160,7 +159,7 @@ class Compactor(Client):
                     try:
                         self.call("/v3/kv/compaction", {"revision": revision})
                     except GatewayError as error:
-                        expect("has been compacted" in error.message, error.message)
+                        assert "has been compacted" in error.message, error.message
                 revision = int(now["header"]["revision"])
             else:
                 row = answer["responses"][0]["response_range"]["kvs"][0]
@@ -195,46 +194,46 @@ def judge(everything, controllers, watchers, compacted):
     for revision in [*sorted(everything.events), float("inf")]:
         while shown < len(lists) and lists[shown][0] < revision:
             pods = {key: mod for key, mod in now.items() if key.startswith(f"{ROOT}pods/")}
-            expect(lists[shown][1] == pods, f"a list at revision {lists[shown][0]} shows something else")
+            assert lists[shown][1] == pods, f"a list at revision {lists[shown][0]} shows something else"
             shown += 1
         for event in everything.events.get(revision, []):
             key, before = decode(event["kv"]["key"]).decode(), event.get("prev_kv", {})
             base = now.get(key, 0)
             # What was compacted meanwhile is left out, as is said of prev_kv.
-            expect(
-                int(before.get("mod_revision", 0)) == base or not before and base <= compacted,
+            assert int(before.get("mod_revision", 0)) == base or not before and base <= compacted, (
                 f"{key} at revision {revision}: prev_kv is {before}, and {base} was there")
             if event.get("type") == "DELETE":
                 now.pop(key, None)
                 wanted = None
             else:
                 wanted = decode(event["kv"]["value"]).decode()
-                expect(json.loads(wanted)["base"] == base, f"{key} at revision {revision} stands on another than {base}")
+                assert json.loads(wanted)["base"] == base, f"{key} at revision {revision} stands on another than {base}"
                 now[key] = revision
             at.setdefault(key, []).append((revision, now.get(key, 0)))
             if (revision, key) in acknowledged:
-                expect(acknowledged.pop((revision, key)) == wanted, f"{key} at revision {revision} has another value")
-    expect(not acknowledged, f"acknowledged and not there: {sorted(acknowledged)[:3]}")
+                assert acknowledged.pop((revision, key)) == wanted, f"{key} at revision {revision} has another value"
+    assert not acknowledged, f"acknowledged and not there: {sorted(acknowledged)[:3]}"
     for each in controllers:
         for revision, key, mod in each.sights:
             there = [found for changed, found in at.get(key, []) if changed <= revision]
-            expect((there[-1] if there else 0) == mod, f"{key} was shown with {mod} at {revision}, not {there[-1:]}")
+            assert (there[-1] if there else 0) == mod, f"{key} was shown with {mod} at {revision}, not {there[-1:]}"
     truth = {}
     for revision in sorted(everything.events):
         for event in everything.events[revision]:
             namespace = decode(event["kv"]["key"]).decode().split("/")[3]
             truth.setdefault(namespace, []).append((revision, event["kv"]["key"], event.get("type", "PUT")))
     for namespace, watcher in watchers:
-        expect(not watcher.problems, f"{watcher.problems[:3]}")
-        expect(watcher.seen == truth.get(namespace, []), f"a watch of {namespace} has heard something else")
+        assert not watcher.problems, f"{watcher.problems[:3]}"
+        assert watcher.seen == truth.get(namespace, []), f"a watch of {namespace} has heard something else"
     return len(lists)
 
 
-def stream(options):
-    with Cluster(options.server, 3) as cluster:
+def test_every_response_is_right_through_kills_and_changes_of_members():
+    seed = options.seed()
+    with Cluster(options.SERVER, 3) as cluster:
         everything = Everything()
         watchers = []
-        for number in range(options.watches):
+        for number in range(WATCHES):
             namespace = f"ns{number % NAMESPACES}"
             watchers.append((namespace, Watcher(
                 f"{ROOT}pods/{namespace}/", f"{ROOT}pods/{namespace}0", prev_kv=True, progress_notify=True, start_revision=1)))
@@ -245,7 +244,7 @@ def stream(options):
             asyncio.run_coroutine_threadsafe(watcher.run(ports), loop)
             for watcher in (everything, *(watcher for _, watcher in watchers))]
         stopping = threading.Event()
-        controllers = [Controller(cluster, number, options.seed) for number in range(options.controllers)]
+        controllers = [Controller(cluster, number, seed) for number in range(CONTROLLERS)]
         failures = []
 
         def guarded(body, *arguments):
@@ -259,7 +258,7 @@ def stream(options):
                     for n in range(2)]
         for thread in threads:
             thread.start()
-        chance, deadline, number = random.Random(options.seed), time.monotonic() + options.seconds, 4
+        chance, deadline, number = random.Random(seed), time.monotonic() + SECONDS, 4
         while time.monotonic() < deadline and not failures:
             time.sleep(3)
             disturb(cluster, chance, number)
@@ -267,7 +266,7 @@ def stream(options):
         stopping.set()
         for thread in threads:
             thread.join(30)
-        expect(not failures, f"{failures[:1]}")
+        assert not failures, f"{failures[:1]}"
         # With these every watch has heard all that is before them.
         gateway = cluster.members[0].gateway
         last = gateway.put(f"{ROOT}last", "{}")
@@ -283,11 +282,11 @@ def stream(options):
         loop.call_soon_threadsafe(lambda: [task.cancel() for task in asyncio.all_tasks(loop)])
         hashes = json.loads(etcdctl(cluster.endpoints, "endpoint", "hashkv", "-w", "json"))
         hashes = {(each["HashKV"]["hash"], each["HashKV"]["compact_revision"]) for each in hashes}
-        expect(len(hashes) == 1, f"members differ: {hashes}")
+        assert len(hashes) == 1, f"members differ: {hashes}"
         (_, compacted), = hashes
         lists = judge(everything, controllers, watchers, compacted)
-        return (f"{sum(len(each.changes) for each in controllers)} changes, {lists} lists, {number - 4} kills, "
-                f"{len(following)} watches, compacted at {compacted} of {last}")
+        print(f"{sum(len(each.changes) for each in controllers)} changes, {lists} lists, {number - 4} kills, "
+              f"{len(following)} watches, compacted at {compacted} of {last}")
 
 
 class Ports:
@@ -301,21 +300,3 @@ class Ports:
 
     def __getitem__(self, index):
         return self.cluster.members[index % len(self.cluster.members)].client_port
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--server", choices=KINDS, default="synod")
-    parser.add_argument("--seconds", type=float, default=600)
-    parser.add_argument("--controllers", type=int, default=8)
-    parser.add_argument("--watches", type=int, default=1000)
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
-    options = parser.parse_args()
-    print(f"what Kubernetes asks of {options.server}, seed {options.seed}")
-    report = Report("kubernetes")
-    report.check("every answer through kills and changes of members", stream, options)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
 """`synod chubby lock` and `synod consul lock` stop all processes of the job before the lock passes on.
 
-With `--long`, the test also waits 45 s for the next holder of a Consul lock whose holder is cut off.
+With SYNOD_LONG_TESTS=1, the test also waits 45 s for the next holder of a Consul lock whose holder is cut off.
 """
 
 import contextlib
@@ -14,12 +13,11 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 
-from harness import places
+import pytest
+from harness import options, places
 from harness.cells import Cell
 from harness.relay import Relay
-from harness.report import Report, expect
 from harness.servers import free_port, until
 from harness.terminal import Terminal
 
@@ -67,10 +65,35 @@ def holder(lock: LockCommand, port: int, then: str = "wait", wrapper: str = "") 
 
 def expect_alone(command: list[str]) -> None:
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90)
-    expect(done.stdout == "alone\n", f"the next job ran beside the first: {done.stderr[-200:]}")
+    assert done.stdout == "alone\n", f"the next job ran beside the first: {done.stderr[-200:]}"
 
 
-def signalled(lock: LockCommand, port: int, number: int, wrapper: str = "") -> None:
+only_chubby = pytest.mark.parametrize("lock", [chubby_lock])
+
+
+@pytest.fixture(scope="module")
+def ports():
+    """The port for each lock command."""
+    # Under nohup, the commands would inherit that SIGHUP is ignored.
+    before, consul_port = signal.signal(signal.SIGHUP, signal.SIG_DFL), free_port()
+    with Cell(1, "--chubby-lease=6s", f"--listen-consul=127.0.0.1:{consul_port}") as cell:
+        yield {chubby_lock: int(cell.cell_endpoints.split(":")[1]), consul_lock: consul_port}
+    signal.signal(signal.SIGHUP, before)
+
+
+@pytest.fixture(params=[chubby_lock, consul_lock])
+def lock(request):
+    return request.param
+
+
+@pytest.fixture
+def port(ports, lock):
+    return ports[lock]
+
+
+@pytest.mark.parametrize("number, wrapper", [
+    (signal.SIGTERM, ""), (signal.SIGINT, ""), (signal.SIGHUP, ""), (signal.SIGTERM, "timeout 60")])
+def test_a_signal_stops_the_whole_job_first(lock: LockCommand, port: int, number: int, wrapper: str) -> None:
     with holder(lock, port, wrapper=wrapper) as (first, name, probe):
         first.process.send_signal(number)
         expect_alone(lock(name, probe, port))
@@ -78,64 +101,73 @@ def signalled(lock: LockCommand, port: int, number: int, wrapper: str = "") -> N
         until(10, lambda: "asked" in first.lines, f"the worker got no SIGTERM: {first.lines}")
 
 
-def leader_exits(lock: LockCommand, port: int, wrapper: str = "") -> None:
+@pytest.mark.parametrize("wrapper", ["", "setsid --fork"])
+def test_processes_that_the_command_leaves_behind_are_stopped_first(lock: LockCommand, port: int, wrapper: str) -> None:
     with holder(lock, port, then="read line; echo got $line", wrapper=wrapper) as (first, name, probe):
         first.type("input")
         expect_alone(lock(name, probe, port))
-        expect(first.process.wait(30) == 0, f"the command failed: {first.lines}")
+        assert first.process.wait(30) == 0, f"the command failed: {first.lines}"
         until(10, lambda: "got input" in first.lines, f"the job did not read its standard input: {first.lines}")
 
 
-def killed(lock: LockCommand, port: int, wrapper: str = "") -> None:
+@pytest.mark.parametrize("wrapper", ["", "timeout 60", "setsid --fork"])
+def test_the_job_dies_with_a_holder_that_is_killed(lock: LockCommand, port: int, wrapper: str) -> None:
     with holder(lock, port, wrapper=wrapper, then="sleep 90") as (first, _, probe):
         first.kill()
         until(20, lambda: subprocess.run(["sh", "-c", probe], capture_output=True).returncode == 0, "the job outlives its holder")
 
 
-def parent_signalled(lock: LockCommand, port: int, then: str, code: int) -> None:
+@only_chubby
+@pytest.mark.parametrize("then, code", [
+    ("kill $PPID; sleep 90", 143), ("kill -KILL $PPID; exit 7", 7), ("kill -STOP $PPID; exit 7", 7)])
+def test_the_job_is_stopped_first_when_its_watchdog_gets_a_signal(lock: LockCommand, port: int, then: str, code: int) -> None:
     """The job's parent is the watchdog."""
     with holder(lock, port, wrapper="setsid --fork", then=f"read line; {then}") as (first, name, probe):
         first.type("input")
         expect_alone(lock(name, probe, port))
-        expect(first.process.wait(30) == code, f"wrong exit code: {first.lines}")
+        assert first.process.wait(30) == code, f"wrong exit code: {first.lines}"
 
 
-def cut_off(lock: LockCommand, port: int, relay: Relay, relay_port: int) -> None:
-    with holder(lock, relay_port) as (first, name, probe):
+def test_a_holder_that_is_cut_off_stops_its_job_in_time(lock: LockCommand, port: int) -> None:
+    relay_port = free_port()
+    with contextlib.closing(Relay(relay_port, port)) as relay, holder(lock, relay_port) as (first, name, probe):
         relay.fall_silent()
-        if lock is chubby_lock or "--long" in sys.argv:
+        if lock is chubby_lock or options.IS_LONG:
             expect_alone(lock(name, probe, port))
         first.process.wait(40)
         expect_alone(["sh", "-c", probe])
         until(10, lambda: "asked" in first.lines and "renew" in "".join(first.lines), f"no SIGTERM or no reason: {first.lines}")
 
 
-def suspended(port: int) -> None:
-    with holder(chubby_lock, port) as (first, name, probe):
+@only_chubby
+def test_a_suspended_job_is_not_resumed_after_its_lock_has_expired(lock: LockCommand, port: int) -> None:
+    with holder(lock, port) as (first, name, probe):
         first.process.send_signal(signal.SIGTSTP)
-        subprocess.run(chubby_lock(name, "true", port), check=True, timeout=90)
+        subprocess.run(lock(name, "true", port), check=True, timeout=90)
         first.process.send_signal(signal.SIGCONT)
-        expect(first.process.wait(30) == 1, f"the holder does not report the loss: {first.lines}")
+        assert first.process.wait(30) == 1, f"the holder does not report the loss: {first.lines}"
         expect_alone(["sh", "-c", probe])
-        expect("asked" not in first.lines, "the job ran again without its lock")
+        assert "asked" not in first.lines, "the job ran again without its lock"
 
 
-def frozen(port: int) -> None:
-    with holder(chubby_lock, port, wrapper="setsid --fork", then="sleep 90") as (first, name, probe):
+@only_chubby
+def test_the_job_of_a_frozen_holder_is_killed_before_the_lock_passes_on(lock: LockCommand, port: int) -> None:
+    with holder(lock, port, wrapper="setsid --fork", then="sleep 90") as (first, name, probe):
         first.process.send_signal(signal.SIGSTOP)
-        expect_alone(chubby_lock(name, probe, port))
+        expect_alone(lock(name, probe, port))
         first.process.send_signal(signal.SIGCONT)
-        expect(first.process.wait(30) == 1, f"the holder does not report the loss: {first.lines}")
+        assert first.process.wait(30) == 1, f"the holder does not report the loss: {first.lines}"
 
 
-def inherited_child(lock: LockCommand, port: int) -> None:
+def test_a_child_that_is_older_than_the_job_is_left_alone(lock: LockCommand, port: int) -> None:
     """Bash makes the reader of a process substitution a child of the lock command, but it is not part of the job."""
     line = f"exec {shlex.join(lock('inherited', 'echo job', port))} > >(cat; echo survived)"
     done = subprocess.run(["bash", "-c", line], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30)
-    expect(done.stdout == "job\nsurvived\n", f"the reader was stopped: {done}")
+    assert done.stdout == "job\nsurvived\n", f"the reader was stopped: {done}"
 
 
-def on_terminal(lock: LockCommand, port: int, is_in_script: bool) -> None:
+@pytest.mark.parametrize("is_in_script", [False, True])
+def test_the_job_uses_the_terminal(lock: LockCommand, port: int, is_in_script: bool) -> None:
     """At a shell prompt the job reads the terminal, Ctrl-Z suspends it, `fg` resumes it, and Ctrl-C stops it."""
     line = shlex.join(lock(f"terminal{is_in_script}", "while read line; do echo got-$line; done", port))
     if is_in_script:
@@ -149,7 +181,7 @@ def on_terminal(lock: LockCommand, port: int, is_in_script: bool) -> None:
         os.write(main_side, text.encode())
         seen = ""
         while expected not in seen:
-            expect(select.select([main_side], [], [], 30)[0], f"no {expected} after {text!r}: {seen}")
+            assert select.select([main_side], [], [], 30)[0], f"no {expected} after {text!r}: {seen}"
             seen += os.read(main_side, 4096).decode()
 
     try:
@@ -165,41 +197,3 @@ def on_terminal(lock: LockCommand, port: int, is_in_script: bool) -> None:
         os.close(main_side)
         shell.kill()
         shell.wait()
-
-
-def main() -> int:
-    # Under nohup, the commands would inherit that SIGHUP is ignored.
-    signal.signal(signal.SIGHUP, signal.SIG_DFL)
-    report = Report("lock commands")
-    consul_port, chubby_relay_port, consul_relay_port = free_port(), free_port(), free_port()
-    with Cell(1, "--chubby-lease=6s", f"--listen-consul=127.0.0.1:{consul_port}") as cell:
-        chubby_port = int(cell.cell_endpoints.split(":")[1])
-        # The tests that wait for a lease to expire overlap with the others.
-        with ThreadPoolExecutor(4) as pool:
-            pool.submit(report.check, "chubby: the job of a frozen holder is killed before the lock passes on", frozen, chubby_port)
-            pool.submit(report.check, "chubby: a suspended job is not resumed after its lock has expired", suspended, chubby_port)
-            kinds = (("chubby", chubby_lock, chubby_port, chubby_relay_port), ("consul", consul_lock, consul_port, consul_relay_port))
-            for kind, lock, port, relay_port in kinds:
-                pool.submit(report.check, f"{kind}: a holder that is cut off stops its job in time", cut_off, lock, port,
-                            Relay(relay_port, port), relay_port)
-            for kind, lock, port, _ in kinds:
-                for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-                    report.check(f"{kind}: {number.name} stops the whole job first", signalled, lock, port, number)
-                report.check(f"{kind}: processes that the command leaves behind are stopped first", leader_exits, lock, port)
-                report.check(f"{kind}: the job dies with a holder that is killed", killed, lock, port)
-                report.check(f"{kind}: SIGTERM stops another process group first", signalled, lock, port, signal.SIGTERM, "timeout 60")
-                report.check(f"{kind}: a daemon is stopped first", leader_exits, lock, port, "setsid --fork")
-                report.check(f"{kind}: another process group dies with a holder that is killed", killed, lock, port, "timeout 60")
-                report.check(f"{kind}: a daemon dies with a holder that is killed", killed, lock, port, "setsid --fork")
-                report.check(f"{kind}: a child that is older than the job is left alone", inherited_child, lock, port)
-                report.check(f"{kind}: the job uses the terminal", on_terminal, lock, port, False)
-                report.check(f"{kind}: the job uses the terminal of a script and returns it", on_terminal, lock, port, True)
-            for name, then, code in (("SIGTERM to the job's parent stops the job", "kill $PPID; sleep 90", 143),
-                                     ("the holder adopts the job of a killed watchdog", "kill -KILL $PPID; exit 7", 7),
-                                     ("the holder continues a stopped watchdog", "kill -STOP $PPID; exit 7", 7)):
-                report.check(f"chubby: {name}", parent_signalled, chubby_lock, chubby_port, then, code)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

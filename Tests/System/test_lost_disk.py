@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """Members that lose their disk, or their log, or come back with what belongs to another cluster of the same name.
-
-    lost_disk.py
 
 Nothing that a majority has acknowledged is lost as long as no more than a minority lost its disk: a member that
 comes back empty follows, and with --auto-restore-votes=false it stays without a vote.
@@ -16,7 +13,6 @@ import sys
 import time
 
 from harness.gateway import GatewayError, successor
-from harness.report import Report, expect
 from harness.servers import Cluster, until
 
 PREFIX = "acknowledged/"
@@ -48,7 +44,7 @@ def acknowledged_by_two(cluster, count=20):
     return leader, other, away
 
 
-def wiped_member():
+def test_a_member_that_lost_its_disk_has_no_vote_and_nothing_acknowledged_is_lost():
     with Cluster("synod", 3, flags=["--auto-restore-votes=false"]) as cluster:
         leader, wiped, away = acknowledged_by_two(cluster)
         shutil.rmtree(wiped.directory)
@@ -71,7 +67,7 @@ def wiped_member():
         hashes = {
             member.gateway.call("/v3/maintenance/hash", {"revision": 0}).get("hash") for member in cluster.members
         }
-        expect(len(hashes) == 1, f"the members differ: {hashes}")
+        assert len(hashes) == 1, f"the members differ: {hashes}"
         until(70, lambda: any(f"{wiped.name} (" in log(m) and "no vote: it restarted" in log(m) for m in (leader, away)),
               "the leader does not say whose vote is lost")
         # The empty directory stays what it is, and after a restart it is still known for that.
@@ -79,10 +75,9 @@ def wiped_member():
         said = log(wiped).count("has no vote")
         wiped.start()
         until(20, lambda: log(wiped).count("has no vote") > said, "the lost vote is forgotten after a restart")
-        return "20 of 20 puts are there"
 
 
-def wiped_leader():
+def test_the_member_that_formed_the_cluster_does_not_form_it_again_and_gets_its_vote_back():
     """As above, where the one that lost its disk is the first of the members, which forms the cluster."""
     with Cluster("synod", 3) as cluster:
         first = min(cluster.members, key=lambda m: int(m.gateway.status()["header"]["member_id"]))
@@ -95,20 +90,20 @@ def wiped_leader():
         until(20, lambda: keys(first, serializable=True) == 20, f"{first.name} does not follow")
 
 
-def lost_log():
+def test_a_member_without_its_log_does_not_start_even_with_an_empty_wal_dir():
     with Cluster("synod", 3) as cluster:
         _, lost, _ = acknowledged_by_two(cluster)
         shutil.rmtree(os.path.join(lost.directory, "log"))
         lost.start()
-        expect(lost.process.wait(20) == 1, f"{lost.name} ended with {lost.process.returncode}")
-        expect("the WAL of member" in last_line(lost) and "is missing" in last_line(lost), last_line(lost))
+        assert lost.process.wait(20) == 1, f"{lost.name} ended with {lost.process.returncode}"
+        assert "the WAL of member" in last_line(lost) and "is missing" in last_line(lost), last_line(lost)
         cluster.flags.append("--wal-dir=" + os.path.join(cluster.directory, "elsewhere"))
         lost.start()
-        expect(lost.process.wait(20) == 1, f"{lost.name} ended with {lost.process.returncode}")
-        expect("elsewhere" in last_line(lost) and "--wal-dir" in last_line(lost), last_line(lost))
+        assert lost.process.wait(20) == 1, f"{lost.name} ended with {lost.process.returncode}"
+        assert "elsewhere" in last_line(lost) and "--wal-dir" in last_line(lost), last_line(lost)
 
 
-def lost_identity():
+def test_a_member_without_its_identity_does_not_start():
     with Cluster("synod", 1) as cluster:
         member = cluster.members[0]
         member.gateway.put(f"{PREFIX}1", "value")
@@ -116,14 +111,14 @@ def lost_identity():
         identity = os.path.join(member.directory, "identity")
         os.rename(identity, identity + ".aside")
         member.start()
-        expect(member.process.wait(20) == 1, f"it ended with {member.process.returncode}")
-        expect('"identity" is missing from' in last_line(member), last_line(member))
+        assert member.process.wait(20) == 1, f"it ended with {member.process.returncode}"
+        assert '"identity" is missing from' in last_line(member), last_line(member)
         os.rename(identity + ".aside", identity)
         member.start()
         until(20, lambda: keys(member) == 1, "the identity is back, and the member does not start")
 
 
-def lost_store():
+def test_a_store_is_rebuilt_from_a_complete_log_even_when_nothing_names_the_active_store():
     with Cluster("synod", 1) as cluster:
         member = cluster.members[0]
         store = os.path.join(member.directory, "store-1")
@@ -136,10 +131,10 @@ def lost_store():
         os.unlink(os.path.join(member.directory, "current-store"))
         member.start()
         until(20, lambda: keys(member) == 1, "the store is not rebuilt when the file that names it is missing")
-        expect("current-store is missing" in log(member), log(member))
+        assert "current-store is missing" in log(member), log(member)
 
 
-def formed_apart():
+def test_clusters_that_were_formed_apart_do_not_mix_and_both_say_so():
     with Cluster("synod", 3) as cluster:
         cluster.members[0].gateway.put(f"{PREFIX}first", "value")
         until(10, lambda: all(keys(m, serializable=True) == 1 for m in cluster.members), "somebody does not follow")
@@ -156,7 +151,7 @@ def formed_apart():
         three.start()
         until(20, lambda: "bootstrapped separately" in log(three), "the member of the first cluster does not say so")
         until(20, lambda: any("bootstrapped separately" in log(m) for m in (one, two)), "the second cluster does not say so")
-        expect(keys(one) == 0, "the two clusters have mixed")
+        assert keys(one) == 0, "the two clusters have mixed"
         # Who reaches nobody hears its clients only after a while.
         until(20, lambda: keys(three, serializable=True) == 1, "the member of the first cluster has lost its data")
         # It cannot learn of its removal and keeps dialing, which must not stop the others.
@@ -167,10 +162,10 @@ def formed_apart():
         three.start()
         until(20, lambda: log(three).count("bootstrapped separately") > refusals, "the removed member is not refused")
         one.gateway.put(f"{PREFIX}second", "value")
-        expect(not any("belongs to a second cluster" in log(m) for m in (one, two)), "a removed member stops the cluster")
+        assert not any("belongs to a second cluster" in log(m) for m in (one, two)), "a removed member stops the cluster"
 
 
-def waits_for_all():
+def test_a_cluster_forms_once_all_its_initial_members_are_there_in_any_order():
     cluster = Cluster("synod", 3)
     try:
         one, two, three = cluster.members
@@ -178,29 +173,13 @@ def waits_for_all():
         two.start()
         waiting = lambda m: "waiting for" in log(m) and three.name in log(m)
         until(20, lambda: waiting(one) or waiting(two), "nobody says for whom the cluster waits")
-        expect(not cluster.leader(timeout=2), "two of three have formed the cluster")
+        assert not cluster.leader(timeout=2), "two of three have formed the cluster"
         # What comes and goes meanwhile does not matter.
         two.kill()
         two.start()
         started = time.monotonic()
         three.start()
         cluster.wait_ready()
-        return f"ready {time.monotonic() - started:.1f} s after the last one was started"
+        print(f"ready {time.monotonic() - started:.1f} s after the last one was started")
     finally:
         cluster.__exit__(sys.exc_info()[0], None, None)
-
-
-def main():
-    report = Report("lost disk")
-    report.check("a member that lost its disk has no vote, and nothing acknowledged is lost", wiped_member)
-    report.check("the member that formed the cluster does not form it again, and gets its vote back", wiped_leader)
-    report.check("a member without its log does not start, nor with an empty --wal-dir", lost_log)
-    report.check("a member without its identity does not start", lost_identity)
-    report.check("a store is made anew from a log that holds everything, also when nothing names the active store", lost_store)
-    report.check("clusters that were formed apart do not mix, and both say so", formed_apart)
-    report.check("a cluster forms once all its first members are there, in whatever order", waits_for_all)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

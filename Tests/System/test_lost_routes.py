@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """The machine throws away what goes to a client or to another member, and no process ends by it.
-
-    lost_routes.py
 
 Firewalls, ban lists and Kubernetes' networks add such routes. When a connection times out whose packets have no route, Linux
 gives the route's error in place of the time-out, and that is EINVAL where they are thrown away without a word. It does so for
@@ -13,29 +10,29 @@ import os
 import shutil
 import socket
 import subprocess
-import sys
 import threading
 
+import pytest
 from harness import places
 from harness.certificates import OwnCertificate
 from harness.gateway import encode
 from harness.http2 import Connection, field
-from harness.report import Report, expect
+from harness.namespaces import isolated
 from harness.servers import Cluster, free_port, until
 
 #: From where members and servers call, and another address.
 HERE, CLIENT = "127.0.0.1", "127.0.0.2"
 MEMBERS = ["127.0.0.11", "127.0.0.12", "127.0.0.13"]
+own_network = isolated("unshare", "--map-root-user", "--net")
 
 
 def system(*words):
     done = subprocess.run(words, capture_output=True, text=True)
-    expect(done.returncode == 0, f"{' '.join(words)}: {done.stderr}")
+    assert done.returncode == 0, f"{' '.join(words)}: {done.stderr}"
 
 
 def prepare():
     """Rules come before the machine's own addresses, and a connection without a time-out of its own waits some seconds."""
-    system("ip", "link", "set", "lo", "up")
     system("ip", "rule", "add", "pref", "100", "lookup", "local")
     system("ip", "rule", "del", "pref", "0")
     with open("/proc/sys/net/ipv4/tcp_retries2", "w") as file:
@@ -81,12 +78,15 @@ def watch(member, key):
     answer = b""
     while b'"created":true' not in answer:
         more = client.recv(65536)
-        expect(more, f"the watch ends: {answer}")
+        assert more, f"the watch ends: {answer}"
         answer += more
     return client
 
 
-def client(encryption):
+@pytest.mark.parametrize("encryption", [None, OwnCertificate()], ids=["plain", "tls"])
+@own_network
+def test_a_server_outlives_the_route_to_its_client(encryption):
+    prepare()
     with Cluster("synod", encryption=encryption) as cluster:
         member = cluster.members[0]
         member.gateway.put("a", "0")
@@ -97,7 +97,7 @@ def client(encryption):
                 until(10, lambda: connections.extend(unanswered(CLIENT)) or connections, "the event is not sent")
                 with Lost(HERE, CLIENT):
                     until(20, lambda: not has(member, connections[0]), "the client is still served")
-        expect(member.running, f"the server has ended with {member.process.returncode}")
+        assert member.running, f"the server has ended with {member.process.returncode}"
         member.gateway.put("a", "2")
 
 
@@ -147,7 +147,9 @@ class Program:
         shutil.rmtree(os.path.dirname(self.log), ignore_errors=True)
 
 
-def group():
+@own_network
+def test_members_of_a_group_outlive_the_route_to_another():
+    prepare()
     programs = []
     try:
         for place in range(len(MEMBERS)):
@@ -166,27 +168,7 @@ def group():
 
         until(30, lambda: codes() != [None] * 3 or all(program.members == 3 for program in programs),
               "the three do not find each other again")
-        expect(codes() == [None] * 3, f"exit codes {codes()}")
+        assert codes() == [None] * 3, f"exit codes {codes()}"
     finally:
         for program in programs:
             program.close()
-
-
-def main():
-    report = Report("lost-routes")
-    inside = "--inside"
-    if inside not in sys.argv:
-        space = ["unshare", "--map-root-user", "--net"]
-        if not (shutil.which("ip") and shutil.which("unshare")) or subprocess.run([*space, "true"]).returncode != 0:
-            report.skip("routes", "no network of its own can be made here")
-            return report.close()
-        os.execvp(space[0], [*space, sys.executable, "-u", os.path.abspath(__file__), inside])
-    prepare()
-    report.check("a server outlives the route to its client", client, None)
-    report.check("a server outlives the route to its client over TLS", client, OwnCertificate())
-    report.check("members of a group outlive the route to another", group)
-    return report.close()
-
-
-if __name__ == "__main__":
-    raise SystemExit(main())

@@ -38,6 +38,12 @@ class Ctl:
             text=True, env=self.environment)
 
 
+def save(cluster, path):
+    version, program = sorted(places.etcdctls().items())[-1]
+    Ctl(program, version, cluster)("snapshot", "save", path, endpoints=cluster.members[0].endpoint)
+    return program
+
+
 def hash_of_all(cluster, timeout=60, flags=()):
     """The one HashKV of all processes, at the same revision."""
     ctl = next(iter(places.etcdctls().values()), None)
