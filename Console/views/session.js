@@ -60,11 +60,9 @@ export function confirmSessionEnd(context, chosen) {
   const [content, effect] = [h('div', {}, loading()), h('div', {role: 'status'})];
   const atOnce = h('input', {type: 'checkbox', name: 'at-once'});
   async function submit() {
-    const {failures} = await post('end-session', {api, id, 'at-once': atOnce.checked});
-    if (failures.length === 0) return context.reload(), true;
-    fill(effect, warning('Not every member was told. The session expires unless its client renews it through one of these: ', text(failures.join('; '))));
-    confirm.textContent = 'Try again';
-    return false;
+    await post('end-session', {api, id, 'at-once': atOnce.checked});
+    context.reload();
+    return true;
   }
   const noun = api === 'etcd' ? 'lease' : 'session';
   const {confirm} = openDialog(`End this ${noun}?`, content, {label: `End ${noun}`, kind: 'danger', submit});

@@ -474,7 +474,7 @@ def test_an_ended_lease_is_not_renewed_by_a_member_that_was_down_or_after_a_rest
 
         leader.gateway.call("/v3/lease/grant", {"TTL": 600, "ID": 7})
         absent.kill()
-        assert Routes(leader).post("end-session", api="etcd", id="7") == {"failures": []}
+        assert Routes(leader).post("end-session", api="etcd", id="7") == {}
         for member in cluster.members:
             member.kill()
         for member in cluster.members:
@@ -498,7 +498,7 @@ def test_no_api_renews_a_session_that_was_ended_on_another_member(cluster):
     leader, routes = cluster.leader(), Routes(follower(cluster))
     consul = Client(leader.ports["consul"])
     timed, untimed = (consul.put("session/create", options)["ID"] for options in ({"TTL": "600s"}, {}))
-    assert routes.post("end-session", api="consul", id=timed) == {"failures": []}
+    assert routes.post("end-session", api="consul", id=timed) == {}
     assert consul.ask("PUT", f"session/renew/{timed}")[0] == 404 and consul.get(f"session/info/{timed}")
     assert routes.ask("POST", "end-session", api="consul", id=untimed)[0] == 409
     routes.post("end-session", api="consul", id=untimed, **{"at-once": "true"})

@@ -21,7 +21,9 @@ PATIENCE = 90
 REFUSAL = "this server has no peer credentials. Run synod admin member add"
 GREETING, GREETING_ANSWER, ALIVE, ROSTER = 1, 2, 10, 14
 PURPOSES = {"messages": 1, "checkpoint": 2, "bulk": 4, "reverse connection": 6, "checkpoint request": 7, "admin request": 9}
-WELCOME, NOT_A_MEMBER, UNCONFIRMED = 0, 4, 10
+WELCOME, OTHER_VERSION, NOT_A_MEMBER, UNCONFIRMED = 0, 1, 4, 10
+PROTOCOL_OF_0_4 = 5
+UPGRADE_ADVICE = ("the peer runs synod 0.4 or earlier", "Run synod 0.5 on all members")
 
 
 def newcomer(cluster, *flags, name=None):
@@ -153,6 +155,40 @@ def test_the_id_of_a_running_member_opens_no_kind_of_connection(secured, purpose
     assert kind == ROSTER
     answer = greet(secured.members[0], PURPOSES[purpose], cluster_id, sender, receiver, formation, version)
     assert list(answer[:2]) == [GREETING_ANSWER, verdict]
+
+
+def wait_for_upgrade_advice(member, *words):
+    def is_logged():
+        return any(all(word in line for word in (*words, *UPGRADE_ADVICE)) for line in log(member).splitlines())
+
+    until(30, is_logged, f"no line has {words} and the remedy")
+
+
+@pytest.mark.parametrize("purpose", [1, 3, 5, 8], ids=["messages", "inquiry", "member list", "join"])
+def test_a_connection_from_a_peer_of_release_0_4_is_refused(purpose):
+    with Cluster("synod", 1) as cluster:
+        member = cluster.members[0]
+        answer = greet(member, purpose, sender=0xABCD, version=PROTOCOL_OF_0_4)
+        assert list(answer[:2]) == [GREETING_ANSWER, OTHER_VERSION]
+        wait_for_upgrade_advice(member, "refused a peer at 127.0.0.1:", "abcd")
+
+
+def test_the_welcome_of_a_peer_of_release_0_4_is_refused():
+    with Cluster("synod", 1) as cluster, socket.create_server(("127.0.0.1", 0)) as listener:
+        member, address = cluster.members[0], f"127.0.0.1:{listener.getsockname()[1]}"
+        added = member.gateway.call("/v3/cluster/member/add", {"peerURLs": [f"http://{address}"], "isLearner": True})
+        cluster_id, peer_id = int(added["header"]["cluster_id"]), int(added["member"]["ID"])
+        welcome = frame(GREETING_ANSWER, struct.pack("<BHQQQI", WELCOME, PROTOCOL_OF_0_4, cluster_id, peer_id, 0, 0))
+        listener.settimeout(30)
+        # A member opens two lasting connections to a peer, and may probe its address too.
+        for _ in range(6):
+            with listener.accept()[0] as connection:
+                connection.settimeout(30)
+                connection.recv(4096)
+                connection.sendall(welcome)
+                while connection.recv(4096):
+                    pass
+        wait_for_upgrade_advice(member, "no connection to", f"{peer_id:x}", address)
 
 
 def test_a_stranger_with_the_name_and_url_of_a_stopped_member_gets_no_data_but_the_wiped_member_does(secured):

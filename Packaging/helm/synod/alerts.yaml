@@ -109,8 +109,8 @@ groups:
           summary: "A member of {{ $labels.job }} is running without its vote"
           description: >-
             A member has a full disk, or lost its data directory and has not got its vote back. synod admin doctor
-            names it. Check that it is catching up, that all voters run release 0.4 or later, and that
-            --auto-restore-votes is on. Otherwise replace the member.
+            names it. Check that it is catching up and that --auto-restore-votes is on.
+            Otherwise replace the member.
       - alert: SynodCertificateExpires
         expr: synod_certificate_expiry_days < 14
         for: 10m

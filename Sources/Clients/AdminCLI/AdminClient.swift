@@ -189,7 +189,7 @@ package struct AdminClient {
             }
             throw UsageError(
                 message:
-                    "no member is running in \(path), or it has not found its cluster yet or is older than 0.4; see its log"
+                    "no member is running in \(path), or it has not found its cluster yet; see its log"
             )
         }
     }

@@ -64,7 +64,7 @@ extension AdminInvocation {
                     "warning: \(printable(member)) is still over its quota, so the alarm may return; delete data and "
                         + "run synod admin defrag")
             }
-            for member: String in response.membersWithFullDisk ?? [] {
+            for member: String in response.membersWithFullDisk {
                 print(
                     "warning: \(printable(member)) is still out of disk space, so the alarm may return; free or add "
                         + "space on its machine")

@@ -31,7 +31,7 @@ extension AdminInvocation {
         let result: AdminResponse<AdminFindings> = try check()
         show(result.json) {
             let verdict: [String] = result.findings.isEmpty ? ["no problems found"] : []
-            for line in (result.notes ?? []) + Self.lines(of: result.findings) + verdict {
+            for line in result.notes + Self.lines(of: result.findings) + verdict {
                 print(printable(line))
             }
         }
@@ -46,10 +46,7 @@ extension AdminInvocation {
                 message: "--accept: \(name) is not a check; expected \(Self.checks.joined(separator: ", "))",
                 exitCode: 2)
         }
-        let findings: [Finding]
-        do { findings = try check().findings } catch let failure as AdminFailure where failure.status == 404 {
-            return progress("The member runs release 0.4, which cannot check the source.")
-        }
+        let findings: [Finding] = try check().findings
         Self.lines(of: findings).forEach(progress)
         guard findings.contains(where: { $0.severity == .error && !accepted.contains($0.check) }) else {
             return
@@ -213,7 +210,7 @@ extension AdminInvocation {
         if migration.phase == "aborted", !migration.sourceReleased {
             lines.append("the source has not confirmed that it is unfenced; the cluster keeps trying")
         }
-        for server in migration.servers ?? [] where server.fence != "none" {
+        for server in migration.servers where server.fence != "none" {
             let advice: String =
                 server.fence == "fenced" && !["fencing", "finished"].contains(migration.phase)
                 ? "; run synod migrate fence there to lift that, and start the server" : ""

@@ -100,7 +100,7 @@ public struct MemberCore: Automaton, Sendable {
     private var lastPublished = Instant.zero
     var nextLogRepairProposal: Instant = .zero
     var chosenAtLastBeat: Slot?
-    /// Set by the host before the start. Without it, the member behaves like one of release 0.4.
+    /// Set by the host before the start. Without it, the member notices no rollback of its data directory.
     package var voteMemory: VoteMemory?
     var nextVoteReminder: Instant = .zero
     /// Set by the host. Without it, the member removes no voter and raises NOSPACE for any shortage of disk space.
@@ -177,9 +177,7 @@ public struct MemberCore: Automaton, Sendable {
             onReached(processes, &outputs)
             reportVotes(&outputs)
         case .absent(let process): step(.absent(process), &outputs)
-        case .understood(let versions):
-            vocabulary.learn(versions)
-            exemptEarlierReleases(versions)
+        case .understood(let versions): vocabulary.learn(versions)
         case .durable(let record): onDurable(record, &outputs)
         case .logFull(let isFull): onLogFull(isFull, &outputs)
         case .logSpaceLow(let isLow): onLogSpaceLow(isLow, &outputs)

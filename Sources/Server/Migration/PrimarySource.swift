@@ -10,7 +10,7 @@ import TextForms
 final class PrimarySource: SourceConnection {
     private let target: MigrationTarget
     private let client: AdminClient
-    /// Nil if the primary runs release 0.4.
+    /// The primary's term in its latest response.
     private var term: UInt64?
     private var acknowledged: Int64 = 0
     private var acknowledgments = Interval(.seconds(1))
@@ -35,7 +35,7 @@ final class PrimarySource: SourceConnection {
         let response: AdminResponse<StandbyLog> = try client.request(
             .GET, "standby/log", ["after": "\(target.position)", "wait": "\(waits)"], patienceSeconds: 5)
         let last = Int64(response.last)
-        term = response.term.map { UInt64(clamping: $0) }
+        term = UInt64(clamping: response.term)
         let items: [MigrationItem] = Array(
             try MigrationBatch(decoding: Base64.decode(response.entries)[...]).items
                 .prefix(Int(end - target.position)))
@@ -46,7 +46,7 @@ final class PrimarySource: SourceConnection {
         if !items.isEmpty {
             try target.apply(MigrationBatch(items, position: target.position + Int64(items.count)))
         }
-        if let settings: [AdminSettingList.Setting] = response.settings { try adopt(settings) }
+        try adopt(response.settings)
         return last
     }
 

@@ -101,20 +101,11 @@ import Testing
         #expect(desk.verdict(in: Self.three).alarms == Self.corrupt)
     }
 
-    @Test("a member of 0.3 is compared and can be outvoted, but is no witness and does not stop the cluster")
-    func olderRelease() {
-        func verdict(_ found: [UInt64: UInt64], older digest: UInt64) -> ComparisonVerdict {
-            var desk = desk(found)
-            deliver([.found(StoreDigest(value: digest), at: 7, by: 3)], to: &desk)
-            return desk.verdict(in: Configuration(voters: Self.members))
-        }
-        #expect(verdict([1: 5, 2: 5], older: 5).isUnanimous)
-        #expect(verdict([1: 5, 2: 5], older: 6).alarms == [Alarm(member: 3, kind: .divergent)])
-        #expect(verdict([1: 6, 2: 5], older: 6).hasMismatch && verdict([1: 6, 2: 5], older: 6).alarms == [])
-        // Release 0.3 counts a report only if it names the comparison's slot.
-        for case .found(_, let slot, _) in commands(1, 5, []) + commands(1, 5, [2]) + commands(1, 5, nil) {
-            #expect(slot != 7)
-        }
+    @Test("a report that release 0.3 has left in the WAL does not stop the cluster")
+    func untaggedReport() {
+        var desk = desk([1: 6, 2: 5])
+        deliver([.found(StoreDigest(value: 6), at: 7, by: 3)], to: &desk)
+        #expect(desk.verdict(in: Configuration(voters: Self.members)).alarms == [])
     }
 
     @Test("an alarm that somebody lowers comes again only with another comparison")

@@ -149,14 +149,6 @@ import Testing
         #expect(admits(&desk, 2))
     }
 
-    @Test("members of earlier releases are not waited for")
-    func earlierReleases() throws {
-        var desk: MemberDesk = try started()
-        desk.tell(.understood([2, 3].map { MemberVersions(ProcessID($0), CommandVersions()) }))
-        desk.beat()
-        #expect(admits(&desk, 2) && admits(&desk, 3))
-    }
-
     @Test(
         "a member that went back ends before it votes, unless it is the only voter",
         arguments: [[1, 2, 3], [1]] as [[UInt64]])

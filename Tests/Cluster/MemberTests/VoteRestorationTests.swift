@@ -7,18 +7,11 @@ import Testing
 @testable import Replica
 
 @Suite("Restoring votes") struct VoteRestorationTests {
-    @Test(
-        "a leader restores a vote only if that is enabled and every voter supports it",
-        arguments: [(true, true), (true, false), (false, true)])
-    func conditions(isEnabled: Bool, isSupported: Bool) throws {
+    @Test("a leader restores a vote only if that is enabled", arguments: [true, false])
+    func conditions(isEnabled: Bool) throws {
         var desk = try MemberDesk(voters: [1, 2, 3]) { $0.restoresVotes = isEnabled }
         let (intact, wiped) = (ProcessID(2), ProcessID(3))
         desk.tell(.reached([intact, wiped]))
-        desk.tell(
-            .understood([
-                MemberVersions(intact, CommandVersions(), supportsDiskReplacement: isSupported),
-                MemberVersions(wiped, CommandVersions(), supportsDiskReplacement: true),
-            ]))
         var peers = [intact, wiped].map { process in
             var settings = Replica.Settings(process: process)
             settings.disk = process == wiped ? DiskID(33) : nil
@@ -52,6 +45,6 @@ import Testing
             desk.beat()
         }
         #expect(desk.member.replica.isLeader)
-        #expect(peers[1].replica.takesPart == (isEnabled && isSupported))
+        #expect(peers[1].replica.takesPart == isEnabled)
     }
 }

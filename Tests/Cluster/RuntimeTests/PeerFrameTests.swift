@@ -94,28 +94,31 @@ struct PeerFrameTests {
     }
 
     @Test(
-        "both sides of a connection speak the lower of the versions that they know, one of them an earlier program or not"
-    )
-    func versions() throws {
-        let greeting = PeerGreeting(
+        "a peer is refused in both directions unless it speaks the protocol of release 0.5 or a later one",
+        arguments: [(2, false), (5, false), (6, false), (7, true), (8, true), (99, true)] as [(UInt16, Bool)])
+    func versions(version: UInt16, isCompatible: Bool) throws {
+        var greeting = PeerGreeting(
             purpose: .messages, clusterID: 1, sender: ProcessID(2), receiver: ProcessID(3), formation: 4)
+        greeting.latest = version
         var bytes: [UInt8] = []
         greeting.encode(into: &bytes)
-        #expect(
-            try bytes.withUnsafeBytes { try PeerGreeting(decoding: $0) }.latest == PeerGreeting.latestVersion)
-        // An earlier program says that there is no disk, leaves its place empty, and reads neither from us.
-        let place = bytes.count - 8
-        #expect(bytes[place - 1] == 0)
-        bytes.replaceSubrange(place..., with: [UInt8](repeating: 0, count: 8))
-        #expect(
-            try bytes.withUnsafeBytes { try PeerGreeting(decoding: $0) }.latest == PeerGreeting.baseVersion)
+        let received = try bytes.withUnsafeBytes { try PeerGreeting(decoding: $0) }
+        #expect(received.incompatibility == (isCompatible ? nil : Release.adviceForOlderPeer))
 
-        var answer = PeerGreetingAnswer(verdict: .welcome, clusterID: 1, member: ProcessID(3))
-        #expect(answer.agreedVersion == PeerGreeting.latestVersion)
-        answer.version = 2
-        #expect(answer.agreedVersion == 2)
-        answer.version = 99
-        #expect(answer.agreedVersion == PeerGreeting.latestVersion)
+        var welcome = PeerGreetingAnswer(verdict: .welcome, clusterID: 1, member: ProcessID(3))
+        welcome.version = version
+        bytes = []
+        welcome.encode(into: &bytes)
+        let answer = try bytes.withUnsafeBytes { try PeerGreetingAnswer(decoding: $0) }
+        #expect(answer.verdict == (isCompatible ? .welcome : .otherVersion))
+        #expect((answer.reason(for: greeting) == Release.adviceForOlderPeer) == !isCompatible)
+    }
+
+    @Test("an inquiry about the formation names no protocol version, and is not refused for that")
+    func formationInquiry() {
+        let inquiry = PeerGreeting(
+            purpose: .inquiry, clusterID: 1, sender: ProcessID(2), receiver: ProcessID(3), disk: DiskID(4))
+        #expect(inquiry.incompatibility == nil)
     }
 
     @Test("requests and answers survive the wire, and no shortened one is taken")

@@ -6,9 +6,9 @@ extension FuzzTarget {
     /// target puts them into envelopes with checksums, and also passes the input to the stream reader
     /// unchanged.
     static let backup: FuzzTarget = FuzzTarget(name: "backup") {
-        try [false, true].map { isBare in
+        try [300, CheckpointWriter.pieceBytes].map { pieceBytes in
             try ImportedStore.sample().read { reader in
-                var writer = try CheckpointWriter(of: reader, isBare: isBare, pieceBytes: 300)
+                var writer = try CheckpointWriter(of: reader, pieceBytes: pieceBytes)
                 var bytes: [UInt8] = []
                 while let piece = try writer.next() {
                     bytes.append(piece.kind.rawValue)

@@ -6,9 +6,6 @@
 ///
 /// Numbers are base-128 varints, byte strings stand after their length. A reader refuses what it does not know: another
 /// format (which covers the ledger's own tables as well), a table, a space, or a version of a space above its own.
-///
-/// Members that speak version 2 of the peer protocol know a *bare* head, of the slot (8 bytes, little-endian) and the
-/// configuration (after 4 bytes with its length) alone. What follows the head is the same.
 public struct CheckpointHead: Hashable, Sendable {
     public struct Table: Hashable, Sendable {
         public var number: UInt8
@@ -40,8 +37,8 @@ public struct CheckpointHead: Hashable, Sendable {
     public var slot: UInt64
     /// In force after it, as the host encodes it.
     public var configuration: [UInt8]
-    /// Of the last change; nil in a bare head.
-    public var revision: Int64?
+    /// Of the last change.
+    public var revision: Int64
     public var tables: [Table]
     public var spaces: [SpaceVersions]
 
@@ -74,18 +71,11 @@ public struct CheckpointHead: Hashable, Sendable {
         try StoreTable.allCases.filter { try reader.cursor(in: $0).seekToFirst() }.map { $0.listed }
     }
 
-    /// `isBare`: for a member that speaks version 2 of the peer protocol.
-    public func encoded(isBare: Bool = false) -> [UInt8] {
-        guard !isBare else {
-            var bytes: [UInt8] = []
-            bytes.appendLittleEndian(slot)
-            bytes.appendLittleEndian(UInt32(configuration.count))
-            return bytes + configuration
-        }
+    public func encoded() -> [UInt8] {
         var encoder = CommandEncoder(capacity: 128 + configuration.count)
         encoder.write(Self.currentFormat)
         encoder.write(slot)
-        encoder.write(revision ?? 0)
+        encoder.write(revision)
         encoder.write(configuration)
         encoder.write(tables) { encoder, table in
             encoder.write(table.number)
@@ -99,18 +89,9 @@ public struct CheckpointHead: Hashable, Sendable {
         return Self.magic + encoder.bytes
     }
 
-    /// Takes either kind of head. Throws `CheckpointError`.
+    /// Throws `CheckpointError`.
     public init(decoding bytes: UnsafeRawBufferPointer) throws {
-        guard bytes.starts(with: Self.magic) else {
-            guard bytes.count >= 12, bytes.count - 12 == Int(bytes.littleEndian(UInt32.self, at: 8)) else {
-                throw Self.unreadable
-            }
-            slot = bytes.littleEndian(UInt64.self, at: 0)
-            configuration = [UInt8](bytes.dropFirst(12))
-            tables = StoreTable.allCases.map { $0.listed }
-            spaces = []
-            return
-        }
+        guard bytes.starts(with: Self.magic) else { throw Self.unreadable }
         var decoder = CommandDecoder(UnsafeRawBufferPointer(rebasing: bytes[Self.magic.count...]))
         do {
             let format = try decoder.number()

@@ -57,7 +57,7 @@ public struct CheckpointReader {
         let applied = try AppliedState(from: reader)
         let revision = try LedgerReader(reader).revision()
         guard applied.slot == head.slot, applied.configuration == head.configuration,
-            revision == head.revision ?? revision
+            revision == head.revision
         else { throw CheckpointError(.damaged, "a checkpoint whose contents do not match its header") }
     }
 

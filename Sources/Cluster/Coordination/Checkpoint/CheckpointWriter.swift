@@ -7,37 +7,27 @@ public struct CheckpointWriter {
 
     public let head: CheckpointHead
     private let reader: any OrderedReader
-    private let isBare: Bool
-    /// Only a checkpoint for a member has the `StoreLineage`, so the backups of equal stores are equal.
-    private let includesLineage: Bool
-    /// The `ChangeJournal` goes only to a member whose release keeps it within its limits.
-    private let includesJournal: Bool
+    /// Only a checkpoint for a member has the `StoreLineage` and the `ChangeJournal`, so the backups of equal stores are equal.
+    private let isForMember: Bool
     private let pieceBytes: Int
     /// Stands at the next row of the first of `tables`; nil before that has been looked for.
     private var cursor: (any OrderedCursor)?
-    private var tables: ArraySlice<StoreTable>
+    private var tables: ArraySlice<StoreTable> = StoreTable.allCases[...]
     private var stage = Stage.head
     private var pieces: UInt64 = 0
     public private(set) var rows: UInt64 = 0
 
     private enum Stage { case head, rows, over }
 
-    /// - Parameters:
-    ///   - receiver: what commands a member understands for which it is meant.
-    ///   - isBare: for a member that knows bare heads only. It knows no table of families either, where the counts of keys
-    ///     are, and gets neither them nor the word that they are there: a later program makes them anew.
+    /// - Parameter receiver: what commands a member understands for which it is meant.
     public init(
         of reader: any OrderedReader, families: [any Space.Type] = Ledger.families,
-        receiver: CommandVersions? = nil, isBare: Bool = false, pieceBytes: Int = CheckpointWriter.pieceBytes
+        receiver: CommandVersions? = nil, pieceBytes: Int = CheckpointWriter.pieceBytes
     ) throws {
         head = try CheckpointHead(of: reader, families: families, receiver: receiver)
         self.reader = reader
-        self.isBare = isBare
-        includesLineage = receiver != nil
-        includesJournal =
-            receiver?.understands(version: QuotaExemptCommand.currentVersion, of: .ledger) == true
+        isForMember = receiver != nil
         self.pieceBytes = pieceBytes
-        tables = StoreTable.allCases.filter { !isBare || $0 != .family }[...]
     }
 
     /// Nil after the last one.
@@ -45,7 +35,7 @@ public struct CheckpointWriter {
         switch stage {
         case .head:
             stage = .rows
-            return CheckpointPiece(.head, head.encoded(isBare: isBare))
+            return CheckpointPiece(.head, head.encoded())
         case .rows:
             if let body = try nextRows() { return CheckpointPiece(.rows, body) }
             stage = .over
@@ -87,11 +77,10 @@ public struct CheckpointWriter {
     }
 
     private func isLeftOut(_ key: UnsafeRawBufferPointer, in table: StoreTable) -> Bool {
-        if table == .family { return !includesJournal && ChangeJournal.table.has(key) }
-        guard table == .meta else { return false }
-        return isBare && key.elementsEqual(MetaKey.countedSlot.bytes)
-            || !includesLineage && key.elementsEqual(MetaKey.lineage.bytes)
-            || !includesJournal && key.elementsEqual(MetaKey.journalIndex.bytes)
+        guard !isForMember else { return false }
+        if table == .family { return ChangeJournal.table.has(key) }
+        return table == .meta
+            && (key.elementsEqual(MetaKey.lineage.bytes) || key.elementsEqual(MetaKey.journalIndex.bytes))
     }
 
     private static func append(

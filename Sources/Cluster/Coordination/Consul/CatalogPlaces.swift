@@ -88,9 +88,6 @@ public struct CatalogCheck: Hashable, Sendable {
     public internal(set) var created: Int64 = 0
     public internal(set) var modified: Int64 = 0
 
-    /// Has no effect, and is not stored. It exists for programs that were written against release 0.3.
-    public var hasStatus: Bool = false
-
     public init(id: String) { self.id = id }
 
     /// As agents tell it, who know of no indexes.

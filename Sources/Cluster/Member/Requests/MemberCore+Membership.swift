@@ -38,13 +38,10 @@ extension MemberCore {
         restoreVote(having: chosenAtLastBeat, &outputs)
     }
 
-    /// Proposes that a voter which has caught up on a new disk votes with that disk. Any voter may lead later, so all
-    /// of them must be able to tell the two disks apart.
+    /// Proposes that a voter which has caught up on a new disk votes with that disk.
     private mutating func restoreVote(having slot: Slot, _ outputs: inout [MemberOutput]) {
         guard settings.restoresVotes else { return }
-        let others: [ProcessID] = replica.configuration.voters.filter { $0 != me }
-        guard vocabulary.supportsDiskReplacement(others) else { return }
-        for voter in others where reached.contains(voter) {
+        for voter in replica.configuration.voters where voter != me && reached.contains(voter) {
             guard let change = replica.voteRestoration(for: voter, having: slot) else { continue }
             return propose(change, .own(.promote), &outputs)
         }

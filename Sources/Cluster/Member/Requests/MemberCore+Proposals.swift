@@ -70,13 +70,9 @@ extension MemberCore {
                 return outputs.append(.answer(client, .failure(.tooManyRequests)))
             }
         }
-        guard let (command, namesUser) = OriginEnvelope.unwrap(payload) else {
+        guard let (command, namesUser) = OriginEnvelope.unwrap(payload), namesUser else {
             return propose(payload, .client(client))
         }
-        guard !vocabulary.isKnownToBeUnsupported(version: 1, of: .users, in: replica.configuration) else {
-            return propose(command, .client(client))
-        }
-        guard namesUser else { return propose(payload, .client(client)) }
         unlisted.append((payload, command, client))
         unlistedBytes += payload.count
         if unlisted.count == OriginEnvelope.maxListLength { proposeUnlisted() }
@@ -107,8 +103,8 @@ extension MemberCore {
             }
             // A member that has been away since this one started is not asked again.
             if applier.ledger.hasApplied(version: version, of: space) { return true }
-            // Every release since 0.3 has the first version of all commands, so a minority that is down does not
-            // block the first use of an API. An older member among it would exit at that entry until it is upgraded.
+            // Every supported release has the first version of all commands, so a minority that is down does not
+            // block the first use of an API.
             if version == 1, vocabulary.hasHeardMajority(of: replica.configuration.voters, including: me) {
                 return true
             }

@@ -6,17 +6,8 @@ import Paxos
 public struct MemberVersions: Hashable, Sendable {
     public var process: ProcessID
     public var commands: CommandVersions
-    /// Whether the member stays safe when a configuration gives a voter another disk.
-    public var supportsDiskReplacement: Bool
-    /// Whether the member exchanges `VoteReport`s.
-    public var remembersVotes: Bool
 
-    public init(
-        _ process: ProcessID, _ commands: CommandVersions, supportsDiskReplacement: Bool = false,
-        remembersVotes: Bool = false
-    ) {
-        self.remembersVotes = remembersVotes
-        self.supportsDiskReplacement = supportsDiskReplacement
+    public init(_ process: ProcessID, _ commands: CommandVersions) {
         self.process = process
         self.commands = commands
     }
@@ -44,13 +35,6 @@ struct Vocabulary: Hashable, Sendable {
         let known: Int = voters.count { voter in voter == me || heard.contains { $0.process == voter } }
         return known > voters.count / 2
     }
-
-    func supportsDiskReplacement(_ members: [ProcessID]) -> Bool {
-        members.allSatisfy { member in heard.contains { $0.process == member && $0.supportsDiskReplacement } }
-    }
-
-    /// Lineages in comparisons came with the same version of the peer protocol as disk replacement.
-    func reportsLineage(_ member: ProcessID) -> Bool { supportsDiskReplacement([member]) }
 
     func isUnderstood(version: UInt8, of space: SpaceID, by members: [ProcessID]) -> Bool {
         members.allSatisfy { member in

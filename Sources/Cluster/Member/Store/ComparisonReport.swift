@@ -4,20 +4,17 @@ import Paxos
 
 /// What one member has found in a comparison of the stores.
 ///
-/// Release 0.3 exits at a command that it does not know, also after a downgrade. A report therefore consists of
-/// `ComparisonCommand.found` commands with a tag in the top byte of the slot, which 0.3 ignores as belonging to
-/// another comparison. That also keeps a leader of 0.3, which cannot tell copies apart, from judging this member.
+/// A report consists of `ComparisonCommand.found` commands with a tag in the top byte of the slot.
 ///
 ///     tag 0xFF        one source of the member's store, in place of the digest
 ///     tag 0x80 + n    the digest, after n sources
 ///     tag 0xFE        the digest of a store whose sources are unknown
-///     tag 0           the digest of a member of release 0.3
+///     tag 0           ignored; a WAL of release 0.3 may hold it
 struct ComparisonReport: Hashable, Sendable {
     var member: ProcessID
     var digest: StoreDigest
     /// See `StoreLineage.sources`.
     var sources: [UInt64]?
-    var isFromOlderRelease: Bool = false
 
     private static let tagShift: UInt64 = 56
     private static let digestTag: UInt64 = 0x80
@@ -46,15 +43,15 @@ struct ComparisonReport: Hashable, Sendable {
 
         mutating func add(_ value: StoreDigest, at taggedSlot: UInt64, by member: ProcessID) {
             let tag: UInt64 = taggedSlot >> tagShift
-            guard taggedSlot - (tag << tagShift) == slot.rawValue, !hasReport(of: member) else { return }
+            guard tag != 0, taggedSlot - (tag << tagShift) == slot.rawValue, !hasReport(of: member) else {
+                return
+            }
             guard tag != sourceTag else { return sources.append((member, value.value)) }
             let listed: [UInt64] = sources.filter { $0.member == member }.map(\.source)
             // A proposal can be lost. An incomplete list would make a copy look independent.
             let isComplete: Bool = tag == digestTag + UInt64(listed.count)
             reports.append(
-                ComparisonReport(
-                    member: member, digest: value, sources: isComplete ? listed : nil,
-                    isFromOlderRelease: tag == 0))
+                ComparisonReport(member: member, digest: value, sources: isComplete ? listed : nil))
         }
     }
 }

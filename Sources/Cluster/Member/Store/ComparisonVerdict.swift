@@ -32,10 +32,7 @@ struct ComparisonVerdict: Sendable {
             }
             return
         }
-        // Members of an older release never count as witnesses, and a rolling upgrade must not stop the cluster for
-        // want of them. The first comparison after the upgrade decides.
-        guard votes.count == voterCount, Self.differ(votes), !votes.contains(where: \.isFromOlderRelease)
-        else { return }
+        guard votes.count == voterCount, Self.differ(votes) else { return }
         alarms = [Alarm(member: 0, kind: .corrupt)]
     }
 

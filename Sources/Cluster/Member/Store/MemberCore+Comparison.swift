@@ -45,19 +45,12 @@ extension MemberCore {
                 version: ComparisonCommand.currentVersion, of: ComparisonCommand.space, by: others)
         else { return }
         let running: [ProcessID] = [me] + others.filter(reached.contains)
-        let isCoordinator: Bool = coordinatesComparisons(among: running)
+        let isCoordinator: Bool = leader == me
         let isCopy: Bool = !applier.lineage.isIndependent
         if comparison.isDue(at: now, isCoordinator: isCoordinator, isCopy: isCopy, running: running) {
             propose(ComparisonCommand.compare, .compare)
         }
         if isCoordinator { proposeAlarms(&outputs) }
-    }
-
-    /// The leader coordinates. A leader of release 0.3 cannot, so the newer member with the lowest ID stands in.
-    private func coordinatesComparisons(among running: [ProcessID]) -> Bool {
-        let capable: [ProcessID] = running.filter { $0 == me || vocabulary.reportsLineage($0) }
-        guard let leader, running.contains(leader) else { return false }
-        return capable.contains(leader) ? leader == me : capable.min() == me
     }
 
     private mutating func concludeComparison(_ outputs: inout [MemberOutput]) {

@@ -21,10 +21,6 @@ extension MemberCore {
         participation != .withdrawn && voteMemory?.admits(process) ?? true
     }
 
-    mutating func exemptEarlierReleases(_ versions: [MemberVersions]) {
-        for peer: MemberVersions in versions where !peer.remembersVotes { voteMemory?.exempt(peer.process) }
-    }
-
     mutating func onVoteReport(_ report: VoteReport, from sender: ProcessID, _ outputs: inout [MemberOutput])
     {
         guard let (finding, needsReply) = voteMemory?.receive(report, from: sender, replica) else { return }

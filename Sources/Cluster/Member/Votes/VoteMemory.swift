@@ -89,9 +89,6 @@ package struct VoteMemory: Sendable {
         return contacts[index].hasVouched && !isWaiting && !hasGoneBack && record.conflict == nil
     }
 
-    /// A peer of an earlier release remembers nothing and sends no reports.
-    mutating func exempt(_ process: ProcessID) { contacts[contact(process)].hasVouched = true }
-
     /// The other voters that have not vouched, while this member waits for them. Several copies can also be unable
     /// to elect a leader without them, because each may have lost votes.
     func awaited(by replica: Replica) -> [ProcessID] {

@@ -8,7 +8,7 @@ extension Replica {
         public var disk: DiskID? = nil
         /// A process that remembers nothing counts its lives from here, so that no answer to an earlier life on a disk
         /// that was lost is taken for one to it, and nobody who remembers that life takes it for a copy. From a
-        /// clock, for example. It should grow from one disk to the next, but a leader of release 0.4 or later only needs
+        /// clock, for example. It should grow from one disk to the next, but a leader only needs
         /// the numbers to differ.
         public var incarnationFloor: UInt64 = 0
         public var heartbeatInterval: TimeSpan = .milliseconds(100)

@@ -40,10 +40,3 @@ extension Replica {
         return end
     }
 }
-
-extension ReplicaMessage {
-    /// Whether this is a promise that reports lost votes, which a peer of release 0.3 cannot read.
-    package var reportsLostVotes: Bool {
-        if case .promise(let promise) = self { promise.lostVotes != nil } else { false }
-    }
-}

@@ -36,9 +36,6 @@ extension PeerNetwork {
             throw ServerError(.failed, "there is no peer connection to it" + cause)
         }
         let version: UInt16 = link.welcome?.version ?? 0
-        guard version >= 5 else {
-            throw ServerError(.failed, "it runs a release before 0.4")
-        }
         // Release 0.5 allows no frame between this greeting and the request.
         let greeting = PeerGreeting(
             purpose: .administration, clusterID: clusterID, sender: own, receiver: member,

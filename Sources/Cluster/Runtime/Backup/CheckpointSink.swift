@@ -22,6 +22,6 @@ package final class CheckpointSink {
         try stream.expectEnd()
         try store.read { try stream.contents.judge($0) }
         guard let head = stream.contents.head else { preconditionFailure("a whole checkpoint has a head") }
-        return .init(revision: head.revision ?? 0, entries: stream.contents.rows, digest: stream.digest)
+        return .init(revision: head.revision, entries: stream.contents.rows, digest: stream.digest)
     }
 }

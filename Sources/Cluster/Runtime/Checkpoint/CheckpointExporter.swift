@@ -136,8 +136,7 @@ final class CheckpointExporter: Sendable {
         let view = try store.openView()
         defer { view.close() }
         var writer = try CheckpointWriter(
-            of: view, families: families, receiver: connection.welcome.commands,
-            isBare: connection.welcome.agreedVersion < 3)
+            of: view, families: families, receiver: connection.welcome.commands)
         var inFlight: [EventLoopFuture<Void>] = []
         while let piece = try writer.next() {
             let frame = PeerFrame.encoded(piece.kind.frame) {

@@ -20,7 +20,7 @@ package struct Release: Hashable, Sendable, Comparable, CustomStringConvertible 
     /// In 48 bits.
     var number: UInt64 { UInt64(major) << 32 | UInt64(minor) << 16 | UInt64(patch) }
 
-    /// Nil for 0, which is where releases that did not say theirs have nothing.
+    /// Nil for 0, which names no release.
     init?(number: UInt64) {
         guard number > 0 else { return nil }
         self.init(
@@ -28,15 +28,13 @@ package struct Release: Hashable, Sendable, Comparable, CustomStringConvertible 
             UInt16(truncatingIfNeeded: number))
     }
 
-    /// What an operator is told of a peer whose greetings have another form.
-    static func advice(peerVersion version: UInt16) -> String {
-        version < PeerGreeting.baseVersion
-            ? """
-            the peer runs synod 0.1, which cannot communicate with synod \(current), so a rolling \
-            upgrade is not possible. Stop all members, then start each with synod \(current) on its \
-            existing data directory
-            """
-            : "the peer uses version \(version) of the peer protocol, but synod \(current) uses "
-                + "version \(PeerGreeting.baseVersion): start all members with the same release"
+    static let adviceForOlderPeer: String = """
+        the peer runs synod 0.4 or earlier, which cannot work with synod \(current). Run synod 0.5 on all members \
+        before you upgrade any of them further; see docs/operations/upgrading.md
+        """
+
+    static func advice(forNewerPeer version: UInt16) -> String {
+        "the peer uses version \(version) of the peer protocol, but synod \(current) uses "
+            + "version \(PeerGreeting.baseVersion): start all members with the same release"
     }
 }

@@ -2,8 +2,7 @@ import Automata
 import Member
 import Replica
 
-// A contact travels in the handshake of a connection, and in the join request that may follow it. Release 0.4 leaves
-// the IDs of a join handshake at 0, and ignores them, as it ignores the proposal and the contacts of a request.
+// A contact travels in the handshake of a connection, and in the join request that may follow it.
 extension ClusterContact {
     /// Nil unless the handshake is that of a member of a formed cluster.
     init?(_ greeting: PeerGreeting, request: JoinRequest? = nil) {

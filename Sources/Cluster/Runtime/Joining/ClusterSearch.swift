@@ -169,12 +169,12 @@ package final class ClusterSearch: @unchecked Sendable {
             verifiedByAddress.contains(address) ? nil : list.name(of: address))
         let request = JoinRequest(report: agreement.report(at: now), clusterID: clusterID)
         PeerInquiry.join(request, asking: url, by: encryption, on: loop, within: Self.requestTimeout)
-            .whenComplete { [self, encryption] result in
+            .whenComplete { [self] result in
+                pending.remove(address)
                 switch result {
                 case .success(let answer):
-                    pending.remove(address)
                     if outcome == nil { onAnswer(answer, from: address, askedAt: now) }
-                case .failure(let error): onFailure(error, at: url, by: encryption, askedAt: now)
+                case .failure(let error): onFailure(error, at: url.description)
                 }
             }
     }
@@ -203,36 +203,13 @@ package final class ClusterSearch: @unchecked Sendable {
         }
     }
 
-    /// A release before 0.4 closes the connection, but tells its member list when it is asked for that.
-    private func onFailure(
-        _ error: any Error, at url: PeerURL, by encryption: PeerEncryption?, askedAt: Instant
-    ) {
-        let address: String = url.description
+    private func onFailure(_ error: any Error, at address: String) {
         // A TLS or protocol error comes from a server.
         if error is NIOConnectionError || error is ServerError || error is ChannelError || isRefusal(error) {
             agreement.onFailure(at: address)
         }
-        let failure: String = "cannot reach \(address): \(reason(of: error)); retrying"
-        guard !isRefusal(error), !(error is ServerError) else {
-            pending.remove(address)
-            return warn(failure)
-        }
-        PeerInquiry.roster(asking: url, by: encryption, on: loop, within: Self.requestTimeout).whenComplete {
-            [self] result in
-            pending.remove(address)
-            guard case .success(let roster) = result, roster.epoch > 0 else {
-                verifiedByAddress.formSymmetricDifference([address])
-                return warn(failure)
-            }
-            guard outcome == nil, found(cluster: roster.clusterID, at: address, askedAt: askedAt) else {
-                return
-            }
-            agreement.learn(roster.members.flatMap(\.peerURLs), at: askedAt)
-            warn(
-                "the member at \(address) does not answer join requests, which need release 0.4 or later on the "
-                    + "leader. Upgrade the cluster, or use etcdctl member add and --initial-cluster; retrying"
-            )
-        }
+        if !isRefusal(error), !(error is ServerError) { verifiedByAddress.formSymmetricDifference([address]) }
+        warn("cannot reach \(address): \(reason(of: error)); retrying")
     }
 
     /// Whether the operator has chosen the cluster at this address. A server that lists no other has to rely on
@@ -288,10 +265,9 @@ package final class ClusterSearch: @unchecked Sendable {
         if let formerClusterID, clusterID == 0 {
             return """
                 not bootstrapping: the data directory is empty, but a peer at \(contactAddress) expects this server \
-                in the running cluster \(hex(formerClusterID)). The server rejoins when a member tells it where to, \
-                which members before release 0.5 may not do. In that case list the members in --join, zoo.cfg or \
-                retry_join, or in --initial-cluster with --initial-cluster-state=existing. For a separate cluster, \
-                set another --initial-cluster-token
+                in the running cluster \(hex(formerClusterID)). The server rejoins when a member tells it where to. \
+                If that does not happen, list the members in --join, zoo.cfg or retry_join, or in --initial-cluster \
+                with --initial-cluster-state=existing. For a separate cluster, set another --initial-cluster-token
                 """
         }
         return switch obstacle {

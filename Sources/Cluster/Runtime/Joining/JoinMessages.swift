@@ -94,7 +94,7 @@ extension [UInt8] {
         appendLittleEndian(UInt32(report.expected))
         appendLittleEndian(UInt32(report.proposal.count))
         for candidate in report.proposal { append(candidate: candidate) }
-        // Release 0.4 allows no further field, so client agents travel as contacts with port 0, where nothing answers.
+        // Release 0.5 allows no further field, so client agents travel as contacts with port 0, where nothing answers.
         append(
             urls: report.contacts
                 + PeerURL.valid(in: report.clientAgents).map { $0.with(port: 0).description })

@@ -83,7 +83,7 @@ package final class LeaveSocket: Sendable {
         guard let member = connected else {
             throw ServerError(
                 .failed,
-                "no member of release 0.4 or later is running in \(directory), or it has not joined a cluster yet. "
+                "no member is running in \(directory), or it has not joined a cluster yet. "
                     + "Start the member, or remove it through another one, for example with etcdctl member "
                     + "remove. For a Consul server, name the subdirectory synod of its data_dir")
         }

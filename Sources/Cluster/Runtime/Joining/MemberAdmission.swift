@@ -6,7 +6,7 @@ import NIOCore
 /// Answers the join requests that reach a member, on a thread of its own.
 ///
 /// Only the leader adds members, and one at a time, so two servers cannot both get one name or address. It uses the
-/// same log entries as `etcdctl member add`, which members of 0.3 understand.
+/// same log entries as `etcdctl member add`.
 ///
 /// While the peer port is restricted, the leader adds only servers with credentials. Any server may learn the ID that the
 /// member list has for its address, because `PeerAuthenticator` keeps it from using an ID whose address is not its own.

@@ -15,8 +15,6 @@ struct Outbox {
 
     mutating func send(_ message: ReplicaMessage, to receiver: ProcessID) {
         guard let link = network.link(to: receiver) else { return }
-        // An older candidate cannot read such a promise, and must do without this member.
-        if message.reportsLostVotes, link.connection(isBulk: message.isBulk).version < 5 { return }
         if encoded != message {
             PeerFrame.encode(.replica, into: &frame) { message.encode(into: &$0) }
             encoded = message
@@ -51,9 +49,9 @@ struct Outbox {
 
     mutating func send(_ report: VoteReport, to receiver: ProcessID) {
         // A report is repeated anyway, so one that finds no connection does not count as a failed send.
-        guard let link = network.link(to: receiver), link.connection(isBulk: false).isConnected,
-            link.connection(isBulk: false).version >= 6
-        else { return }
+        guard let link = network.link(to: receiver), link.connection(isBulk: false).isConnected else {
+            return
+        }
         encoded = nil
         isBulk = false
         PeerFrame.encode(.votes, into: &frame) { report.encode(into: &$0) }

@@ -156,13 +156,9 @@ final class PeerConnection: @unchecked Sendable {
 
     /// Whether messages have somewhere to go at this moment. Any thread.
     var isConnected: Bool { queue.withLock { $0.isConnected } }
-    /// Which commands the peer understands, as it said when it was last reached; nil before. Any thread.
-    var commands: CommandVersions? { welcome.map { $0.commands ?? .base } }
 
     /// The peer's handshake response when it was last reached; nil before. Any thread.
     var welcome: PeerGreetingAnswer? { queue.withLock { $0.welcome } }
-    /// The peer protocol version of the latest connection. Any thread.
-    var version: UInt16 { queue.withLock { $0.welcome?.agreedVersion ?? PeerGreeting.baseVersion } }
 
     /// How the peer was last reached; nil before. Any thread.
     var route: PeerRoute? { queue.withLock { $0.route } }

@@ -57,7 +57,7 @@ enum PeerFrame {
     static let headerBytes = 9
 
     static let alive = encoded(.alive) { _ in }
-    /// Tells the member that has dialed of `MemberHealth.disclaimsVote`. Releases before 0.5 ignore the body.
+    /// Tells the member that has dialed of `MemberHealth.disclaimsVote`.
     static let aliveWithoutVote: [UInt8] = encoded(.alive) { $0.append(1) }
 
     /// Replaces `frame` by a frame of this kind whose body `write` appends.

@@ -14,10 +14,6 @@ import Replica
 /// A greeting names the formation of the sender's cluster, so that members of clusters that were started with
 /// the same flags and formed apart never take each other for their own. An inquiry asks how the cluster was
 /// formed instead, and its answer says so.
-///
-/// The sender's latest version stands where a greeting of version 2 has nothing, so no member refuses it. A
-/// member of version 2 gets checkpoints with a bare head and without tables that it may not know, and counts
-/// its keys again later: a cluster that is upgraded member by member exchanges checkpoints both ways.
 struct PeerGreeting: Hashable, Sendable {
     enum Purpose: UInt8, Sendable {
         /// Messages of the replica, requests and answers.
@@ -31,11 +27,11 @@ struct PeerGreeting: Hashable, Sendable {
         case roster = 5
         /// The listening side has asked for this connection, and greets in its turn; see `CallBackDesk`.
         case callBack = 6
-        /// Asks for a checkpoint on this connection; see `CheckpointFetcher`. Releases before 0.4 refuse it.
+        /// Asks for a checkpoint on this connection; see `CheckpointFetcher`.
         case checkpointRequest = 7
-        /// A `JoinRequest` follows, from a server that need not be a member. Releases before 0.4 refuse it.
+        /// A `JoinRequest` follows, from a server that need not be a member.
         case join = 8
-        /// A request of the admin API follows; see `AdminRelay`. Releases before 0.4 refuse it.
+        /// A request of the admin API follows; see `AdminRelay`.
         case administration = 9
         /// Asks whether another process is connected under the sender's ID; see `IdentityProbe`.
         case duplicateCheck = 10
@@ -52,28 +48,20 @@ struct PeerGreeting: Hashable, Sendable {
     }
 
     static let magic: UInt32 = 0x5045_5953
-    /// Of greetings, their answers, and what every member understands. A peer of another one is refused.
+    /// The version of the greeting's own layout. A peer with another one is refused.
     static let baseVersion: UInt16 = 2
-    /// Up to which this program understands what is said between peers; a connection speaks the lower one of both
-    /// sides.
+    /// The peer protocol of release 0.5. A peer with an older one is refused.
+    static let oldestVersion: UInt16 = 7
+    /// The peer protocol of this release. A connection uses the lower version of its two sides.
     ///
-    ///     2   the base
-    ///     3   a checkpoint's head says its format, its tables and the versions of its spaces; the answer to a
-    ///         greeting says which commands its sender understands
-    ///     4   a member calls back when it is asked to
-    ///     5   the answer to a greeting names its sender's disk, and a configuration may replace a voter's disk;
-    ///         a promise may say that its sender has lost votes to damage in its WAL
-    ///     6   members exchange `VoteReport`s
-    ///     7   a member answers duplicate checks
     ///     8   a member sends a key after its greeting, and answers dialbacks
     static let latestVersion: UInt16 = 8
     static let dialbackVersion: UInt16 = 8
 
     var version = PeerGreeting.baseVersion
-    /// The sender's `latestVersion`. It stands where an inquiry has its disk, which members that speak nothing later
-    /// than the base leave empty and pass over; in an inquiry itself it is the base.
+    /// The sender's `latestVersion`. It shares its place with `disk`, so in an inquiry about the formation it is the base.
     var latest: UInt16
-    /// The sender's, beside `latest`, where members of before it look at nothing; nil from those and in an inquiry.
+    /// The sender's release. It is nil in an inquiry about the formation.
     var release: Release?
     var purpose: Purpose
     var clusterID: UInt64
@@ -86,6 +74,13 @@ struct PeerGreeting: Hashable, Sendable {
     var disk: DiskID?
     /// The sender's key for the receiver; see `DialbackKeys`.
     var key: UInt64?
+
+    /// Why this release cannot work with the sender, or nil if it can. An inquiry about the formation names no protocol
+    /// version, and an older member is refused at its next connection.
+    var incompatibility: String? {
+        if version > Self.baseVersion { return Release.advice(forNewerPeer: version) }
+        return disk == nil && latest < Self.oldestVersion ? Release.adviceForOlderPeer : nil
+    }
 
     /// What the dialing side sends first. Release 0.5 allows no further field in a greeting, so the key is the body of an
     /// `alive` frame, which that release ignores.
@@ -187,9 +182,9 @@ struct PeerGreetingAnswer: Hashable, Sendable {
     var formation: UInt64 = 0
     /// The answer to an inquiry about the formation, when there is one.
     var news: FormationMessage?
-    /// Which commands the listening side understands; told to whom welcome is and knows version 3.
+    /// Which commands the listening side understands; sent only with a welcome.
     var commands: CommandVersions?
-    /// The listening side's disk. It follows `commands`, and is sent only to a peer of version 5 or later.
+    /// The listening side's disk. It follows `commands`.
     var disk: DiskID?
 
     /// To a peer of another version the answer ends where that of the first version did, so that it is
@@ -215,6 +210,7 @@ struct PeerGreetingAnswer: Hashable, Sendable {
         self.member = member
     }
 
+    /// Any answer of a peer before `PeerGreeting.oldestVersion` counts as a refusal, so that no connection to it is used.
     init(decoding bytes: UnsafeRawBufferPointer) throws {
         var reader = PeerBodyReader(bytes)
         guard let verdict = Verdict(rawValue: try reader.littleEndian()) else {
@@ -224,6 +220,10 @@ struct PeerGreetingAnswer: Hashable, Sendable {
         version = try reader.littleEndian()
         clusterID = try reader.littleEndian()
         member = ProcessID(try reader.littleEndian())
+        guard version >= PeerGreeting.oldestVersion else {
+            self.verdict = .otherVersion
+            return
+        }
         if verdict != .otherVersion {
             formation = try reader.littleEndian()
             let encoded = try reader.counted()
@@ -241,14 +241,12 @@ struct PeerGreetingAnswer: Hashable, Sendable {
         try reader.end()
     }
 
-    /// What both sides of a connection that is welcome understand.
-    var agreedVersion: UInt16 { min(version, PeerGreeting.latestVersion) }
-
     /// What to tell the operator of the dialling side.
     func reason(for greeting: PeerGreeting) -> String {
         switch verdict {
         case .welcome: "the peer accepted the connection"
-        case .otherVersion: Release.advice(peerVersion: version)
+        case .otherVersion where version < PeerGreeting.oldestVersion: Release.adviceForOlderPeer
+        case .otherVersion: Release.advice(forNewerPeer: version)
         case .otherCluster:
             "cluster ID mismatch: the peer belongs to cluster \(hex(clusterID)), this member to "
                 + "cluster \(hex(greeting.clusterID))"

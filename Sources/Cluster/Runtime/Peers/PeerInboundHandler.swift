@@ -132,6 +132,10 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         case (.messages, .alive), (.checkpoint, .alive), (.adminRequest, .alive): break
         case (.greeting, .greeting):
             let greeting: PeerGreeting = try PeerGreeting(decoding: body)
+            if let reason: String = greeting.incompatibility {
+                note(ClusterContact(greeting), context)
+                return refuse(greeting, as: .otherVersion, because: reason, context)
+            }
             guard mustAuthenticate(greeting), greeting.latest >= PeerGreeting.dialbackVersion else {
                 return try onGreeting(greeting, context)
             }
@@ -182,9 +186,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             return
         }
         if greeting.purpose != .administration { greetingTimer?.cancel() }
-        if greeting.version == PeerGreeting.baseVersion, greeting.purpose == .roster {
-            return tellRoster(context)
-        }
+        if greeting.purpose == .roster { return tellRoster(context) }
         if let callBack, callBack.receiver != greeting.sender {
             throw PeerProtocolError("a handshake from the wrong member on a reverse connection")
         }
@@ -204,7 +206,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             return sendCheckpoint(to: greeting.sender, context)
         }
         var frame = PeerFrame.encoded(.greetingAnswer) { answer.encode(into: &$0) }
-        // Before the cluster is formed no connection lasts. Members that know no such frame stop reading at the answer.
+        // Before the cluster is formed no connection lasts.
         if answer.news != nil || answer.verdict == .notFormed,
             network.callBacks.isWaiting(for: greeting.sender)
         {
@@ -230,13 +232,13 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         }
         PeerAdmission.identify(context.channel)
         limit = network.frameLimit
-        if greeting.purpose == .messages, greeting.latest >= 4, callBack == nil {
+        if greeting.purpose == .messages, callBack == nil {
             network.callBacks.add(line: context.channel, of: greeting.sender)
         }
         if greeting.purpose != .inquiry, greeting.purpose != .administration {
             beginTicks(context)
             network.link(to: greeting.sender)?.peerIsThere()
-            network.note(greeting.release, of: greeting.sender)
+            if let release: Release = greeting.release { network.note(release, of: greeting.sender) }
         }
         switch greeting.purpose {
         case .messages, .bulk:
@@ -288,18 +290,24 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     private func afterDialback(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) {
         guard case .dialback = phase else { return }
         guard isAdmitted else {
-            let answer = PeerGreetingAnswer(
-                verdict: greeting.key == nil ? .strangeSender : .unconfirmed, clusterID: network.clusterID,
-                member: network.own)
-            network.complain(
-                "refused a peer at \(remote(context), as: "remote-addr") that claims to be "
-                    + "\(member: greeting.sender, as: "remote-member-id"): \(Self.unconfirmedReason, as: "error")"
-            )
-            return finish(with: network.loop.makeSucceededFuture(answer), context)
+            return refuse(
+                greeting, as: greeting.key == nil ? .strangeSender : .unconfirmed,
+                because: Self.unconfirmedReason, context)
         }
         phase = .greeting
         do { try onGreeting(greeting, context) } catch { return end(context, "\(error)") }
         if case .adminRequest = phase { channelRead(context: context, data: NIOAny(ByteBuffer())) }
+    }
+
+    private func refuse(
+        _ greeting: PeerGreeting, as verdict: PeerGreetingAnswer.Verdict, because reason: String,
+        _ context: ChannelHandlerContext
+    ) {
+        network.complain(
+            "refused a peer at \(remote(context), as: "remote-addr") that claims to be "
+                + "\(member: greeting.sender, as: "remote-member-id"): \(reason, as: "error")")
+        let answer = PeerGreetingAnswer(verdict: verdict, clusterID: network.clusterID, member: network.own)
+        finish(with: network.loop.makeSucceededFuture(answer), context)
     }
 
     /// The contact may show that this member's cluster is a second one.
@@ -391,9 +399,8 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     private func refusal(_ answer: PeerGreetingAnswer, _ greeting: PeerGreeting) -> String {
         switch answer.verdict {
         case .welcome: ""
-        case .sameProcess, .duplicateSender, .otherDatacenter: answer.reason(for: greeting)
+        case .sameProcess, .duplicateSender, .otherDatacenter, .otherVersion: answer.reason(for: greeting)
         case .unconfirmed: Self.unconfirmedReason
-        case .otherVersion: Release.advice(peerVersion: greeting.version)
         case .otherCluster: "cluster ID mismatch: this member belongs to cluster \(hex(network.clusterID))"
         case .otherMember:
             "member ID mismatch: the peer expects member \(hex(greeting.receiver.rawValue)), but this "

@@ -124,9 +124,6 @@ final class PeerLink: @unchecked Sendable {
     /// Whether messages of both kinds have somewhere to go at this moment. Any thread.
     var isConnected: Bool { urgent.isConnected && bulk.isConnected }
 
-    /// Which commands the peer understands, as it said when it was last reached; nil before. Any thread.
-    var commands: CommandVersions? { urgent.commands }
-
     /// The peer's handshake response when it was last reached; nil before. Any thread.
     var welcome: PeerGreetingAnswer? { urgent.welcome }
 

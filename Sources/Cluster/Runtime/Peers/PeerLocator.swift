@@ -109,11 +109,11 @@ final class PeerLocator: @unchecked Sendable {
             [self, url] (answer: PeerGreetingAnswer?) in
             let member: ProcessID? = answer.flatMap(probe.member(in:))
             onAnswer(from: member, at: address, url, network)
-            guard let answer, let member, member != network.own, board.current.member.leader == nil,
+            guard let member, member != network.own, board.current.member.leader == nil,
                 !state.withLock({ $0.isStopped })
             else { return network.loop.makeSucceededVoidFuture() }
             var requests: [EventLoopFuture<Void>] = [fetchRoster(from: url, with: probe)]
-            if answer.version >= 7, state.withLock({ $0.search.mayBeDuplicate }) {
+            if state.withLock({ $0.search.mayBeDuplicate }) {
                 requests.append(
                     probe.checkForDuplicate(through: url).map {
                         self.onDuplicateCheck(by: member, $0, network)

@@ -65,8 +65,8 @@ final class PeerNetwork: @unchecked Sendable {
     private let members = Mutex(Members())
     private let ownRoster = Mutex(Roster())
     private let inbound = Mutex([ObjectIdentifier: any Channel]())
-    /// What members have said that they run; 0 for those that do not say it.
-    private let releases = Mutex([ProcessID: UInt64]())
+    /// What members have said that they run.
+    private let releases = Mutex([ProcessID: Release]())
     /// The latest peer that has called with this cluster's ID and another formation.
     private let separatePeer: Mutex<(id: ProcessID, at: Instant)?> = Mutex(nil)
     private let complaints = Mutex((next: Instant.zero, suppressed: 0))
@@ -181,15 +181,13 @@ final class PeerNetwork: @unchecked Sendable {
         separatePeer.withLock { $0 }.flatMap { MonotonicClock.now() < $0.at + .seconds(10) ? $0.id : nil }
     }
 
-    /// What a greeting is answered.
+    /// What the greeting of a compatible peer is answered.
     func judge(_ greeting: PeerGreeting) -> PeerGreetingAnswer {
         let formed = formation.known
         let known: [ProcessID] = members.withLock { $0.known }
         var answer = PeerGreetingAnswer(verdict: .welcome, clusterID: clusterID, member: own)
         answer.formation = formed?.nonce ?? 0
-        if greeting.version != PeerGreeting.baseVersion {
-            answer.verdict = .otherVersion
-        } else if greeting.purpose == .inquiry {
+        if greeting.purpose == .inquiry {
             judge(inquiry: greeting, &answer)
         } else if greeting.clusterID != clusterID {
             answer.verdict = .otherCluster
@@ -202,8 +200,10 @@ final class PeerNetwork: @unchecked Sendable {
             // The listener opens just before the replica thread reports the first member list.
             answer.verdict = known.isEmpty ? .notFormed : .strangeSender
         }
-        if answer.verdict == .welcome, greeting.latest >= 3 { answer.commands = commands }
-        if answer.verdict == .welcome, greeting.latest >= 5 { answer.disk = formation.disk }
+        // An inquiry about the formation gets only its news.
+        if answer.verdict == .welcome, greeting.disk == nil {
+            (answer.commands, answer.disk) = (commands, formation.disk)
+        }
         return answer
     }
 
@@ -257,21 +257,16 @@ final class PeerNetwork: @unchecked Sendable {
             suppressed == 0 ? line : line + " (\(suppressed, as: "suppressed") similar messages suppressed)")
     }
 
-    /// Nil until the member has connected, and for release 0.2, which does not say.
-    func release(of member: ProcessID) -> Release? {
-        releases.withLock { $0[member] }.flatMap(Release.init(number:))
-    }
+    /// Nil until the member has connected.
+    func release(of member: ProcessID) -> Release? { releases.withLock { $0[member] } }
 
     /// An operator reads in the log how far an upgrade has come.
-    func note(_ release: Release?, of member: ProcessID) {
-        let number = release?.number ?? 0
-        guard releases.withLock({ $0.updateValue(number, forKey: member) }) != number, release != .current
-        else {
-            return
-        }
+    func note(_ release: Release, of member: ProcessID) {
+        guard releases.withLock({ $0.updateValue(release, forKey: member) }) != release, release != .current
+        else { return }
         report(
             .info,
-            "\(member: member, as: "remote-member-id") runs synod \(release.map { "\($0)" } ?? "0.2", as: "remote-release"), "
+            "\(member: member, as: "remote-member-id") runs synod \(release.description, as: "remote-release"), "
                 + "this member runs \(Release.current)")
     }
 

@@ -95,7 +95,7 @@ struct CheckpointFetcher {
         report(
             .warning,
             "no complete checkpoint from \(member: peer) was stored. If no line before this one gives the reason, "
-                + "that member is not responding, or runs a release before 0.4")
+                + "that member is not responding")
         return nil
     }
 }

@@ -112,16 +112,15 @@ extension ReplicaThread {
                 """
                 this member has no vote: its data directory is not the one it joined the cluster with. It \
                 serves only serializable reads until it has caught up and the leader restores its vote. That \
-                needs a quorum of the other voters, and release 0.4 or later on all voters. See "A lost \
-                disk" in docs/operations/README.md
+                needs a quorum of the other voters. See "A lost disk" in docs/operations/README.md
                 """)
         case .lostVote(let member) where options.restoresVotes:
             report(
                 .warning,
                 """
                 \(member: member) has no vote: it restarted with a different data directory. Its vote is \
-                restored when it has caught up and all voters have been seen running release 0.4 or later. \
-                That needs a quorum of the other voters; without one, see docs/operations/disaster.md
+                restored when it has caught up. That needs a quorum of the other voters; without one, see \
+                docs/operations/disaster.md
                 """)
         case .lostOwnVote:
             report(

@@ -9,11 +9,7 @@ extension ReplicaThread {
     func onLinksChanged() {
         let links = network.links
         let versions: [MemberVersions] = links.compactMap { link in
-            link.welcome.map {
-                MemberVersions(
-                    link.peer, $0.commands ?? .base, supportsDiskReplacement: $0.version >= 5,
-                    remembersVotes: $0.version >= 6)
-            }
+            link.welcome?.commands.map { MemberVersions(link.peer, $0) }
         }
         updateSupervision()
         tell(.understood(versions))

@@ -4,8 +4,7 @@ import Paxos
 
 extension PeerNetwork {
     /// The voters that run with another disk than the configured one. Peers name their disks in the handshake, so
-    /// followers know this as well as the leader. A peer of release 0.3 or earlier names none and is never listed.
-    /// Peers that disclaim their votes are listed too.
+    /// followers know this as well as the leader. Peers that disclaim their votes are listed too.
     func membersWithoutVote(in configuration: Configuration, own: ProcessID) -> [UInt64] {
         // Every response of the etcd API reads the status, so the usual case allocates nothing.
         var members: [UInt64] = []

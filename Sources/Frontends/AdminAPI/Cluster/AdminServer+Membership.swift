@@ -2,7 +2,7 @@ import Automata
 import Coordination
 import Endpoints
 
-// Changes of the members and of the leader. They use the same log entries as etcd's API, which release 0.3 understands.
+// Changes of the members and of the leader. They use the same log entries as etcd's API.
 extension AdminServer {
     /// Finds a member by its ID in hexadecimal or by its name.
     func member(named name: String) throws -> ServiceMember {

@@ -27,13 +27,6 @@ extension AdminServer {
         if let objection: String = host.objection(toSetting: key, to: value) {
             throw AdminFailure.invalid(objection)
         }
-        for member: ServiceMember in service.status.members {
-            guard let release: String = host.release(of: member.id),
-                ["0.3.", "0.4."].contains(where: release.hasPrefix)
-            else { continue }
-            throw AdminFailure.conflict(
-                "\(member.label) runs release \(release), which would ignore the setting; upgrade it first")
-        }
         return try await store(value, for: key)
     }
 

@@ -141,7 +141,7 @@ extension ClusterSurvey {
         guard entry.isReachable else { return [finding(aboutUnreachable: entry)] }
         let name: String = entry.member.label
         var findings: [Finding] = []
-        if entry.hasFailedToReport {
+        if entry.report == nil {
             findings.append(
                 Finding(
                     .warning, "admin-request",

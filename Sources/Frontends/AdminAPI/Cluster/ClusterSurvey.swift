@@ -11,8 +11,6 @@ struct ClusterSurvey: Sendable {
         /// Whether it has reported, or at least sends heartbeats to the member that asks.
         var isReachable: Bool = true
 
-        /// A member of release 0.3 cannot report, although it is healthy.
-        var hasFailedToReport: Bool { report == nil && !(isReachable && release?.hasPrefix("0.3.") == true) }
         var areFilesMissing: Bool { report?.findings.contains { $0.check == "files-missing" } == true }
 
         var isDiskFull: Bool { report?.findings.contains { $0.check == "disk-full" } == true }
@@ -26,7 +24,7 @@ struct ClusterSurvey: Sendable {
 
         /// Nil if this member has not said.
         func isConnected(to other: Member) -> Bool? {
-            report?.connectedMembers?.contains(other.member.hexadecimalID)
+            report?.connectedMembers.contains(other.member.hexadecimalID)
         }
     }
 
@@ -96,7 +94,7 @@ struct ClusterSurvey: Sendable {
     var json: AdminJSON {
         let isDegraded: Bool =
             !status.alarms.isEmpty || health.healthyVoters < health.voters
-            || members.contains { $0.hasFailedToReport || $0.isAtRisk } || !brokenLinks.isEmpty
+            || members.contains { $0.report == nil || $0.isAtRisk } || !brokenLinks.isEmpty
         return AdminStatus(
             health: hasQuorum ? (isDegraded ? "degraded" : "healthy") : "unavailable",
             clusterID: String(status.clusterID, radix: 16), member: label(of: status.memberID),

@@ -28,8 +28,7 @@ enum MemberRequest: Equatable, Sendable {
         case .transferLeadership(let member): ["request": "transfer", "argument": String(member, radix: 16)]
         case .setLogLevel(let level): ["request": "log-level", "argument": level]
         case .tally(let seconds, let limit): ["request": "tally", "seconds": seconds, "limit": limit]
-        case .undo(let request):
-            ["request": request.suitsEarlierRelease ? "undo" : "exact-undo", "argument": request.json]
+        case .undo(let request): ["request": "undo", "argument": request.json]
         case .cellWrites(let writes): ["request": "cell-writes", "argument": writes.json]
         case .stopRenewing(let session):
             ["request": "stop-renewing", "api": session.api.rawValue, "argument": session.id]
@@ -56,6 +55,7 @@ enum MemberRequest: Equatable, Sendable {
                 let limit: Int = json["limit"].integer, limit > 0
             else { return nil }
             self = .tally(seconds: seconds, limit: limit)
+        // Release 0.5 uses both names.
         case "undo", "exact-undo":
             guard let request = UndoRequest(json["argument"]) else { return nil }
             self = .undo(request)

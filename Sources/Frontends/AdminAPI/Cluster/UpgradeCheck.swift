@@ -1,6 +1,6 @@
 /// Decides whether any one member can be restarted without an outage or a loss of data.
 ///
-/// It uses only responses that release 0.4 gives too, so that a new binary can check the cluster that it will upgrade.
+/// It uses only responses that the previous release gives too, so that a new binary can check the cluster that it will upgrade.
 package enum UpgradeCheck {
     /// Empty if the cluster is ready. All findings in the result are errors.
     package static func obstacles(_ status: AdminStatus, _ findings: [Finding]) -> [Finding] {

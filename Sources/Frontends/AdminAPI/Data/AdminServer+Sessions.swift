@@ -7,24 +7,15 @@ extension AdminServer {
     private static let sessionPollInterval: Duration = .milliseconds(250)
     private static let replicationTimeout: Duration = .seconds(10)
 
-    /// Makes all members refuse the session's renewals. Returns a sentence for each one that may go on renewing it,
-    /// because it was not told and may run a release that does not read the list.
-    func stopRenewing(_ session: ClientSession) async throws -> [String] {
+    /// Makes all members refuse the session's renewals.
+    func stopRenewing(_ session: ClientSession) async throws {
         _ = try await stopRenewingHere(session)
         let status: ServiceStatus = service.status
-        let failures: [String] = await withTaskGroup(of: String?.self) { (group: inout TaskGroup<String?>) in
+        await withTaskGroup(of: Void.self) { (group: inout TaskGroup<Void>) in
             for member in status.members where member.id != status.memberID {
-                group.addTask { [host] in
-                    do { _ = try await self.perform(.stopRenewing(session), on: member) } catch {
-                        let readsList: Bool = host.release(of: member.id) == host.configuration.release
-                        return readsList ? nil : AdminFailure(error).message
-                    }
-                    return nil
-                }
+                // A member that cannot be told reads the list later.
+                group.addTask { _ = try? await self.perform(.stopRenewing(session), on: member) }
             }
-            var failures: [String] = []
-            for await case let failure? in group { failures.append(failure) }
-            return failures.sorted()
         }
         let deadline: ContinuousClock.Instant = .now + Self.replicationTimeout
         while traffic.endingSessions.awaitsReplication(session) {
@@ -34,7 +25,6 @@ extension AdminServer {
             }
             try await Task.sleep(for: Self.sessionPollInterval)
         }
-        return failures
     }
 
     func stopRenewingHere(_ session: ClientSession) async throws -> AdminJSON {

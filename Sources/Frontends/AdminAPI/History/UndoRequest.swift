@@ -78,11 +78,6 @@ struct UndoRequest: Sendable {
 extension UndoRequest: Equatable {
     static func == (left: UndoRequest, right: UndoRequest) -> Bool { left.json.encoded == right.json.encoded }
 
-    /// Release 0.4 ignores the fields that it lacks, and would then undo more than was asked for.
-    var suitsEarlierRelease: Bool {
-        !isExactKey && !isSingleRevision && viewer == nil && String(validating: name, as: UTF8.self) != nil
-    }
-
     var json: AdminJSON {
         [
             "api": api.rawValue, "prefix": String(decoding: name, as: UTF8.self), "revision": Int(revision),

@@ -133,7 +133,7 @@ struct UndoRun {
         switch answers.dropFirst(change.count).first {
         case .failure(.notUnderstoodByAll)?:
             report.warn(
-                "A member runs release 0.4 or its release is unknown, so restored parents number their sequential children anew. Run the undo again when all members run 0.5."
+                "A member is down and its release is unknown, so restored parents number their sequential children anew. Run the undo again when all members are up."
             )
         case .failure(let error)?: throw error
         case .success(.outcome(TreeOutcome.refused(.ledger(let refusal), _, _), _))?:

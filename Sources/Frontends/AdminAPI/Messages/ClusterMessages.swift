@@ -30,7 +30,7 @@ package struct AdminStatus: AdminMessage {
 package struct AdminFindings: AdminMessage {
     package let findings: [Finding]
     /// Facts that are no problem, such as the age of a trial restore.
-    package let notes: [String]?
+    package let notes: [String]
 }
 
 /// The response to `members/add`.
@@ -60,8 +60,7 @@ package struct ClearedAlarms: AdminMessage {
     package let alarm: String
     package let cleared: Int
     package let membersOverQuota: [String]
-    /// Nil from a member of release 0.4.
-    package let membersWithFullDisk: [String]?
+    package let membersWithFullDisk: [String]
 }
 
 /// The response to `compact`.

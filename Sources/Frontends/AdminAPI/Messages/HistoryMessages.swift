@@ -34,7 +34,7 @@ package struct AdminUndo: AdminMessage {
     package let skipped: [Skipped]
     package let warnings: [String]
     /// How many of the skipped keys cannot come back, because the history has not kept their values.
-    package let valuesNotKept: Int?
+    package let valuesNotKept: Int
 }
 
 /// The response to `undo/preview`.

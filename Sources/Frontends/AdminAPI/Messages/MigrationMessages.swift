@@ -17,7 +17,7 @@ package struct AdminMigration: AdminMessage {
         package let problem: String?
         package let sourceReleased: Bool
         package let result: Outcome?
-        package var servers: [Server]?
+        package let servers: [Server]
         /// Nil unless the source of a finished migration may still run.
         package var heldLeases: Int?
     }
@@ -56,9 +56,9 @@ package struct StandbyLog: AdminMessage {
     package let last: Int
     /// A `MigrationBatch` in base64.
     package let entries: String
-    package var term: Int?
+    package let term: Int
     /// The cluster settings that the standby follows, without those that are not set.
-    package var settings: [AdminSettingList.Setting]?
+    package let settings: [AdminSettingList.Setting]
 }
 
 /// The response to `migration/record`.

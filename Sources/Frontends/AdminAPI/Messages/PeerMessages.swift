@@ -8,13 +8,12 @@ struct MemberSummary: AdminMessage {
     let dataDirectory: String
     let backupIntervalSeconds, lastBackupUnixSeconds: Int
     let findings: [Finding]
-    var notes: [String]?
+    let notes: [String]
     /// The hexadecimal IDs of the members to which this one is connected.
-    var connectedMembers: [String]?
+    let connectedMembers: [String]
     /// Whether this member counts itself as a voter without a vote.
-    var lacksVote: Bool?
-    /// Nil from a member of release 0.4, which may or may not serve Chubby.
-    var chubby: ChubbyReport?
+    let lacksVote: Bool
+    let chubby: ChubbyReport
 }
 
 /// How one member serves Chubby's clients.

@@ -23,12 +23,9 @@ enum CheckpointSample {
         return harness
     }
 
-    static func pieces(
-        of store: MemoryStore, pieceBytes: Int, isBare: Bool = false
-    ) throws -> [CheckpointPiece] {
+    static func pieces(of store: MemoryStore, pieceBytes: Int) throws -> [CheckpointPiece] {
         try store.read { reader in
-            var writer = try CheckpointWriter(
-                of: reader, families: families, isBare: isBare, pieceBytes: pieceBytes)
+            var writer = try CheckpointWriter(of: reader, families: families, pieceBytes: pieceBytes)
             var pieces: [CheckpointPiece] = []
             while let piece = try writer.next() { pieces.append(piece) }
             return pieces

@@ -156,26 +156,6 @@ import Testing
         #expect(found == written)
     }
 
-    @Test("a bare head is what members that speak version 2 of the peer protocol read and write")
-    func bare() throws {
-        let harness = try CheckpointSample.random(seed: 6)
-        try harness.store.write {
-            try AppliedState.setSlot(0x0102, in: $0)
-            try AppliedState.setConfiguration([7, 8, 9], in: $0)
-        }
-        let pieces = try CheckpointSample.pieces(of: harness.store, pieceBytes: 100, isBare: true)
-        #expect(pieces[0].body == [2, 1, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 7, 8, 9])
-        let found = try CheckpointSample.store(of: pieces.flatMap(\.enveloped))
-        let written = try CheckpointSample.rows(of: harness.store)
-        // They know no table of families, and must not seem to keep the counts that are in it.
-        let left = written.filter { !found.contains($0) }
-        #expect(found == written.filter { !left.contains($0) })
-        let counted = [StoreTable.meta.rawValue] + MetaKey.countedSlot.bytes
-        #expect(left.contains { $0.starts(with: counted) })
-        #expect(left.allSatisfy { $0.starts(with: counted) || $0[0] == StoreTable.family.rawValue })
-        #expect(!found.contains { $0[0] == StoreTable.family.rawValue })
-    }
-
     @Test("rows that are not those of the head are noticed")
     func otherRows() throws {
         let (one, two) = (try CheckpointSample.random(seed: 7), try CheckpointSample.random(seed: 8))

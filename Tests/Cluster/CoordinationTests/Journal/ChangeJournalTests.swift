@@ -149,19 +149,18 @@ import Testing
         }
     }
 
-    @Test("it reaches a member of this release with a checkpoint, and no backup or older member")
+    @Test("it reaches a member with a checkpoint, and no backup")
     func checkpoints() throws {
         let store = try JournaledStore()
         try store.apply(JournaledStore.put("a"), by: "ann")
-        let older = try [UInt8]([1, 0, 2]).withUnsafeBytes { try CommandVersions(decoding: $0) }
-        let mentions = try [CommandVersions(), older, nil].map { receiver in
+        let mentions = try [CommandVersions(), nil].map { receiver in
             try store.store.read { view in
                 var (writer, bytes) = (try CheckpointWriter(of: view, receiver: receiver), [UInt8]())
                 while let piece = try writer.next() { bytes += piece.enveloped }
                 return String(decoding: bytes, as: UTF8.self).contains("10.0.0.1ann")
             }
         }
-        #expect(mentions == [true, false, false])
+        #expect(mentions == [true, false])
     }
 
     @Test("under the NOSPACE alarm only the newer command opens a ZooKeeper session, and the alarm stays")

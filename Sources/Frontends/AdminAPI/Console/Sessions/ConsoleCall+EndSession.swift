@@ -33,12 +33,13 @@ extension ConsoleCall {
             }
             if isAtOnce {
                 try await revoke(session)
-                return ["failures": [String]()]
+                return [:]
             }
             guard canExpire else {
                 throw AdminFailure.conflict("the session has no TTL, so it can only be ended at once")
             }
-            return ["failures": try await server.stopRenewing(session)]
+            try await server.stopRenewing(session)
+            return [:]
         }
     }
 
