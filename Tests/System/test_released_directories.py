@@ -1,33 +1,34 @@
-#!/usr/bin/env python3
 """Data directories that earlier releases have written open whole: keys, revisions, history, leases, users and znodes,
 and from 0.3 on the data of Consul and Chubby.
-
-    released_directories.py
-    released_directories.py --make RELEASE --with PROGRAM      writes released/RELEASE.tar.xz and RELEASE.json anew
 
 Each directory is that of a member which was killed, so that a part of it stands in the log alone. Beside it stands what the
 program that wrote it answered. The present program must answer the same, also once it has written to the directory and was
 started again, and take the same backup from it before it was ever started on it.
+
+To add a release, set SYNOD_TEST_RECORD_RELEASE to its number and SYNOD_TEST_EARLIER_BINARY to its binary. Its test then first
+writes released/RELEASE.tar.xz and RELEASE.json.
 """
 
-import argparse
 import json
 import os
 import re
 import shutil
 import subprocess
-import sys
 import tarfile
 import time
+from collections.abc import Iterator
 
-from backup import CLEAN, LEASES, fill, leases
+import pytest
 from harness import places, released_data
+from harness.backups import CLEAN, fill, leases
 from harness.gateway import Gateway, GatewayError
-from harness.report import Report, expect
 from harness.servers import free_port, until
 from harness.session import Session
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released")
+RECORDED = os.environ.get("SYNOD_TEST_RECORD_RELEASE")
+RELEASES = [RECORDED] if RECORDED else sorted(
+    name.removesuffix(".tar.xz") for name in os.listdir(FOLDER) if name.endswith(".tar.xz"))
 #: By which members know each other; a single one is called by nobody.
 PEER_URL = "http://127.0.0.1:7001"
 #: The first release has neither users nor ZooKeeper's clients.
@@ -103,98 +104,79 @@ def more(gateway: Gateway, count: int) -> int:
     return [gateway.put(f"some/{number % 50}", f"later {number}") for number in range(count)][-1]
 
 
-def make(release: str, program: str) -> None:
-    scratch = places.scratch("released")
+@pytest.fixture
+def scratch() -> Iterator[str]:
+    folder = places.scratch("released")
+    yield folder
+    shutil.rmtree(folder)
+
+
+def record(release: str, program: str, scratch: str) -> None:
     directory = os.path.join(scratch, release)
-    try:
-        # From 0.4 on, a compaction and etcd's users need an administrator as soon as Consul has ACLs.
-        server = Server(program, directory, release)
-        server.has_all_apis = False
-        with server:
-            gateway = server.gateway
-            # A small one, so that the directory is.
-            since = fill(type("Alone", (), {"members": [server]}), large=2_000)
-            if release != FIRST:
-                gateway.call("/v3/auth/user/add", {"name": "root", "password": "mighty"})
-                gateway.call("/v3/auth/role/add", {"name": "reader"})
-                gateway.call("/v3/auth/role/grant", {
-                    "name": "reader", "perm": {"permType": "READ", "key": "YQ==", "range_end": "Yg=="}})
-        with Server(program, directory, release) as server:
-            gateway = server.gateway
-            if release != FIRST:
-                with Session(server.zookeeper) as session:
-                    for path, data in NODES.items():
-                        session.create(path, data)
-                    session.ask("setData", "/plain", b"changed", 0)
-            if server.has_all_apis:
-                released_data.fill(server.consul, server.chubby)
-            # From here on it stands in the log alone: a durable point comes after five seconds.
-            time.sleep(7)
-            if server.has_all_apis:
-                released_data.change(server.consul, server.chubby)
-            last = more(gateway, 120)
-            expected = {"revisions": [since, last - 60, last], "seen": shown(server, [since, last - 60, last])}
-        with tarfile.open(os.path.join(FOLDER, f"{release}.tar.xz"), "w:xz") as archive:
-            archive.add(directory, "directory")
-        with open(os.path.join(FOLDER, f"{release}.json"), "w") as file:
-            json.dump(expected, file, indent=1)
-            file.write("\n")
-    finally:
-        shutil.rmtree(scratch)
+    # From 0.4 on, a compaction and etcd's users need an administrator as soon as Consul has ACLs.
+    server = Server(program, directory, release)
+    server.has_all_apis = False
+    with server:
+        gateway = server.gateway
+        # A small one, so that the directory is.
+        since = fill(type("Alone", (), {"members": [server]}), large=2_000)
+        if release != FIRST:
+            gateway.call("/v3/auth/user/add", {"name": "root", "password": "mighty"})
+            gateway.call("/v3/auth/role/add", {"name": "reader"})
+            gateway.call("/v3/auth/role/grant", {
+                "name": "reader", "perm": {"permType": "READ", "key": "YQ==", "range_end": "Yg=="}})
+    with Server(program, directory, release) as server:
+        gateway = server.gateway
+        if release != FIRST:
+            with Session(server.zookeeper) as session:
+                for path, data in NODES.items():
+                    session.create(path, data)
+                session.ask("setData", "/plain", b"changed", 0)
+        if server.has_all_apis:
+            released_data.fill(server.consul, server.chubby)
+        # From here on it stands in the log alone: a durable point comes after five seconds.
+        time.sleep(7)
+        if server.has_all_apis:
+            released_data.change(server.consul, server.chubby)
+        last = more(gateway, 120)
+        expected = {"revisions": [since, last - 60, last], "seen": shown(server, [since, last - 60, last])}
+    with tarfile.open(os.path.join(FOLDER, f"{release}.tar.xz"), "w:xz") as archive:
+        archive.add(directory, "directory")
+    with open(os.path.join(FOLDER, f"{release}.json"), "w") as file:
+        json.dump(expected, file, indent=1)
+        file.write("\n")
 
 
-def judge(release: str) -> str:
-    scratch = places.scratch("released")
-    try:
-        with tarfile.open(os.path.join(FOLDER, f"{release}.tar.xz")) as archive:
-            archive.extractall(scratch, filter="data")
-        with open(os.path.join(FOLDER, f"{release}.json")) as file:
-            expected = json.load(file)
-        revisions, last = expected["revisions"], expected["revisions"][-1]
-        directory, copy = os.path.join(scratch, "directory"), os.path.join(scratch, "copy")
-        shutil.copytree(directory, copy)
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_directory_of_a_release_opens_whole(release: str, scratch: str) -> None:
+    if RECORDED:
+        record(release, os.environ["SYNOD_TEST_EARLIER_BINARY"], scratch)
+    with tarfile.open(os.path.join(FOLDER, f"{release}.tar.xz")) as archive:
+        archive.extractall(scratch, filter="data")
+    with open(os.path.join(FOLDER, f"{release}.json")) as file:
+        expected = json.load(file)
+    revisions, last = expected["revisions"], expected["revisions"][-1]
+    directory, copy = os.path.join(scratch, "directory"), os.path.join(scratch, "copy")
+    shutil.copytree(directory, copy)
 
-        def compare(server: Server, when: str) -> None:
-            seen = json.loads(json.dumps(shown(server, revisions)))
-            for part, wanted in expected["seen"].items():
-                expect(seen[part] == wanted, f"{when}, {part} is {str(seen[part])[:500]}\nand was {str(wanted)[:500]}")
+    def compare(server: Server, when: str) -> None:
+        seen = json.loads(json.dumps(shown(server, revisions)))
+        for part, wanted in expected["seen"].items():
+            assert seen[part] == wanted, f"{when}, {part} differs"
 
-        program = places.synod()
-        with Server(program, directory, release) as server:
-            # Once, the server records that the secret of Consul's initial management token has been used.
-            start = last + server.has_all_apis
-            until(30, lambda: int(server.gateway.range("ready")["header"]["revision"]) == start, f"the revision is not {start}")
-            compare(server, "at the first start")
-            # So much that durable points and segments of the present release follow.
-            expect(more(server.gateway, 300) == start + 300, "the revision does not go on")
-            time.sleep(6)
-        with Server(program, directory, release) as server:
-            compare(server, "after a start on what this release has written")
-        backup = os.path.join(scratch, "backup")
-        done = subprocess.run(
-            [program, "backup", backup, f"--data-dir={copy}"], capture_output=True, text=True, timeout=60, env=CLEAN)
-        held = re.search(r"holds revision (\d+)", done.stdout)
-        expect(held and int(held[1]) == last, f"a backup of it, which should hold revision {last}: {done.stdout}{done.stderr}")
-        return f"{len(expected['seen'][str(last)]['rows'])} keys, revisions {revisions[0]} to {last}"
-    finally:
-        shutil.rmtree(scratch)
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--make", metavar="RELEASE")
-    parser.add_argument("--with", dest="program", metavar="PROGRAM")
-    options = parser.parse_args()
-    if options.make:
-        make(options.make, options.program)
-        return 0
-    report = Report("released directories")
-    for name in sorted(os.listdir(FOLDER)):
-        if name.endswith(".tar.xz"):
-            release = name.removesuffix(".tar.xz")
-            report.check(f"{release} opens whole", judge, release)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    program = places.synod()
+    with Server(program, directory, release) as server:
+        # Once, the server records that the secret of Consul's initial management token has been used.
+        start = last + server.has_all_apis
+        until(30, lambda: int(server.gateway.range("ready")["header"]["revision"]) == start, f"the revision is not {start}")
+        compare(server, "at the first start")
+        # So much that durable points and segments of the present release follow.
+        assert more(server.gateway, 300) == start + 300, "the revision does not go on"
+        time.sleep(6)
+    with Server(program, directory, release) as server:
+        compare(server, "after a start on what this release has written")
+    backup = os.path.join(scratch, "backup")
+    done = subprocess.run(
+        [program, "backup", backup, f"--data-dir={copy}"], capture_output=True, text=True, timeout=60, env=CLEAN)
+    held = re.search(r"holds revision (\d+)", done.stdout)
+    assert held and int(held[1]) == last, done.stdout + done.stderr

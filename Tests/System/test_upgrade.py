@@ -1,7 +1,7 @@
-#!/usr/bin/env python3
 """A cluster of three under load is upgraded process by process, and loses nothing.
 
-    upgrade.py --from BINARY [--writers 8] [--seed N] [--only load|secured-load|apis]
+SYNOD_TEST_EARLIER_BINARY names the binary to upgrade from, of release 0.5 or later. Without it, these tests skip.
+SYNOD_TEST_WRITERS is the number of writing clients, 8 by default, and SYNOD_TEST_SEED repeats a run.
 
 All three start as the earlier program. One after the other is stopped with SIGTERM, and started as the new one on the
 data that it left; puts go on at all of them, a lease is kept alive, and the history is compacted meanwhile. While both
@@ -15,24 +15,38 @@ The upgrade is then repeated with each API secured in turn. After each step, eve
 and compact etcd's history, and an open API must keep the space that it had.
 """
 
-import argparse
 import os
-import random
-import subprocess
-import sys
-import tempfile
 import threading
 
+import pytest
+from harness import options
 from harness.api_writes import MIXES, QUOTA_BYTES, APIWrites, make_authority
+from harness.etcdctl import hash_of_all
 from harness.gateway import GatewayError
-from harness.report import Report, expect
+from harness.put_load import Load, verify
 from harness.secured import CONSUL_TOKEN, ETCD_PASSWORD, Mix, Secured
 from harness.servers import Cluster, Member, until
-from leader_faults import Load, hash_of_all, verify
 
+EARLIER = os.environ.get("SYNOD_TEST_EARLIER_BINARY")
+WRITERS = int(os.environ.get("SYNOD_TEST_WRITERS", "8"))
 LEASE, SECONDS = 4711, 5
 SNAPSHOT_COUNT = 1000
 LOG_FLAGS = [f"--snapshot-count={SNAPSHOT_COUNT}", "--snapshot-catchup-entries=200"]
+
+pytestmark = pytest.mark.skipif(not EARLIER, reason="SYNOD_TEST_EARLIER_BINARY is not set")
+
+
+@pytest.fixture(scope="module")
+def authority(tmp_path_factory):
+    made = make_authority(str(tmp_path_factory.mktemp("certificates")))
+    made.sign("member")
+    return made
+
+
+def of_earlier_release(cluster):
+    for member in cluster.members:
+        member.binary = EARLIER
+    return cluster
 
 
 class Renewals(threading.Thread):
@@ -60,21 +74,20 @@ def keep_away(cluster, load, member):
     cluster.wait_ready(60, [member])
     with open(member.log, errors="replace") as log:
         log.seek(size)
-        expect("checkpoint" in log.read(), f"{member.name} came back without a checkpoint")
+        assert "checkpoint" in log.read(), f"{member.name} came back without a checkpoint"
 
 
-def upgrade(cluster, options, etcdctl_flags=()):
+def upgrade_under_load(cluster, etcdctl_flags=()):
     gateway = cluster.members[0].gateway
     gateway.call("/v3/lease/grant", {"ID": LEASE, "TTL": SECONDS})
     gateway.put("leased", "kept", lease=LEASE)
     led = []
     renewals = Renewals(cluster)
-    with Load(cluster, options.writers, options.seed) as load:
+    with Load(cluster, WRITERS, options.seed()) as load:
         renewals.start()
         load.wait_for(200, 30)
         for number, member in enumerate(cluster.members):
-            code = member.stop()
-            expect(code == 0, f"{member.name} ended with {code}")
+            assert member.stop() == 0, member.log_tail()
             member.binary = None
             member.start()
             cluster.wait_ready(60, [member])
@@ -90,19 +103,15 @@ def upgrade(cluster, options, etcdctl_flags=()):
     # The lease runs out now, so its key is read before the slow verification of the puts.
     for member in cluster.members:
         found = member.gateway.range("leased").get("kvs", [])
-        expect(len(found) == 1, f"{member.name} has lost the key of a lease that was renewed")
+        assert len(found) == 1, f"{member.name} has lost the key of a lease that was renewed"
     count = verify(cluster, load)
     revision = int(cluster.members[0].gateway.range("leased")["header"]["revision"])
     cluster.members[1].gateway.call("/v3/kv/compaction", {"revision": revision, "physical": True})
     state = hash_of_all(cluster, flags=etcdctl_flags)
-    return f"{count} acknowledged puts all there; led after each step: {', '.join(led)}; {state}"
+    print(f"{count} acknowledged puts all there; led after each step: {', '.join(led)}; {state}")
 
 
-def upgrade_secured_under_load(cluster, options):
-    cluster.enable_etcd_users(lambda path, body: cluster.ask("etcd", "POST", path, body, CONSUL_TOKEN))
-    for member in cluster.members:
-        member.gateway.token = cluster.etcd_token
-    outcome = upgrade(cluster, options, [f"--user=root:{ETCD_PASSWORD}"])
+def assert_stranger_is_refused(cluster):
     stranger = Member(cluster, len(cluster.members))
     stranger.told = [f"--join={cluster.members[0].peer_url}"]
     stranger.flags = ["--apis=etcd"]
@@ -114,71 +123,42 @@ def upgrade_secured_under_load(cluster, options):
         until(60, lambda: not stranger.running, "a server without peer credentials is not refused")
     finally:
         stranger.kill()
-    expect("no peer credentials" in stranger.log_tail(), stranger.log_tail())
-    return outcome
+    assert "no peer credentials" in stranger.log_tail()
 
 
-def upgrade_secured(mix, authority, earlier):
-    cluster = Secured(mix, authority, size=3, flags=[f"--quota-backend-bytes={QUOTA_BYTES}"])
-    for member in cluster.members:
-        member.binary = earlier
-        # Release 0.3 has no admin API.
-        member.flags = [flag for flag in member.flags if not flag.startswith("--listen-admin")]
-    with cluster:
+def test_an_upgrade_under_load_loses_nothing():
+    with of_earlier_release(Cluster("synod", 3, LOG_FLAGS)) as cluster:
+        upgrade_under_load(cluster)
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_a_secured_upgrade_under_load_loses_nothing_and_protects_the_peer_port(authority, scheme):
+    mix = Mix(etcd="users", zookeeper="superuser", consul="deny")
+    peer_flags = authority.peer_flags if scheme == "https" else []
+    cluster = Secured(mix, authority, 3, [*LOG_FLAGS, "--auth-token-ttl=3600", *peer_flags])
+    cluster.peer_scheme = scheme
+    with of_earlier_release(cluster):
+        cluster.enable_etcd_users(lambda path, body: cluster.ask("etcd", "POST", path, body, CONSUL_TOKEN))
+        for member in cluster.members:
+            member.gateway.token = cluster.etcd_token
+        upgrade_under_load(cluster, [f"--user=root:{ETCD_PASSWORD}"])
+        assert_stranger_is_refused(cluster)
+
+
+@pytest.mark.parametrize("mix", MIXES, ids=lambda mix: f"{mix.secured[0]} secured")
+def test_every_member_serves_all_apis_after_each_step(authority, mix):
+    with of_earlier_release(Secured(mix, authority, size=3, flags=[f"--quota-backend-bytes={QUOTA_BYTES}"])) as cluster:
         first, writes = cluster.members[0], APIWrites(cluster)
         writes.write_to_all(first)
-        # A member of release 0.4 gives an open API a sixth of the storage quota, and does not let it compact.
-        version = subprocess.run([earlier, "version"], capture_output=True, text=True, timeout=60, check=True).stdout
-        is_restricted = version.startswith("synod 0.4.")
-        writes.fill(first, QUOTA_BYTES * (0.1 if is_restricted else 0.3))
+        writes.fill(first, QUOTA_BYTES * 0.3)
         for upgraded in cluster.members:
-            expect(upgraded.stop() == 0, f"{upgraded.name} did not end cleanly")
+            assert upgraded.stop() == 0, upgraded.log_tail()
             upgraded.binary = None
             upgraded.start()
             for member in cluster.members:
                 until(60, lambda member=member: member.gateway.get("/readyz")[0] == 200, f"{member.name} is not ready")
             for member in cluster.members:
                 writes.write_to_all(member)
-                if not (is_restricted and member.binary and mix.etcd == "open"):
-                    writes.compact(member)
+                writes.compact(member)
         writes.fill(first, QUOTA_BYTES * 0.6)
         writes.verify(cluster.members[-1])
-        return f"{len(writes.written)} writes to each API; the open {writes.open_api} API holds {writes.filled_bytes} bytes"
-
-
-def check_under_load(report, name, steps, cluster, options):
-    for member in cluster.members:
-        member.binary = options.earlier
-    with cluster:
-        report.check(name, steps, cluster, options)
-        if report.failed:
-            for member in cluster.members:
-                print(f"--- the end of the log of {member.name} ---\n{member.log_tail()}")
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--from", dest="earlier", required=True, metavar="BINARY")
-    parser.add_argument("--writers", type=int, default=8)
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().getrandbits(32))
-    parser.add_argument("--only", choices=["load", "secured-load", "apis"], help="run one of the three parts")
-    options = parser.parse_args()
-    print(f"upgrade from {options.earlier}, seed {options.seed}")
-    report = Report("upgrade")
-    if options.only in (None, "load"):
-        check_under_load(report, "process by process, under load", upgrade, Cluster("synod", 3, LOG_FLAGS), options)
-    with tempfile.TemporaryDirectory() as folder:
-        authority = make_authority(folder)
-        authority.sign("member")
-        for scheme, flags in [("http", []), ("https", authority.peer_flags)] if options.only in (None, "secured-load") else []:
-            mix = Mix(etcd="users", zookeeper="superuser", consul="deny")
-            cluster = Secured(mix, authority, 3, [*LOG_FLAGS, "--auth-token-ttl=3600", *flags])
-            cluster.peer_scheme = scheme
-            check_under_load(report, f"secured, with {scheme} peers, under load", upgrade_secured_under_load, cluster, options)
-        for mix in MIXES if options.only in (None, "apis") else []:
-            report.check(f"with {mix.secured[0]} secured", upgrade_secured, mix, authority, options.earlier)
-    return report.close()
-
-
-if __name__ == "__main__":
-    sys.exit(main())
