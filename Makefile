@@ -162,7 +162,8 @@ FROM_COMMIT ?= HEAD~1
 upgrade: release bootstrap-test ## Upgrade a cluster under load from FROM_COMMIT=HEAD~1, member by member
 	rm -rf .build-earlier/tree && git clone -q . .build-earlier/tree && git -C .build-earlier/tree checkout -q $(FROM_COMMIT)
 	swift build -c release --product synod -Xswiftc -gnone --package-path .build-earlier/tree --scratch-path .build-earlier/products
-	$(WITH_RELEASE) python3 -u Tests/System/upgrade.py --from .build-earlier/products/release/synod
+	SYNOD_TEST_EARLIER_BINARY=$(CURDIR)/.build-earlier/products/release/synod $(WITH_RELEASE) scripts/pytest -q -s \
+		Tests/System/test_upgrade.py
 
 MIGRATIONS ?= 100
 migrations: release bootstrap-test ## Migrate MIGRATIONS=100 times from each source under faults, then at full size

@@ -82,7 +82,7 @@ extension AdminInvocation {
         var (pending, untouched, exitCode): ([AdminUndo], [AdminJSON], Int32) = ([], [], 0)
         for (api, json) in zip(preview.apis, preview.json["apis"].list) {
             if case .refused = api { exitCode = 1 }
-            if case .planned(let plan) = api, plan.valuesNotKept ?? 0 > 0 { exitCode = 1 }
+            if case .planned(let plan) = api, plan.valuesNotKept > 0 { exitCode = 1 }
             if case .planned(let plan) = api, !plan.changes.isEmpty {
                 pending.append(plan)
             } else {
@@ -113,7 +113,7 @@ extension AdminInvocation {
             parameters["api"] = planned.api
             let result: AdminResponse<AdminUndo> = try client.request(
                 .POST, "undo", parameters, patienceSeconds: Self.longPatienceSeconds)
-            if result.valuesNotKept ?? 0 > 0 { exitCode = 1 }
+            if result.valuesNotKept > 0 { exitCode = 1 }
             guard !wantsJSON else { return result.json }
             if result.skip != planned.skip { Self.printSkipped(result.body) }
             for warning in result.warnings where !planned.warnings.contains(warning) {

@@ -58,7 +58,7 @@ extension AdminInvocation {
                     "\(finding.severity.rawValue): \(printable(finding.problem))\n  \(printable(finding.remedy))"
                 )
             }
-            for note in response.notes ?? [] where !isForUpgrade { print("note: \(printable(note))") }
+            for note in response.notes where !isForUpgrade { print("note: \(printable(note))") }
         }
         return findings.contains { $0.severity == .error } ? 1 : 0
     }

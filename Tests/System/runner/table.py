@@ -168,7 +168,7 @@ WAITING = Group(
         Entry("damaged-directory", "System/damaged_directory.py", "storage"),
         Entry("group-faults", "System/group_faults.py --kinds maps --members 3 --seconds 20", "groups"),
         Entry("moved-members", "System/moved_members.py", "cluster"),
-        Entry("released-directories", "System/released_directories.py", "storage"),
+        Entry("released-directories", "System/test_released_directories.py", "storage"),
         Entry("store-repair", "System/test_store_repair.py", "storage cluster"),
         Entry("lagging-follower", "System/test_lagging_follower.py", "storage cluster"),
         Entry("large-store-repair", "System/test_large_store_repair.py", "storage cluster long"),
@@ -262,7 +262,6 @@ LONG_RUNNING = {
     "System/overload.py": "overload",
     "System/recovery_at_scale.py": "recovery",
     "System/unattended.py": "unattended",
-    "System/upgrade.py": "upgrade",
 }
 
 # Files that another script runs or imports, with that script.

@@ -219,9 +219,7 @@ struct MemberHost: SimulatedProcess {
         outputs.append(.setTimer(.beat, after: Self.beat...Self.beat))
         tell(.start, &outputs)
         let others = settings.processes.filter { $0 != settings.replica.process }
-        let versions: [MemberVersions] = others.map {
-            MemberVersions($0, CommandVersions(), supportsDiskReplacement: true, remembersVotes: true)
-        }
+        let versions: [MemberVersions] = others.map { MemberVersions($0, CommandVersions()) }
         tell(.understood(versions), &outputs)
         tell(.reached(others), &outputs)
         watchPlace(.membersChanged, &outputs)

@@ -83,7 +83,7 @@ final class ReplacementScenario {
 
     var versions: [MemberVersions] {
         (first.voters + first.learners).map {
-            MemberVersions($0, CommandVersions(), supportsDiskReplacement: true)
+            MemberVersions($0, CommandVersions())
         }
     }
 
