@@ -37,7 +37,7 @@ package struct AdminClient {
         (target, headers) = (.network(url, encryption), authorization.map { [("Authorization", $0)] } ?? [])
     }
 
-    package init(_ flags: [String: String]) throws {
+    package init(_ flags: AdminFlags) throws {
         guard let endpoint: String = flags["endpoint"] else {
             if let flag: String = ["user", "password-file", "cacert", "cert", "key"].first(where: {
                 flags[$0] != nil
@@ -67,7 +67,7 @@ package struct AdminClient {
     }
 
     /// `NAME:PASSWORD`.
-    private static func login(_ flags: [String: String]) throws(UsageError) -> String? {
+    private static func login(_ flags: AdminFlags) throws(UsageError) -> String? {
         guard let user: String = flags["user"] else {
             guard flags["password-file"] == nil else {
                 throw UsageError(message: "--password-file needs --user", exitCode: 2)

@@ -24,7 +24,7 @@ package struct AdminCommand: Sendable {
     ///
     /// - Parameter prepare: may change the flags of the named command, or run it and return its exit code.
     package func run(
-        _ arguments: [String], prepare: (String, inout [String: String]) throws -> Int32? = { _, _ in nil }
+        _ arguments: [String], prepare: (String, inout AdminFlags) throws -> Int32? = { _, _ in nil }
     ) -> Int32 {
         signal(SIGPIPE, SIG_IGN)
         let asksForHelp: Bool =
@@ -34,9 +34,9 @@ package struct AdminCommand: Sendable {
             let known: [String] =
                 asksForHelp
                 ? arguments.filter { !["-h", "-help", "--help", "help"].contains($0) } : arguments
-            let parsed: (flags: [String: String], words: [String]) = try parse(known)
+            let parsed: (flags: AdminFlags, words: [String]) = try parse(known)
             let words: [String] = parsed.words
-            var flags: [String: String] = parsed.flags
+            var flags: AdminFlags = parsed.flags
             guard
                 let command: AdminSubcommand = all.first(where: {
                     words.starts(with: $0.words)
@@ -51,7 +51,7 @@ package struct AdminCommand: Sendable {
                 return 0
             }
             let operands: [String] = Array(words.dropFirst(command.words.count))
-            try command.check(flags: flags.keys.sorted(), operands: operands)
+            try command.check(flags: flags.names, operands: operands)
             if let code: Int32 = try prepare(command.name, &flags) { return code }
             return try command.run(
                 AdminInvocation(flags: flags, operands: operands, client: try AdminClient(flags)))
@@ -65,9 +65,7 @@ package struct AdminCommand: Sendable {
     }
 
     /// Flags may stand before, between and after the words. Everything after `--` is a word.
-    private func parse(_ arguments: [String]) throws(UsageError) -> (
-        flags: [String: String], words: [String]
-    ) {
+    private func parse(_ arguments: [String]) throws(UsageError) -> (flags: AdminFlags, words: [String]) {
         let known: [ServerFlag] = AdminSubcommand.sharedFlags + all.flatMap(\.flags)
         let end: Int = arguments.firstIndex(of: "--") ?? arguments.count
         var (flags, words): ([String: String], [String]) = ([:], [])
@@ -78,7 +76,7 @@ package struct AdminCommand: Sendable {
             words += parsed.rest.prefix(1)
             rest = Array(parsed.rest.dropFirst())
         }
-        return (flags, words + arguments[end...].dropFirst())
+        return (AdminFlags(flags), words + arguments[end...].dropFirst())
     }
 
     private func unknown(_ words: [String]) -> UsageError {

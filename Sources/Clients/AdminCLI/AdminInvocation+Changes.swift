@@ -25,7 +25,7 @@ extension AdminInvocation {
                     "the cluster already has a member named \(name); remove it first, or choose another name")
         }
         let response: AdminResponse<AddedMember> = try client.request(
-            .POST, "members/add", ["peer-urls": operands[1], "learner": "\(isSet("learner"))"])
+            .POST, "members/add", ["peer-urls": operands[1], "learner": "\(flags.isTrue("learner"))"])
         show(response.json) {
             let others: [String] = response.otherMembers.flatMap { (member: AddedMember.Other) in
                 member.peerURLs.map { "\(member.name)=\($0)" }
@@ -132,7 +132,7 @@ extension AdminInvocation {
         let file = try BackupFile(operands[0], keys: try BackupKeys(path: flags[BackupKeys.flagName]))
         do {
             try client.stream(
-                .GET, "backup", ["stale": isSet("stale") ? "true" : nil], patienceSeconds: 60,
+                .GET, "backup", ["stale": flags.isTrue("stale") ? "true" : nil], patienceSeconds: 60,
                 into: file.write)
             try file.finish()
         } catch {

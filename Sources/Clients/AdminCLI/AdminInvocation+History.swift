@@ -63,7 +63,7 @@ extension AdminInvocation {
         }
         let common: [String: String?] = [
             "prefix": flags["prefix"], "key": key, "only-revision": single,
-            "deleted-only": "\(isSet("deleted-only"))",
+            "deleted-only": "\(flags.isTrue("deleted-only"))",
             "limit": flags["limit"],
         ]
         var parameters: [String: String?] = common
@@ -90,7 +90,7 @@ extension AdminInvocation {
             }
         }
         if !wantsJSON { Self.printPreview(preview.body, isEmpty: pending.isEmpty) }
-        guard !isSet("dry-run"), !pending.isEmpty else {
+        guard !flags.isTrue("dry-run"), !pending.isEmpty else {
             show(preview.json) {}
             return exitCode
         }
@@ -161,9 +161,7 @@ extension AdminInvocation {
 
     func top() throws -> Int32 {
         _ = try client.send(.GET, "status")
-        guard let period = Int64(flags["seconds"] ?? "5"), (1...300).contains(period) else {
-            throw UsageError(message: "--seconds must be a number from 1 to 300")
-        }
+        let period: Int64 = try flags.integer("seconds", in: 1...300, default: 5)
         if !wantsJSON { progress("counting requests for \(period) s") }
         let response: AdminResponse<AdminTop> = try client.request(
             .GET, "top", ["seconds": flags["seconds"], "limit": flags["limit"]], patienceSeconds: period + 30)

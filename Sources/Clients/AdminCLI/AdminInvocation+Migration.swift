@@ -20,7 +20,7 @@ extension AdminInvocation {
 
     private func check() throws -> AdminResponse<AdminFindings> {
         try requestLong(
-            "migration/check", flags.filter { (MigrationSource.parameters + ["dead"]).contains($0.key) })
+            "migration/check", flags.parameters(MigrationSource.parameters + ["dead"]))
     }
 
     private static func lines(of findings: [Finding]) -> [String] {
@@ -64,7 +64,7 @@ extension AdminInvocation {
     func startMigration() throws -> Int32 {
         try requireCheck()
         _ = try client.send(
-            .POST, "migration/start", flags.filter { MigrationSource.parameters.contains($0.key) })
+            .POST, "migration/start", flags.parameters(MigrationSource.parameters))
         let status: Status = try poll(seconds: Self.contactSeconds) {
             $0?.problem != nil || $0?.position != 0 && $0?.lagSeconds != nil
         }
@@ -82,18 +82,18 @@ extension AdminInvocation {
 
     func requestOfMigration(isCutover: Bool) throws -> Int32 {
         if isCutover {
-            guard !isSet("force") || flags["accept"] ?? flags["dead"] == nil else {
+            guard !flags.isTrue("force") || flags["accept"] ?? flags["dead"] == nil else {
                 throw UsageError(message: "--accept and --dead have no effect with --force", exitCode: 2)
             }
-            if !isSet("force") { try requireCheck() }
+            if !flags.isTrue("force") { try requireCheck() }
             try confirm(
-                isSet("force")
+                flags.isTrue("force")
                     ? "This cluster will accept writes even if the source has later ones or still runs. Continue?"
                     : "The source will stop accepting writes, and this cluster will take over. Continue?")
         }
         let parameters: [String: String?] = [
-            "timeout": flags["timeout"], "dead": flags["dead"], "force": isSet("force") ? "true" : nil,
-            "keep-revisions": isSet("keep-revisions") ? "true" : nil,
+            "timeout": flags["timeout"], "dead": flags["dead"], "force": flags.isTrue("force") ? "true" : nil,
+            "keep-revisions": flags.isTrue("keep-revisions") ? "true" : nil,
         ]
         let accepted: AdminResponse<AcceptedMigrationRequest> = try client.request(
             .POST, isCutover ? "migration/cutover" : "migration/verify", parameters)

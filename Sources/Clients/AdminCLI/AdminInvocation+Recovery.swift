@@ -13,7 +13,7 @@ extension AdminInvocation {
         }
         show(plan.json) { describe(plan.body, keeping: kept) }
         fflush(nil)
-        guard !isSet("dry-run") else { return 0 }
+        guard !flags.isTrue("dry-run") else { return 0 }
         let own: String = try client.status().member
         guard !plan.members.contains(where: { $0.name == own && $0.action == .drop }) else {
             throw UsageError(

@@ -47,7 +47,7 @@ extension AdminInvocation {
 
     func doctor() throws -> Int32 {
         let response: AdminResponse<AdminFindings> = try client.request(.GET, "doctor")
-        let isForUpgrade: Bool = isSet("upgrade")
+        let isForUpgrade: Bool = flags.isTrue("upgrade")
         let findings: [Finding] =
             isForUpgrade
             ? UpgradeCheck.obstacles(try client.status().body, response.findings) : response.findings

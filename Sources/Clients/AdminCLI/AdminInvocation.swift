@@ -7,13 +7,11 @@ struct AdminInvocation {
     /// How long a member may be silent during a scan of its store, a compaction or a defragmentation.
     static let longPatienceSeconds: Int64 = 3660
 
-    let flags: [String: String]
+    let flags: AdminFlags
     let operands: [String]
     let client: AdminClient
 
-    var wantsJSON: Bool { isSet("json") }
-
-    func isSet(_ flag: String) -> Bool { flags[flag].flatMap(GoSyntax.bool) == true }
+    var wantsJSON: Bool { flags.isTrue("json") }
 
     func operand(_ index: Int) -> String? { operands.dropFirst(index).first }
 
@@ -37,7 +35,7 @@ struct AdminInvocation {
     }
 
     func confirm(_ question: String) throws(UsageError) {
-        guard !isSet("yes") else { return }
+        guard !flags.isTrue("yes") else { return }
         guard isatty(0) == 1 else {
             throw UsageError(message: "\(question) Add --yes to confirm.", exitCode: 2)
         }

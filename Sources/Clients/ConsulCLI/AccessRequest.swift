@@ -13,7 +13,7 @@ enum AccessRequest {
         -> JSONValue
     {
         var members: [JSONValue.Member] = known.fields
-        if kind == "policy", line.has("no-merge") { members.removeAll { $0.name != "Name" } }
+        if kind == "policy", line.isTrue("no-merge") { members.removeAll { $0.name != "Name" } }
         func set(_ name: String, _ value: JSONValue) {
             members.removeAll { $0.name == name }
             members.append(.init(name: name, value: value))
@@ -21,7 +21,7 @@ enum AccessRequest {
         for (flag, field) in textFields {
             if let text: String = line.text(flag) { set(field, .text(text)) }
         }
-        if line.text("local") != nil { set("Local", .flag(line.has("local"))) }
+        if line.text("local") != nil { set("Local", .flag(line.isTrue("local"))) }
         if let rules: String = line.text("rules") {
             do { set("Rules", .text(try VerbLine.text(of: rules))) } catch {
                 throw UsageError(message: "Error loading rules: \(error.message)")
@@ -48,7 +48,7 @@ enum AccessRequest {
             )
             guard !current.isEmpty || !named.isEmpty else { return }
             let mergesByDefault: Bool = kind == "role" ? replacing.isEmpty : given.isEmpty
-            let merges: Bool = isAsked || !appended.isEmpty || mergesByDefault && !line.has("no-merge")
+            let merges: Bool = isAsked || !appended.isEmpty || mergesByDefault && !line.isTrue("no-merge")
             // A named attachment replaces a current one that has the same values in the keys that it sets.
             let kept: [JSONValue] = current.filter { old in
                 merges && !named.contains { new in keys.allSatisfy { new[$0] == nil || new[$0] == old[$0] } }
@@ -57,7 +57,7 @@ enum AccessRequest {
         }
         for (field, flag) in [("Policies", "policy"), ("Roles", "role")] {
             let list: String = field.lowercased()
-            try attach(field, merges: line.has("merge-\(list)"), identifiedBy: ["ID", "Name"]) {
+            try attach(field, merges: line.isTrue("merge-\(list)"), identifiedBy: ["ID", "Name"]) {
                 (prefix: String) in
                 let byID: [JSONValue] = try line.texts("\(prefix)\(flag)-id").map {
                     .object(["ID": .text(try AccessVerbs.id(startingWith: $0, of: flag, in: list, caller))])
@@ -68,7 +68,7 @@ enum AccessRequest {
         }
         for (field, flag) in [("ServiceIdentities", "service"), ("NodeIdentities", "node")] {
             try attach(
-                field, merges: line.has("merge-\(flag)-identities"),
+                field, merges: line.isTrue("merge-\(flag)-identities"),
                 identifiedBy: ["ServiceName", "NodeName", "Datacenter"]
             ) {
                 line.texts("\($0)\(flag)-identity").map { identity($0, isOfNode: flag == "node") }

@@ -221,10 +221,12 @@ enum AccessVerbs {
                 flags: selection + own + OutputFormat.flags
             ) {
                 line, caller in
-                let id = line.has("self") ? "self" : try id(of: kind, line, caller)
+                let id = line.isTrue("self") ? "self" : try id(of: kind, line, caller)
                 let found: JSONValue = try caller.json(
                     "acl/\(kind.name)/\(id)", doing: "Error reading \(kind.name) \"\(id)\"")
-                guard line.has("expanded") else { return try OutputFormat(line).show(found, kind.describe) }
+                guard line.isTrue("expanded") else {
+                    return try OutputFormat(line).show(found, kind.describe)
+                }
                 try OutputFormat(line).show(try expanded(found, caller), AccessForms.expandedToken)
             },
             ConsulVerb(

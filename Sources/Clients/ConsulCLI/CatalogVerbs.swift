@@ -74,7 +74,7 @@ enum CatalogVerbs {
         do { expression = try Regex(line.text("status") ?? "") } catch {
             throw UsageError(message: "Failed to compile status regexp: \(line.text("status") ?? "")")
         }
-        let found = try caller.json("agent/members", line.has("wan") ? [("wan", "1")] : []).elements
+        let found = try caller.json("agent/members", line.isTrue("wan") ? [("wan", "1")] : []).elements
         let rows = found.map {
             member -> (name: String, address: String, status: String, tags: JSONValue, form: String) in
             let status = Int(member.string("Status")) ?? 0
@@ -86,7 +86,7 @@ enum CatalogVerbs {
             )
         }.filter { $0.status.firstMatch(of: expression) != nil }.sorted { $0.name < $1.name }
         guard !rows.isEmpty else { throw UsageError(message: "", exitCode: 2) }
-        guard !line.has("detailed") else {
+        guard !line.isTrue("detailed") else {
             let cells = rows.map { row in
                 let tags = row.tags.fields.map { tag in
                     // Which part of the network a server is in it does not say itself.
@@ -128,7 +128,7 @@ enum CatalogVerbs {
         guard !found.isEmpty else {
             return writeAll("No nodes match the given query - try expanding your search.\n", to: 2)
         }
-        let isDetailed = line.has("detailed")
+        let isDetailed = line.isTrue("detailed")
         var seen: Set<String> = []
         let rows = found.filter { seen.insert($0.string("Node")).inserted }.map { node in
             let id = node.string("ID")
@@ -167,7 +167,8 @@ enum CatalogVerbs {
             return writeAll("No services match the given query - try expanding your search.\n", to: 2)
         }
         let rows = tags.sorted { $0.key < $1.key }.map { service in
-            line.has("tags") ? [service.key, service.value.sorted().joined(separator: ",")] : [service.key]
+            line.isTrue("tags")
+                ? [service.key, service.value.sorted().joined(separator: ",")] : [service.key]
         }
         writeAll(columns(rows, gap: 6), to: 1)
     }

@@ -95,7 +95,8 @@ package struct ConsulCaller: Sendable {
         }
         headers = token.map { [("X-Consul-Token", $0)] } ?? []
         places =
-            (line.text("datacenter").map { [("dc", $0)] } ?? []) + (line.has("stale") ? [("stale", "")] : [])
+            (line.text("datacenter").map { [("dc", $0)] } ?? [])
+            + (line.isTrue("stale") ? [("stale", "")] : [])
     }
 
     /// - Parameters:

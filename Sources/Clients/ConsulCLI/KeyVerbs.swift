@@ -72,7 +72,7 @@ enum KeyVerbs {
     // MARK: Reading
 
     private static func get(_ line: VerbLine, _ caller: ConsulCaller) throws {
-        let isForMany = line.has("recurse") || line.has("keys")
+        let isForMany = line.isTrue("recurse") || line.isTrue("keys")
         if isForMany, line.words.isEmpty { return try get(line, "", caller) }
         let key = try key(line, most: 1, "1")
         // A shell that knows no key says nothing.
@@ -81,7 +81,7 @@ enum KeyVerbs {
     }
 
     private static func get(_ line: VerbLine, _ key: String, _ caller: ConsulCaller) throws {
-        if line.has("keys") {
+        if line.isTrue("keys") {
             let found = try caller.find(
                 path(key), [("keys", ""), ("separator", line.text("separator") ?? "/")])
             for name in try ConsulCaller.json(found.body).elements {
@@ -89,18 +89,18 @@ enum KeyVerbs {
             }
             return
         }
-        let found = try caller.find(path(key), line.has("recurse") ? [("recurse", "")] : [])
+        let found = try caller.find(path(key), line.isTrue("recurse") ? [("recurse", "")] : [])
         let pairs = try ConsulCaller.json(found.body).elements
-        if !line.has("recurse"), pairs.isEmpty {
+        if !line.isTrue("recurse"), pairs.isEmpty {
             throw UsageError(message: "Error! No key exists at: \(key)")
         }
         for (place, pair) in pairs.enumerated() {
-            let value = line.has("base64") ? Array(pair.string("Value").utf8) : try pair.decodedValue()
-            if line.has("detailed") {
+            let value = line.isTrue("base64") ? Array(pair.string("Value").utf8) : try pair.decodedValue()
+            if line.isTrue("detailed") {
                 writeAll(
                     (place > 0 ? "\n" : "") + details(pair) + (value.isEmpty ? "Value" : "Value            "),
                     to: 1)
-            } else if line.has("recurse") {
+            } else if line.isTrue("recurse") {
                 writeAll(pair.string("Key") + ":", to: 1)
             }
             writeAll(value + [UInt8(ascii: "\n")], to: 1)
@@ -120,7 +120,7 @@ enum KeyVerbs {
     ///
     /// - Parameter allowsZero: whether the index may be 0, which means that the key must not exist.
     private static func condition(_ line: VerbLine, allowsZero: Bool = false) throws(UsageError) -> String? {
-        guard line.has("cas") else { return nil }
+        guard line.isTrue("cas") else { return nil }
         guard let index = line.text("modify-index"), allowsZero || index != "0" else {
             throw UsageError(message: "Must specify -modify-index with -cas!")
         }
@@ -133,7 +133,7 @@ enum KeyVerbs {
         do { data = try VerbLine.content(of: line.words.count > 1 ? line.words[1] : "") } catch {
             throw UsageError(message: "Error! Failed to read file: \(error.message)")
         }
-        if line.has("base64") {
+        if line.isTrue("base64") {
             do { data = try Base64.decode(String(decoding: data, as: UTF8.self)) } catch {
                 throw UsageError(
                     message:
@@ -144,7 +144,7 @@ enum KeyVerbs {
         var (done, missed) = ("Data written to", "Did not write to \(key): CAS failed")
         if let index = try condition(line, allowsZero: true) {
             query.append(("cas", index))
-        } else if let name = ["acquire", "release"].first(where: line.has) {
+        } else if let name = ["acquire", "release"].first(where: line.isTrue) {
             guard let session = line.text("session"), !session.isEmpty else {
                 throw UsageError(message: "Error! Missing -session (required with -acquire and -release)")
             }
@@ -165,18 +165,18 @@ enum KeyVerbs {
         var key = try key(line, most: 1, "1")
         if key.hasPrefix("/") { key.removeFirst() }
         let index = try condition(line)
-        guard !line.has("recurse") || index == nil else {
+        guard !line.isTrue("recurse") || index == nil else {
             throw UsageError(message: "Cannot specify both -cas and -recurse!")
         }
-        guard line.has("recurse") || !key.isEmpty else {
+        guard line.isTrue("recurse") || !key.isEmpty else {
             throw UsageError(message: "Error! Missing KEY argument")
         }
-        let query = index.map { [("cas", $0)] } ?? (line.has("recurse") ? [("recurse", "")] : [])
+        let query = index.map { [("cas", $0)] } ?? (line.isTrue("recurse") ? [("recurse", "")] : [])
         let reply = try caller.ask(path(key), .DELETE, query, doing: "Error! Did not delete key \(key)")
         guard reply.text.hasPrefix("true") else {
             throw UsageError(message: "Error! Did not delete key \(key): CAS failed")
         }
-        writeAll("Success! Deleted key\(line.has("recurse") ? "s with prefix" : ""): \(key)\n", to: 1)
+        writeAll("Success! Deleted key\(line.isTrue("recurse") ? "s with prefix" : ""): \(key)\n", to: 1)
     }
 
     // MARK: As a file

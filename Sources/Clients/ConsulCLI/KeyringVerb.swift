@@ -28,10 +28,10 @@ enum KeyringVerb {
     private static func run(_ line: VerbLine, _ caller: ConsulCaller) throws {
         try line.refuse(beyond: 0, "0")
         let wanted = changes.filter { line.text($0.flag) != nil }
-        guard wanted.count + ["list", "list-primary"].count(where: line.has) == 1 else {
+        guard wanted.count + ["list", "list-primary"].count(where: line.isTrue) == 1 else {
             throw UsageError(message: "Use exactly one of -list, -list-primary, -install, -use and -remove")
         }
-        guard wanted.isEmpty || !line.has("local-only") else {
+        guard wanted.isEmpty || !line.isTrue("local-only") else {
             throw UsageError(message: "-local-only needs -list or -list-primary")
         }
         var query: [(String, String)] = line.texts("relay-factor").suffix(1).map { ("relay-factor", $0) }
@@ -41,15 +41,16 @@ enum KeyringVerb {
             _ = try caller.ask("operator/keyring", change.method, query, body: body.encoded(), doing: "error")
             return
         }
-        if line.has("local-only") { query.append(("local-only", "true")) }
-        writeAll("==> Gathering installed \(line.has("list") ? "" : "primary ")encryption keys...\n", to: 1)
+        if line.isTrue("local-only") { query.append(("local-only", "true")) }
+        writeAll(
+            "==> Gathering installed \(line.isTrue("list") ? "" : "primary ")encryption keys...\n", to: 1)
         for pool in try caller.json("operator/keyring", query, doing: "error").elements {
             var text: String =
                 pool["WAN"] == .flag(true) ? "\nWAN:\n" : "\n\(pool.string("Datacenter")) (LAN):\n"
             for message in pool["Messages"]?.fields ?? [] {
                 text += "  ===> \(message.name): \(message.value.word)\n"
             }
-            let keys: JSONValue = pool[line.has("list") ? "Keys" : "PrimaryKeys"] ?? .null
+            let keys: JSONValue = pool[line.isTrue("list") ? "Keys" : "PrimaryKeys"] ?? .null
             for key in keys.fields {
                 text += "  \(key.name) [\(keys.string(key.name))/\(pool.string("NumNodes"))]\n"
             }

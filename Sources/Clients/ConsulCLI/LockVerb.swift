@@ -58,8 +58,8 @@ enum LockVerb {
         }
         let signals = LockedJob.blockSignals()
         let (prefix, words) = (String(line.words[0].trimmingSlashes()), Array(line.words.dropFirst()))
-        let limit = max(1, Int(line.text("n") ?? "") ?? 1)
-        func say(_ text: String) { if line.has("verbose") { writeAll(text + "\n", to: 1) } }
+        let limit: Int = max(1, line.integer("n") ?? 1)
+        func say(_ text: String) { if line.isTrue("verbose") { writeAll(text + "\n", to: 1) } }
         let name =
             line.text("name") ?? "Consul lock for '\(words.joined(separator: " "))' at '\(line.words[0])'"
         // A failed node check would end the session early. A lock-delay covers that for a sole holder, but a
@@ -74,9 +74,8 @@ enum LockVerb {
             ]).fields + checks)
         say("Setting up lock at path: \(prefix)/.lock")
         let failure = "Lock acquisition failed"
-        let timeout: Int64 = (line.text("timeout") ?? line.text("try")).flatMap(GoDuration.nanoseconds) ?? 0
-        let watchdog = AcquisitionWatchdog(
-            timeout: timeout > 0 ? .nanoseconds(timeout) : nil, message: abandoned)
+        let timeout: Duration? = line.positiveDuration(line.text("timeout") == nil ? "try" : "timeout")
+        let watchdog = AcquisitionWatchdog(timeout: timeout, message: abandoned)
         let created = try caller.ask(
             "session/create", .PUT, body: request.encoded(), doing: "\(failure): failed to create session")
         let session = try ConsulCaller.json(created.body).string("ID")
@@ -84,7 +83,7 @@ enum LockVerb {
             limit == 1
             ? SoleHolder(key: "\(prefix)/.lock", session: session, caller: caller)
             : SeveralHolders(prefix: prefix, limit: limit, session: session, caller: caller)
-        let watch = LockWatch(holders, session, caller, retries: Int(line.text("monitor-retry") ?? "") ?? 3)
+        let watch = LockWatch(holders, session, caller, retries: line.integer("monitor-retry") ?? 3)
         // Without a reachable server, each further request would only wait for its timeout.
         var isCutOff = false
         defer {
@@ -123,7 +122,7 @@ enum LockVerb {
                 message: "The lock \(prefix)/.lock was lost while the command was running", exitCode: 2)
         }
         guard !text.isEmpty else { return }
-        if line.has("child-exit-code") { throw UsageError(message: text, exitCode: 2) }
+        if line.isTrue("child-exit-code") { throw UsageError(message: text, exitCode: 2) }
         guard case .success = result else { throw UsageError(message: text) }
         writeAll(text + "\n", to: 2)
     }
@@ -131,12 +130,12 @@ enum LockVerb {
     private static let abandoned = "Shutdown triggered or timeout during lock acquisition"
 
     private static func acquire(
-        _ holders: any LockHolders, _ watch: LockWatch, _ signals: Signals, within limit: Int64
+        _ holders: any LockHolders, _ watch: LockWatch, _ signals: Signals, within limit: Duration?
     ) throws {
         let start = ContinuousClock.now
         while true {
             let rest: Duration =
-                limit > 0 ? .nanoseconds(limit) - (ContinuousClock.now - start) : .seconds(timeToLive)
+                limit.map { $0 - (ContinuousClock.now - start) } ?? .seconds(timeToLive)
             let left = min(rest, .seconds(timeToLive / 3))
             guard left > .zero else { throw UsageError(message: abandoned) }
             let isHeld = try holders.acquire(waiting: max(1, Int(left / .milliseconds(1))))
@@ -154,12 +153,10 @@ enum LockVerb {
     ) throws(UsageError) -> LockedJob.Outcome {
         let nothing = open("/dev/null", O_RDONLY | O_CLOEXEC)
         defer { close(nothing) }
-        let grace = line.text("grace").flatMap(GoDuration.nanoseconds).map {
-            Duration.nanoseconds(max(0, $0))
-        }
+        let grace: Duration? = line.duration("grace").map { max(.zero, $0) }
         let job = LockedJob(
             words: words, usesShell: line.usesShell, variables: [("CONSUL_LOCK_HELD", "true")],
-            input: line.has("pass-stdin") ? 0 : nothing,
+            input: line.isTrue("pass-stdin") ? 0 : nothing,
             grace: grace ?? .seconds(LockedJob.defaultGraceSeconds))
         return try job.run(under: watch.status, signals: signals) { interruption in
             if interruption == .lockLost {

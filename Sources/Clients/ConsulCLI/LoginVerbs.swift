@@ -157,7 +157,9 @@ enum LoginVerbs {
                     "\(path)/\(id)", doing: "Error reading \(noun) \"\(id)\"")
                 let wanted: JSONValue = try object(
                     resource, line,
-                    keeping: known.fields.filter { !line.has("no-merge") || $0.name == resource.fixedField })
+                    keeping: known.fields.filter {
+                        !line.isTrue("no-merge") || $0.name == resource.fixedField
+                    })
                 try OutputFormat(line).show(
                     try caller.json(
                         "\(path)/\(id)", .PUT, body: wanted, doing: "Error updating \(noun) \"\(id)\""),

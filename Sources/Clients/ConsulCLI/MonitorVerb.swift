@@ -19,7 +19,7 @@ enum MonitorVerb {
         for number in [SIGINT, SIGTERM] { signal(number) { _ in _exit(0) } }
         let level: String = ConsulCaller.escaped(line.text("log-level") ?? "info", keeping: "")
         try caller.stream(
-            "agent/monitor?loglevel=\(level)\(line.has("log-json") ? "&logjson" : "")",
+            "agent/monitor?loglevel=\(level)\(line.isTrue("log-json") ? "&logjson" : "")",
             doing: "Error streaming the log"
         ) {
             writeAll($0, to: 1)

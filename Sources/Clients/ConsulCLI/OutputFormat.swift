@@ -15,7 +15,7 @@ struct OutputFormat {
         guard name == "pretty" || name == "json" else {
             throw UsageError(message: "Unknown format: \(name); use pretty or json")
         }
-        (isJSON, showsMeta) = (name == "json", line.has("meta"))
+        (isJSON, showsMeta) = (name == "json", line.isTrue("meta"))
     }
 
     /// Prints an object, or a list of them.

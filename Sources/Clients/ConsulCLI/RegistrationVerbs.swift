@@ -125,7 +125,7 @@ enum RegistrationVerbs {
     // MARK: Maintenance
 
     private static func maintain(_ line: VerbLine, _ caller: ConsulCaller) throws {
-        let (begins, ends) = (line.has("enable"), line.has("disable"))
+        let (begins, ends) = (line.isTrue("enable"), line.isTrue("disable"))
         guard !(begins && ends) else {
             throw UsageError(message: "Only one of -enable or -disable may be provided")
         }

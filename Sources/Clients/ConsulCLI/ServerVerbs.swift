@@ -86,7 +86,7 @@ enum ServerVerbs {
             guard line.words.count == 1 else { throw UsageError(message: "Name exactly one node") }
             _ = try caller.ask(
                 "agent/force-leave/\(ConsulCaller.escaped(line.words[0], keeping: ""))", .PUT,
-                line.has("prune") ? [("prune", "")] : [], doing: "Error force leaving")
+                line.isTrue("prune") ? [("prune", "")] : [], doing: "Error force leaving")
         },
         ConsulVerb(
             name: "reload", abstract: "Reload the services and checks in the agent's configuration files.",
@@ -161,7 +161,7 @@ enum ServerVerbs {
             else { return member }
             let value: JSONValue =
                 switch setting.kind {
-                case .bool: .flag(GoSyntax.bool(text) == true)
+                case .bool: .flag(line.isTrue(setting.flag))
                 case .unsigned: .number(text)
                 default: .text(text)
                 }

@@ -48,31 +48,31 @@ enum SetupVerbs {
     private static func createAuthority(_ line: VerbLine) throws {
         let domain: String = line.text("domain") ?? "consul"
         let more: [String] = line.texts("additional-name-constraint")
-        guard more.isEmpty || line.has("name-constraint") else {
+        guard more.isEmpty || line.isTrue("name-constraint") else {
             throw UsageError(message: "-additional-name-constraint needs -name-constraint")
         }
         let stem: String = "\(domain)-agent-ca"
         guard isFree(stem) else { throw UsageError(message: "\(stem).pem or its key already exists.") }
         let authority = try IssuedCertificate(
             subject: ("CN", line.text("common-name") ?? "Consul Agent CA \(UInt64.random(in: 0 ... .max))"),
-            .authority(domains: line.has("name-constraint") ? [domain, "localhost"] + more : []),
+            .authority(domains: line.isTrue("name-constraint") ? [domain, "localhost"] + more : []),
             days: days(line, default: 1_825), issuer: nil)
         try save(authority, as: stem)
     }
 
     private static func createCertificate(_ line: VerbLine) throws {
-        let roles: [String] = ["server", "client", "cli"].filter(line.has)
+        let roles: [String] = ["server", "client", "cli"].filter(line.isTrue)
         guard roles.count == 1 else {
             throw UsageError(message: "Use exactly one of -server, -client and -cli")
         }
-        guard line.text("node") == nil || line.has("server") else {
+        guard line.text("node") == nil || line.isTrue("server") else {
             throw UsageError(message: "-node needs -server")
         }
         let (datacenter, domain): (String, String) = (
             line.text("dc") ?? "dc1", line.text("domain") ?? "consul"
         )
         let name: String = "\(roles[0]).\(datacenter).\(domain)"
-        var names: [String] = [name, "localhost"] + (line.has("cli") ? [] : ["127.0.0.1"])
+        var names: [String] = [name, "localhost"] + (line.isTrue("cli") ? [] : ["127.0.0.1"])
         names += line.texts("node").map { "\($0).\(name)" }
         names += line.texts("additional-dnsname") + line.texts("additional-ipaddress")
         let authority = IssuedCertificate(
@@ -87,10 +87,7 @@ enum SetupVerbs {
     }
 
     private static func days(_ line: VerbLine, default standard: Int) throws(UsageError) -> Int {
-        guard let days = Int(line.text("days") ?? "\(standard)"), (1...maxDays).contains(days) else {
-            throw UsageError(message: "-days must be from 1 to \(maxDays)")
-        }
-        return days
+        try line.integer("days", in: 1...maxDays, default: standard)
     }
 
     private static func isFree(_ stem: String) -> Bool {

@@ -3,7 +3,9 @@ import ConsulDialect
 import Glibc
 
 /// What somebody has typed behind the name of a verb.
-package struct VerbLine {
+package struct VerbLine: FlagSource {
+    package static let dashes = "-"
+
     package let given: [(flag: String, value: String)]
     package let words: [String]
 
@@ -14,17 +16,16 @@ package struct VerbLine {
     /// The last value of a flag.
     package func text(_ flag: String) -> String? { given.last { $0.flag == flag }?.value }
     package func texts(_ flag: String) -> [String] { given.filter { $0.flag == flag }.map(\.value) }
-    package func has(_ flag: String) -> Bool { text(flag).flatMap(GoSyntax.bool) == true }
 
     func required(_ flag: String) throws(UsageError) -> String {
-        guard let value: String = text(flag), !value.isEmpty else {
+        guard let value: String = nonemptyText(flag) else {
             throw UsageError(message: "Missing required '-\(flag)' flag")
         }
         return value
     }
 
     /// Whether a shell reads the command of a child.
-    var usesShell: Bool { text("shell").flatMap(GoSyntax.bool) != false }
+    var usesShell: Bool { bool("shell") != false }
 
     /// `name=value`, as often as it is given.
     func pairs(_ flag: String) -> JSONValue {

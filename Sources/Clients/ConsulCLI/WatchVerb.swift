@@ -124,7 +124,7 @@ enum WatchVerb {
             let service = try part("service", "Must specify a single service to watch")
             return (
                 "health/service/\(service)",
-                line.texts("tag").map { ("tag", $0) } + (line.has("passingonly") ? [("passing", "1")] : [])
+                line.texts("tag").map { ("tag", $0) } + (line.isTrue("passingonly") ? [("passing", "1")] : [])
             )
         case "checks":
             if let service = line.text("service"), !service.isEmpty {

@@ -35,7 +35,9 @@ package enum ValidateCommand {
             let notices: [String] = try configuration.validate()
             try configuration.validateDefinitions(
                 allowsScripts: configuration.isTrue("enable_script_checks", "enable_local_script_checks"))
-            if !line.has("quiet") { print((notices + ["Configuration is valid!"]).joined(separator: "\n")) }
+            if !line.isTrue("quiet") {
+                print((notices + ["Configuration is valid!"]).joined(separator: "\n"))
+            }
             return 0
         } catch {
             writeAll("Config validation failed: \(error.message)\n", to: 2)

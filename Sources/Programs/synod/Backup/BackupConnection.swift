@@ -84,26 +84,26 @@ struct BackupConnection {
 extension BackupConnection {
     /// As the flags say, which are those of etcdctl.
     init(_ values: FlagValues) throws(UsageError) {
-        func text(_ flag: String) -> String? { values.given[flag].flatMap { $0.isEmpty ? nil : $0 } }
         func encryption() throws -> TLSCaller {
             try TLSCaller(
-                authorities: text("cacert"), certificate: text("cert"), key: text("key"),
-                verifies: text("insecure-skip-tls-verify").flatMap(GoSyntax.bool) != true)
+                authorities: values.nonemptyText("cacert"), certificate: values.nonemptyText("cert"),
+                key: values.nonemptyText("key"),
+                verifies: !values.isTrue("insecure-skip-tls-verify"))
         }
-        if ["cacert", "cert", "key"].contains(where: { text($0) != nil }) {
+        if ["cacert", "cert", "key"].contains(where: { values.nonemptyText($0) != nil }) {
             do { _ = try encryption() } catch { throw UsageError(message: "\(error)") }
         }
-        var password: String? = text("password")
-        if let path: String = text("password-file") {
-            guard text("user")?.contains(":") == false, password == nil else {
+        var password: String? = values.nonemptyText("password")
+        if let path: String = values.nonemptyText("password-file") {
+            guard values.nonemptyText("user")?.contains(":") == false, password == nil else {
                 throw UsageError(
                     message: "--password-file needs --user=NAME, and no other password", exitCode: 2)
             }
             password = try Secrets.password(inFile: path)
         }
         try self.init(
-            text("endpoint") ?? backupFlags[0].standard, encryption: encryption,
-            user: text("user").map { User($0, password: password) })
+            values.nonemptyText("endpoint") ?? backupFlags[0].standard, encryption: encryption,
+            user: values.nonemptyText("user").map { User($0, password: password) })
     }
 }
 

@@ -75,7 +75,7 @@ struct BackupLocation {
         guard let endpoint: ServerURL = Self.url(values["backup-s3-endpoint"]) else {
             throw UsageError(message: "\(location) needs --backup-s3-endpoint=https://HOST[:PORT]")
         }
-        let caFile: String? = values["backup-s3-ca-file"].isEmpty ? nil : values["backup-s3-ca-file"]
+        let caFile: String? = values.nonemptyText("backup-s3-ca-file")
         guard caFile == nil || endpoint.isEncrypted else {
             throw UsageError(
                 message: "--backup-s3-ca-file is not enforced, because --backup-s3-endpoint has no TLS")
@@ -106,8 +106,7 @@ struct BackupLocation {
         }
         let standard: String =
             variable("AWS_ENDPOINT_URL_STS") ?? domain.map { "https://sts.\(region).\($0)" } ?? endpoint.text
-        let text: String =
-            values["backup-s3-sts-endpoint"].isEmpty ? standard : values["backup-s3-sts-endpoint"]
+        let text: String = values.nonemptyText("backup-s3-sts-endpoint") ?? standard
         guard let sts: ServerURL = Self.url(text) else {
             throw UsageError(message: "the STS server must be given as https://HOST[:PORT], not as \(text)")
         }

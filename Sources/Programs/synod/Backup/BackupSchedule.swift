@@ -1,6 +1,5 @@
 import CommandSupport
 import ScheduledBackups
-import TextForms
 
 extension ServerFlag.Section {
     static let backups = Self(title: "Scheduled backups")
@@ -72,12 +71,10 @@ struct BackupSchedule: Sendable {
         guard let interval: Duration = values.duration("backup-interval"), interval >= .seconds(1) else {
             throw UsageError(message: "--backup-interval must be at least 1s")
         }
-        (intervalSeconds, keep) = (Int(interval.components.seconds), try values.number("backup-keep"))
-        guard (1...10_000).contains(keep) else {
-            throw UsageError(message: "--backup-keep must be from 1 to 10000")
-        }
-        archiveInterval = try Self.period("archive-interval", values)
-        trialInterval = try Self.period("backup-verify-interval", values)
+        intervalSeconds = Int(interval.components.seconds)
+        keep = try values.integer("backup-keep", in: 1...10_000)
+        archiveInterval = try values.period("archive-interval")
+        trialInterval = try values.period("backup-verify-interval")
         guard location.isBucket || !text.contains("://") else {
             throw UsageError(message: "--backup-to must be a directory or s3://BUCKET/PREFIX")
         }
@@ -96,14 +93,6 @@ struct BackupSchedule: Sendable {
         ) { [keyFile] in
             try BackupKeys(path: keyFile)
         }
-    }
-
-    private static func period(_ flag: String, _ values: FlagValues) throws(UsageError) -> Duration {
-        let period: Duration = .nanoseconds(GoDuration.nanoseconds(values[flag]) ?? -1)
-        guard period == .zero || period >= .seconds(1) else {
-            throw UsageError(message: "--\(flag) must be 0, or at least 1s")
-        }
-        return period
     }
 
     func makeState() -> BackupState {

@@ -82,13 +82,13 @@ extension FileCommand {
         guard !(values.isGiven("password-file") && values.isGiven("data-dir")) else {
             throw UsageError(message: "--password-file has no effect with --data-dir", exitCode: 2)
         }
-        let endSlot = values.isGiven("before-slot") ? UInt64(values["before-slot"]) : nil
+        let endSlot: UInt64? = values.isGiven("before-slot") ? values.integer("before-slot") : nil
         guard !values.isGiven("before-slot") || endSlot != nil && values.isGiven("data-dir") else {
             throw UsageError(
                 message: "--before-slot requires a slot number and the --data-dir of a stopped member",
                 exitCode: 2)
         }
-        let ignoresChecksums: Bool = GoSyntax.bool(values["ignore-checksums"]) == true
+        let ignoresChecksums: Bool = values.isTrue("ignore-checksums")
         guard !ignoresChecksums || values.isGiven("data-dir") else {
             throw UsageError(
                 message: "--ignore-checksums requires the --data-dir of a stopped member", exitCode: 2)

@@ -15,9 +15,9 @@ enum MigrateCommand {
     static func run(_ arguments: [String]) -> Int32 {
         var fence: CutoverFence?
         defer { fence?.end() }
-        return AdminCommand.migrate.run(arguments) { (name: String, flags: inout [String: String]) in
+        return AdminCommand.migrate.run(arguments) { (name: String, flags: inout AdminFlags) in
             if name == "fence" { return try FenceCommand(flags).run() }
-            if name == "cutover", flags["endpoint"] == nil, flags["force"].flatMap(GoSyntax.bool) != true {
+            if name == "cutover", flags["endpoint"] == nil, !flags.isTrue("force") {
                 fence = CutoverFence(try AdminClient(flags))
             }
             guard
@@ -51,9 +51,9 @@ enum MigrateCommand {
         return String(cString: directory) + "/" + path
     }
 
-    private static func createStandby(of source: MigrationSource, _ flags: [String: String]) throws -> Int32 {
+    private static func createStandby(of source: MigrationSource, _ flags: AdminFlags) throws -> Int32 {
         let allowed: [String] = MigrationSource.parameters + AdminCommand.standbyFlagNames + ["data-dir"]
-        if let flag: String = flags.keys.sorted().first(where: { !allowed.contains($0) }) {
+        if let flag: String = flags.names.first(where: { !allowed.contains($0) }) {
             throw UsageError(message: "--\(flag) does not apply to a new standby", exitCode: 2)
         }
         let own: [String] = ["name", "data-dir", "initial-advertise-peer-urls"].compactMap { (name: String) in

@@ -87,7 +87,7 @@ struct RestoreCommand {
     }
 
     private static func jump(_ values: FlagValues, keepsRevisions: Bool) throws(UsageError) -> RevisionJump? {
-        let keeps: Bool? = values.given["keep-revisions"].flatMap(GoSyntax.bool)
+        let keeps: Bool? = values.givenBool("keep-revisions")
         guard values.isGiven("bump-revision") || values.isTrue("mark-compacted") else {
             return keeps ?? keepsRevisions ? nil : RevisionJump(toClockAt: 0)
         }
@@ -95,7 +95,7 @@ struct RestoreCommand {
             throw UsageError(
                 message: "--keep-revisions contradicts --bump-revision and --mark-compacted", exitCode: 2)
         }
-        guard let distance = Int64(values["bump-revision"]), distance < 1 << 60 else {
+        guard let distance: Int64 = values.integer("bump-revision"), distance < 1 << 60 else {
             throw UsageError(message: "--bump-revision must be less than 2^60")
         }
         var jump = RevisionJump(by: distance)

@@ -1,4 +1,3 @@
-import Automata
 import CommandSupport
 import Coordination
 import Runtime
@@ -7,21 +6,15 @@ import TextForms
 extension AutopilotSettings {
     /// - Parameter server: Has the initial members and the join options already.
     init(_ values: FlagValues, server: ServerOptions) throws(UsageError) {
-        func span(_ flag: String) throws(UsageError) -> TimeSpan {
-            guard let nanoseconds: Int64 = SettingDuration.nanoseconds(values[flag]), nanoseconds >= 0 else {
-                throw UsageError(message: "--\(flag) must be a duration that is not negative")
-            }
-            return TimeSpan(nanoseconds: UInt64(nanoseconds))
-        }
         self.init()
-        wantsRemoval = values.given["auto-remove-dead-members"].flatMap(GoSyntax.bool)
+        wantsRemoval = values.givenBool("auto-remove-dead-members")
         clusterSize = try Self.clusterSize(values["cluster-size"])
         bootstrapSize = server.join?.expected ?? 0
         minVoters = try values.number("min-voters")
-        deadTimeout = try span("dead-member-timeout")
-        contactThreshold = try span("member-contact-threshold")
+        deadTimeout = try values.timeSpan("dead-member-timeout")
+        contactThreshold = try values.timeSpan("member-contact-threshold")
         maxLagEntries = try values.number("member-max-lag")
-        stabilizationTime = try span("member-stabilization-time")
+        stabilizationTime = try values.timeSpan("member-stabilization-time")
         delaysPromotion = values.isGiven("member-stabilization-time")
         let listsOnlyItself: Bool =
             server.initialCluster.count { !$0.isLearner } == 1 && values["discovery-srv"].isEmpty

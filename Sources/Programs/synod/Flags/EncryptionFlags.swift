@@ -39,10 +39,10 @@ struct EncryptionFlags {
         let identity: TLSSettings.Identity
         if let stored = try Self.identity(certificate, key, values) {
             identity = stored
-        } else if GoSyntax.bool(values[makesOwn]) == true {
+        } else if values.isTrue(makesOwn) {
             identity = .made(
                 names: Set(urls.map(\.host).filter { !$0.isEmpty } + ["localhost", "127.0.0.1"]).sorted(),
-                years: Int(values["self-signed-cert-validity"]) ?? 1)
+                years: values.integer("self-signed-cert-validity") ?? 1)
         } else if let url = urls.first(where: \.isEncrypted) {
             throw UsageError(
                 message:
@@ -59,12 +59,11 @@ struct EncryptionFlags {
         if let url = urls.first(where: { !$0.isEncrypted }) {
             notices.append("\(url.text) is served without TLS although a certificate is configured")
         }
-        func path(_ flag: String) -> String? { values[flag].isEmpty ? nil : values[flag] }
         var settings = TLSSettings(
-            identity: identity, authorities: path(authorities).map { .init(path: $0) })
+            identity: identity, authorities: values.nonemptyText(authorities).map { .init(path: $0) })
         // As with etcd's, who names authorities wants to see what they have signed.
         let wantsCertificates =
-            GoSyntax.bool(values[self.wantsCertificates]) == true || settings.authorities != nil
+            values.isTrue(self.wantsCertificates) || settings.authorities != nil
         settings.clientCertificates = wantsCertificates ? .need : .none
         if wantsCertificates, settings.authorities == nil, !urls.isEmpty {
             throw UsageError(

@@ -1,7 +1,6 @@
 import CommandSupport
-import TextForms
 
-// Values in the forms that several settings have.
+// Accessors for the flags that hold addresses.
 extension FlagValues {
     /// URLs to listen on. Only an address can be bound: a name could mean several, or another machine.
     func addresses(_ flag: String) throws(UsageError) -> [ServerURL] {
@@ -34,21 +33,4 @@ extension FlagValues {
         return urls
     }
 
-    func number(_ flag: String) throws(UsageError) -> Int {
-        guard let number = UInt32(self[flag]) else {
-            throw UsageError(message: "--\(flag)=\(self[flag]) is too large; the maximum is \(UInt32.max)")
-        }
-        return Int(number)
-    }
-
-    /// Nil for zero, which is how these flags say never.
-    func duration(_ flag: String) -> Duration? {
-        let nanoseconds = GoDuration.nanoseconds(self[flag]) ?? 0
-        return nanoseconds > 0 ? .nanoseconds(nanoseconds) : nil
-    }
-
-    func isTrue(_ flag: String) -> Bool { GoSyntax.bool(self[flag]) == true }
-
-    /// What stands between commas or line ends.
-    func list(_ flag: String) -> [String] { SettingList.items(self[flag]) }
 }

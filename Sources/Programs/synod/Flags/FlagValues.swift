@@ -5,7 +5,7 @@ import CommandSupport
 /// The order is etcd's: a configuration file overrides everything else; a flag given both on the command
 /// line and in the environment is an error, because one of the two is not what the operator thinks.
 /// Unlike etcd, the server does not start if the file would override any setting with another value.
-struct FlagValues: Equatable, Sendable {
+struct FlagValues: FlagSource, Equatable, Sendable {
     /// By the flag's own name; only what was given.
     private(set) var given: [String: String] = [:]
     /// Sentences for the log.
@@ -74,6 +74,12 @@ struct FlagValues: Equatable, Sendable {
         }
         return given[name] ?? standard
     }
+
+    /// Returns the default if the flag is not given.
+    func text(_ name: String) -> String? { self[name] }
+
+    /// Returns nil if the flag is not given, for a flag whose default depends on other settings.
+    func givenBool(_ name: String) -> Bool? { isGiven(name) ? bool(name) : nil }
 
     /// Adds what holds where nothing is given.
     mutating func supply(_ beneath: [String: String]) { given.merge(beneath) { own, _ in own } }

@@ -1,6 +1,5 @@
 import CommandSupport
 import Coordination
-import TextForms
 
 extension ServerFlag.Section {
     static let history = Self(title: "Change history and audit log")
@@ -38,11 +37,8 @@ struct HistorySettings: Sendable {
 
     /// - Parameter quotaBytes: zero if the store has no quota.
     init(_ values: FlagValues, quotaBytes: Int) throws(UsageError) {
-        let period: Duration = .nanoseconds(GoDuration.nanoseconds(values["history-retention"]) ?? -1)
-        guard period == .zero || period >= .seconds(1) else {
-            throw UsageError(message: "--history-retention must be 0, or at least 1s")
-        }
-        auditLogPath = values["audit-log"].isEmpty ? nil : values["audit-log"]
+        let period: Duration = try values.period("history-retention")
+        auditLogPath = values.nonemptyText("audit-log")
         let bytes: Int = try values.number("history-max-bytes")
         guard period > .zero else {
             guard bytes == 0, auditLogPath == nil else {

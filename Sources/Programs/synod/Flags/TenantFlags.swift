@@ -87,7 +87,7 @@ enum TenantLimits {
                     throw wrong("expected an IP address, a CIDR block or *")
                 }
                 subject = .addresses(block)
-                // Release 0.4 accepts this order, so it must not stop the start.
+                // Existing configurations have this order, so it must not stop the start.
                 if blocks.contains(where: { $0.contains(block) }) {
                     notices.append(
                         wrong("this item has no effect, because an earlier block contains it; put it first")

@@ -59,14 +59,11 @@ struct ServeSettings: Sendable {
         }
         server = ServerOptions(dataDirectory: directory)
         server.name = name
-        server.logDirectory = values["wal-dir"].isEmpty ? nil : values["wal-dir"]
+        server.logDirectory = values.nonemptyText("wal-dir")
         server.clusterState = values["initial-cluster-state"] == "new" ? .new : .existing
         server.clusterToken = values["initial-cluster-token"]
         server.synchronises = !values.isTrue("unsafe-no-fsync")
-        server.walSegmentBytes = try values.number("unsafe-wal-segment-bytes")
-        guard (8192...64 << 20).contains(server.walSegmentBytes) else {
-            throw UsageError(message: "--unsafe-wal-segment-bytes must be from 8192 to \(64 << 20)")
-        }
+        server.walSegmentBytes = try values.integer("unsafe-wal-segment-bytes", in: 8192...64 << 20)
         logOutputs = values.list("log-outputs")
         if logOutputs.isEmpty { logOutputs = ["default"] }
         if logOutputs.count > 1, logOutputs.contains("default") {
@@ -90,7 +87,7 @@ struct ServeSettings: Sendable {
         try takeJoin(values)
         try takeTimes(values)
         try takeLimits(values)
-        let keepsRevisions: Bool? = values.given["keep-revisions"].flatMap(GoSyntax.bool)
+        let keepsRevisions: Bool? = values.givenBool("keep-revisions")
         if server.forcesNewCluster, keepsRevisions != true {
             server.revisionJump = RevisionJump(toClockAt: 0)
         } else if !server.forcesNewCluster, keepsRevisions == true {
@@ -252,29 +249,26 @@ struct ServeSettings: Sendable {
 
     private mutating func takeLimits(_ values: FlagValues) throws(UsageError) {
         server.checkpointEntries = try values.number("snapshot-count")
-        server.forcesNewCluster = GoSyntax.bool(values["force-new-cluster"]) == true
-        server.comparesAtStart = GoSyntax.bool(values["initial-corrupt-check"]) == true
+        server.forcesNewCluster = values.isTrue("force-new-cluster")
+        server.comparesAtStart = values.isTrue("initial-corrupt-check")
         let comparisons =
             ["corrupt-check-time"]
-            + (GoSyntax.bool(values["compact-hash-check-enabled"]) == true ? ["compact-hash-check-time"] : [])
-        server.comparisonInterval = comparisons.compactMap { GoDuration.nanoseconds(values[$0]) }
-            .filter { $0 > 0 }.min().map { TimeSpan(nanoseconds: UInt64($0)) }
-        guard let scrub = GoDuration.nanoseconds(values["scrub-interval"]), scrub >= 0 else {
-            throw UsageError(message: "--scrub-interval must not be negative")
-        }
-        server.scrubInterval = scrub == 0 ? nil : TimeSpan(nanoseconds: UInt64(scrub))
+            + (values.isTrue("compact-hash-check-enabled") ? ["compact-hash-check-time"] : [])
+        server.comparisonInterval = comparisons.compactMap(values.positiveTimeSpan).min()
+        let scrub: TimeSpan = try values.timeSpan("scrub-interval")
+        server.scrubInterval = scrub.nanoseconds == 0 ? nil : scrub
         if server.checkpointEntries == 0 {
             throw UsageError(message: "--snapshot-count must be >0 (set to 0)")
         }
         server.catchUpEntries = try values.number("snapshot-catchup-entries")
         server.memoryBytes = ProcessResources.memoryBytes
-        let followerLog: Int = Int(clamping: UInt64(values["max-follower-log-bytes"]) ?? .max)
+        let followerLog: Int = values.integer("max-follower-log-bytes") ?? .max
         server.followerLogBytes =
             followerLog > 0 ? followerLog : min(server.memoryBytes / 8, 4 << 30)
-        let quota = Int(values["quota-backend-bytes"]) ?? 0
+        let quota: Int = values.integer("quota-backend-bytes") ?? 0
         server.limits.quotaBytes = quota == 0 ? 2 << 30 : max(quota, 0)
-        server.restoresVotes = GoSyntax.bool(values["auto-restore-votes"]) != false
-        server.disarmsNoSpace = GoSyntax.bool(values["auto-disarm-nospace"]) == true
+        server.restoresVotes = values.bool("auto-restore-votes") != false
+        server.disarmsNoSpace = values.isTrue("auto-disarm-nospace")
         server.apiQuotaBytes = try Self.apiQuotas(values)
     }
 

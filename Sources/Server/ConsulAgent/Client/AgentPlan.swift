@@ -115,7 +115,7 @@ package struct AgentPlan: Sendable {
         routing = try ServerRouting(caFile: line.text("ca-file"))
         localSettings = LocalAgent.Settings(node: text("node", hostName))
         localSettings.directory = line.text("data-dir").flatMap { $0.isEmpty ? nil : $0 }
-        localSettings.scripts = line.has("script-checks") ? .all : .none
+        localSettings.scripts = line.isTrue("script-checks") ? .all : .none
         servers = try SettingList.items(text("join", "")).map(routing.routes(to:))
         guard !servers.isEmpty else {
             throw UsageError(message: "no servers to forward requests to; set --join=10.0.0.1,10.0.0.2")

@@ -7,12 +7,12 @@ import NIOCore
 
 /// `synod migrate fence`: runs on a machine of the source until the cutover has stopped its server, and then forwards clients.
 package struct FenceCommand {
-    private let flags: [String: String]
+    private let flags: AdminFlags
     private let targets: [ServerURL]
     private let session: FenceSession
     private let signals = Signals([SIGINT, SIGTERM])
 
-    package init(_ flags: [String: String]) throws {
+    package init(_ flags: AdminFlags) throws {
         self.flags = flags
         guard flags["json"] == nil, flags["forward-from"] == nil || flags["forward-to"] != nil else {
             throw UsageError(
@@ -22,7 +22,7 @@ package struct FenceCommand {
             try ServerURL("http://" + trimmed($0))
         }
         _ = try flags["forward-from"].map(SocketAddress.init(hostAndPort:))
-        var shared: [String: String] = flags
+        var shared: AdminFlags = flags
         // Several clients must not ask for the password several times.
         if let user: String = flags["user"], !user.contains(":"), flags["password-file"] == nil {
             shared["user"] =

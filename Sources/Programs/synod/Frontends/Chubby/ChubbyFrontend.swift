@@ -33,7 +33,7 @@ struct ChubbyFrontend: Frontend {
         if needsAddresses || context.personality == .synod {
             addresses = try values.socketAddresses("listen-chubby")
         }
-        advertised = values["advertise-chubby"].isEmpty ? nil : trimmed(values["advertise-chubby"])
+        advertised = values.nonemptyText("advertise-chubby").map { trimmed($0) }
         if let advertised, advertised.contains(",") || (try? ServerURL("http://" + advertised)) == nil {
             throw UsageError(message: "--advertise-chubby takes one HOST:PORT")
         }
@@ -44,7 +44,8 @@ struct ChubbyFrontend: Frontend {
         rules.administrator = values["chubby-administrator"]
         rules.mostNodes = UInt64(try values.number("chubby-quota-nodes"))
         rules.mostBytes = UInt64(try values.number("chubby-quota-bytes"))
-        guard let span = values.duration("chubby-lease"), (.seconds(1) ... .seconds(600)).contains(span)
+        guard let span = values.positiveDuration("chubby-lease"),
+            (.seconds(1) ... .seconds(600)).contains(span)
         else {
             throw UsageError(message: "--chubby-lease must be from 1s to 10m")
         }

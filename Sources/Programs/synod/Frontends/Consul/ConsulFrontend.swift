@@ -81,12 +81,7 @@ struct ConsulFrontend: Frontend {
         for text in values.list("consul-recursors") where !text.isEmpty {
             server.nameServers.append(try Self.nameServer(text))
         }
-        server.maxBodyBytes = try values.number("consul-max-body-bytes")
-        guard AgentSecurity.bodyBytesRange.contains(server.maxBodyBytes) else {
-            throw UsageError(
-                message: "--consul-max-body-bytes must be from \(AgentSecurity.bodyBytesRange.lowerBound) to "
-                    + "\(AgentSecurity.bodyBytesRange.upperBound)")
-        }
+        server.maxBodyBytes = try values.integer("consul-max-body-bytes", in: AgentSecurity.bodyBytesRange)
         server.stop = { kill(getpid(), SIGTERM) }
         server.requestLimits = try RequestLimits(values)
     }

@@ -30,17 +30,10 @@ extension RequestLimits {
     }
 
     init(_ values: FlagValues) throws(UsageError) {
-        // Lower limits would have no effect on the requests that an event loop serves by itself.
-        func number(_ flag: String, atLeast minimum: Int) throws(UsageError) -> Int {
-            let number = try values.number(flag)
-            guard number >= minimum else {
-                throw UsageError(message: "--\(flag) must be at least \(minimum)")
-            }
-            return number
-        }
         self.init()
-        maxWorkUnits = try number("consul-max-request-work", atLeast: 1000)
-        maxResponseBytes = try number("consul-max-response-bytes", atLeast: 256 << 10)
-        maxQueuedRequests = try number("consul-max-queued-requests", atLeast: 1)
+        // Lower limits would have no effect on the requests that an event loop serves by itself.
+        maxWorkUnits = try values.number("consul-max-request-work", atLeast: 1000)
+        maxResponseBytes = try values.number("consul-max-response-bytes", atLeast: 256 << 10)
+        maxQueuedRequests = try values.number("consul-max-queued-requests", atLeast: 1)
     }
 }

@@ -23,10 +23,7 @@ extension EtcdFrontend {
                 && clientURLs.allSatisfy { $0.isEncrypted || $0.socketPath != nil }
         }
         access.tokens = try Self.tokens(values, read: context.read)
-        guard let cost = Int(values["bcrypt-cost"]), (4...31).contains(cost) else {
-            throw UsageError(message: "--bcrypt-cost must be from 4 to 31")
-        }
-        access.passwordCost = cost
+        access.passwordCost = try values.integer("bcrypt-cost", in: 4...31)
         access.origins = Set(values.list("cors"))
         access.hosts = Set(values.list("host-whitelist"))
     }
@@ -37,10 +34,7 @@ extension EtcdFrontend {
         let parts = values["auth-token"].split(separator: ",").map(trimmed)
         switch parts.first {
         case nil, "simple":
-            guard let seconds = Int64(values["auth-token-ttl"]), (1...1_000_000_000).contains(seconds) else {
-                throw UsageError(message: "--auth-token-ttl must be from 1 to 1000000000 seconds")
-            }
-            return .own(seconds: seconds)
+            return .own(seconds: try values.integer("auth-token-ttl", in: 1...1_000_000_000, unit: "seconds"))
         case "jwt": break
         default: throw UsageError(message: "--auth-token=\(values["auth-token"]): expected simple or jwt")
         }

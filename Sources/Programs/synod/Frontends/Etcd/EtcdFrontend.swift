@@ -7,7 +7,6 @@ import GRPC
 import NIOCore
 import Runtime
 import TLS
-import TextForms
 
 /// etcd's clients: gRPC, JSON and pages.
 struct EtcdFrontend: Frontend {
@@ -63,14 +62,13 @@ struct EtcdFrontend: Frontend {
         transactionOperations = try values.number("max-txn-ops")
         requestBytes = try values.number("max-request-bytes")
         concurrentStreams = UInt32(try values.number("max-concurrent-streams"))
-        progressInterval = Self.progressInterval(
-            values["watch-progress-notify-interval"], &context.notices)
+        progressInterval = Self.progressInterval(values, &context.notices)
         // A message is larger than the request in it; etcd grants the same.
         grpc.maxMessageBytes = requestBytes + (512 << 10)
         grpc.concurrentStreams = concurrentStreams == .max ? nil : concurrentStreams
-        grpc.minimumPingInterval = values.duration("grpc-keepalive-min-time")
-        grpc.keepaliveInterval = values.duration("grpc-keepalive-interval")
-        grpc.keepaliveTimeout = values.duration("grpc-keepalive-timeout") ?? grpc.keepaliveTimeout
+        grpc.minimumPingInterval = values.positiveDuration("grpc-keepalive-min-time")
+        grpc.keepaliveInterval = values.positiveDuration("grpc-keepalive-interval")
+        grpc.keepaliveTimeout = values.positiveDuration("grpc-keepalive-timeout") ?? grpc.keepaliveTimeout
         tracing = try Self.tracing(values)
         try takeSecurity(values, &context)
     }
@@ -115,11 +113,13 @@ struct EtcdFrontend: Frontend {
     }
 
     /// Zero and less are the default, and what is too short is as short as may be: as etcd has it.
-    private static func progressInterval(_ text: String, _ notices: inout [String]) -> TimeSpan {
-        let nanoseconds = GoDuration.nanoseconds(text) ?? 0
-        if nanoseconds <= 0 { return .seconds(600) }
+    private static func progressInterval(_ values: FlagValues, _ notices: inout [String]) -> TimeSpan {
+        let flag = "watch-progress-notify-interval"
+        guard let nanoseconds: UInt64 = values.positiveTimeSpan(flag)?.nanoseconds else {
+            return .seconds(600)
+        }
         if nanoseconds < 100_000_000 {
-            notices.append("--watch-progress-notify-interval=\(text) is below the minimum; using 100ms")
+            notices.append("--\(flag)=\(values[flag]) is below the minimum; using 100ms")
             return .milliseconds(100)
         }
         return .milliseconds(.init(nanoseconds / 1_000_000))
@@ -136,10 +136,8 @@ struct EtcdFrontend: Frontend {
         settings.port = Int(port)
         settings.service = values["distributed-tracing-service-name"]
         settings.instance = values["distributed-tracing-instance-id"]
-        guard let samples = UInt32(values["distributed-tracing-sampling-rate"]), samples <= 1_000_000 else {
-            throw UsageError(message: "--distributed-tracing-sampling-rate must be between 0 and 1000000")
-        }
-        settings.samplesPerMillion = samples
+        settings.samplesPerMillion = try values.integer(
+            "distributed-tracing-sampling-rate", in: 0...1_000_000)
         return settings
     }
 }

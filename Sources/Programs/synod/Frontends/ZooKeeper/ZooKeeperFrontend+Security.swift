@@ -37,7 +37,7 @@ extension ZooKeeperFrontend {
         server.superDigest = try Self.superDigest(values, algorithm)
         authentication.takesCertificates =
             encryption.map { $0.clientCertificates != .none } ?? false
-        authentication.certificateSuperUser = Self.given("zookeeper-x509-super-user", in: values)
+        authentication.certificateSuperUser = values.nonemptyText("zookeeper-x509-super-user")
         try takeLogins(values, &authentication, &context)
         let superUsers: [String] = values.list("zookeeper-super-user")
         (authentication.superUser, authentication.moreSuperUsers) = (
@@ -62,7 +62,7 @@ extension ZooKeeperFrontend {
         _ values: FlagValues, _ authentication: inout AuthenticationSettings, _ context: inout FrontendContext
     ) throws(UsageError) {
         var kerberos: KerberosLogin?
-        if let path: String = Self.given("zookeeper-login-file", in: values) {
+        if let path: String = values.nonemptyText("zookeeper-login-file") {
             let properties: [String: String] = Dictionary(JVMFlags.all(in: ProcessInput.environment)) { $1 }
             let file = try LoginFile(text: try context.read(path), path: path, properties: properties)
             let name: String = values["zookeeper-login-section"]
@@ -96,17 +96,15 @@ extension ZooKeeperFrontend {
         } catch { throw UsageError(message: "\(error)") }
     }
 
-    private static func given(_ flag: String, in values: FlagValues) -> String? {
-        values[flag].isEmpty ? nil : values[flag]
-    }
-
     /// Returns the superuser's digest, or throws if no password could match it. The message leaves out the
     /// value, which is often the password itself.
     private static func superDigest(_ values: FlagValues, _ algorithm: DigestAlgorithm) throws(UsageError)
         -> [UInt8]?
     {
         let flag = "zookeeper-super-digest"
-        guard let digest = given(flag, in: values).map({ Array(Secrets.token($0).utf8) }) else { return nil }
+        guard let digest = values.nonemptyText(flag).map({ Array(Secrets.token($0).utf8) }) else {
+            return nil
+        }
         let parts = digest.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
         // A login is compared with the encoded form, so only the canonical encoding can match.
         guard parts.count == 2, !parts[0].isEmpty,
@@ -143,7 +141,9 @@ extension ZooKeeperFrontend {
         _ values: FlagValues, _ notices: inout [String]
     ) throws(UsageError) -> TLSSettings {
         func store(_ flag: String) -> TLSSettings.Store? {
-            given(flag, in: values).map { TLSSettings.Store(path: $0, password: values["\(flag)-password"]) }
+            values.nonemptyText(flag).map {
+                TLSSettings.Store(path: $0, password: values["\(flag)-password"])
+            }
         }
         guard let identity = store("zookeeper-key-store") else {
             throw UsageError(message: "--zookeeper-key-store must name the server's certificate and key")

@@ -55,17 +55,10 @@ struct ZooKeeperFrontend: Frontend {
         }
         adminAddresses = try values.socketAddresses("zookeeper-admin-address")
         metricsAddresses = try values.socketAddresses("zookeeper-metrics-address")
-        guard let tick = Int64(values["zookeeper-tick-time"]), (1...1_000_000).contains(tick) else {
-            throw UsageError(message: "--zookeeper-tick-time must be from 1 to 1000000 milliseconds")
-        }
-        server.tickTime = tick
+        server.tickTime = try values.integer("zookeeper-tick-time", in: 1...1_000_000, unit: "milliseconds")
         try Self.takeSessionTimeouts(values, &server)
-        server.maxClientConnections = Int(values["zookeeper-max-client-connections"]) ?? 0
-        guard let bytes = Int(values["zookeeper-max-request-bytes"]), (1_024...(1 << 30)).contains(bytes)
-        else {
-            throw UsageError(message: "--zookeeper-max-request-bytes must be from 1024 to 1073741824")
-        }
-        server.maxFrameBytes = bytes
+        server.maxClientConnections = values.integer("zookeeper-max-client-connections") ?? 0
+        server.maxFrameBytes = try values.integer("zookeeper-max-request-bytes", in: 1_024...1 << 30)
         server.answeredWords = values.list("zookeeper-4lw-whitelist")
         // `zkServer.sh status` depends on this command.
         if !server.answeredWords.isEmpty, !server.answeredWords.contains(where: ["srvr", "*"].contains) {
@@ -82,7 +75,7 @@ struct ZooKeeperFrontend: Frontend {
         server.servesReadsAlone = values.isTrue("zookeeper-read-only")
         // By this word clients look for a server that can write again.
         if server.servesReadsAlone { server.answeredWords.append("isro") }
-        let answer = Int(values["zookeeper-max-answer-bytes"]) ?? 0
+        let answer: Int = values.integer("zookeeper-max-answer-bytes") ?? 0
         server.maxAnswerBytes = answer == 0 ? nil : answer
         let mirror = values["zookeeper-mirror"]
         if !mirror.isEmpty { server.mirror = mirror == "off" ? [] : Array(mirror.utf8) }
@@ -127,10 +120,8 @@ struct ZooKeeperFrontend: Frontend {
         _ values: FlagValues, _ settings: inout ZooKeeperSettings
     ) throws(UsageError) {
         func given(_ flag: String) throws(UsageError) -> Int64? {
-            guard let time = Int64(values[flag]), time <= Int32.max else {
-                throw UsageError(message: "--\(flag)=\(values[flag]) is too large")
-            }
-            return time == 0 ? nil : time
+            let time: Int = try values.number(flag, atMost: UInt32(Int32.max))
+            return time == 0 ? nil : Int64(time)
         }
         settings.minSessionTimeout = try given("zookeeper-min-session-timeout")
         settings.maxSessionTimeout = try given("zookeeper-max-session-timeout")
