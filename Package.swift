@@ -224,7 +224,7 @@ let modules: [Module] = [
         "ScheduledBackups", in: .server, layer: 8,
         uses: """
             Automata CCrypto CommandSupport Coordination Endpoints TLS WriteAheadLog FileAccess TextForms
-            AgeEncryption Replica Runtime NIOCore NIOPosix NIOHTTP1
+            AdminAPI AgeEncryption Replica Runtime NIOCore NIOPosix NIOHTTP1
             """),
     Module(
         "ChubbyCLI", in: .clients, layer: 8,
@@ -262,13 +262,32 @@ let modules: [Module] = [
             COldGlibc CSockets NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
     Module(
-        "synod", in: .programs, layer: 10,
+        "ServerConfiguration", in: .server, layer: 9,
         uses: """
-            Automata Paxos Replica Coordination WriteAheadLog LMDBStore Runtime Listening GRPC HTTP TLS
-            Endpoints EtcdDialect ZooKeeperDialect ConsulDialect ChubbyProtocol ChubbyDialect
-            CommandSummaries CommandSupport ConsulCLI ConsulAgent ChubbyCLI ChubbyProxy AdminAPI
-            AdminCLI ScheduledBackups Migration TextForms CLinux CJemalloc CResolver CYaml FileAccess CSockets
-            COldGlibc NIOCore NIOPosix NIOHTTP1 ArgumentParser
+            CYaml CommandSupport ConsulDialect Coordination Endpoints FileAccess Runtime ScheduledBackups
+            TLS TextForms ZooKeeperDialect
+            """),
+    Module(
+        "ServerHost", in: .server, layer: 10,
+        uses: """
+            AdminAPI Automata CJemalloc CLinux CResolver ChubbyDialect ChubbyProtocol CommandSupport
+            ConsulAgent ConsulCLI ConsulDialect Coordination Endpoints EtcdDialect FileAccess GRPC HTTP
+            LMDBStore Listening Migration NIOCore NIOPosix Replica Runtime ScheduledBackups
+            ServerConfiguration TLS TextForms WriteAheadLog ZooKeeperDialect
+            """),
+    Module(
+        "ServerCommands", in: .server, layer: 11,
+        uses: """
+            AdminAPI AdminCLI ArgumentParser Automata CommandSupport Coordination EtcdDialect FileAccess
+            Migration NIOCore Runtime ScheduledBackups ServerConfiguration ServerHost TLS TextForms
+            WriteAheadLog ZooKeeperDialect
+            """),
+    Module(
+        "synod", in: .programs, layer: 12,
+        uses: """
+            AdminCLI ArgumentParser CJemalloc COldGlibc CSockets ChubbyCLI ChubbyProxy CommandSummaries
+            CommandSupport ConsulAgent ConsulCLI FileAccess ServerCommands ServerConfiguration ServerHost
+            TextForms
             """),
 ]
 
@@ -325,7 +344,10 @@ let tests: [Module] = [
     Module("ConsulNodeTests", uses: "ConsulNode ConsulWire Automata Coordination TextForms"),
     Module(
         "CounterTests",
-        uses: "synod CommandSupport Coordination Endpoints Listening Runtime NIOCore NIOPosix"),
+        uses: """
+            CommandSupport Coordination Endpoints Listening NIOCore NIOPosix Runtime ServerConfiguration
+            ServerHost
+            """),
     Module("DNSTests", uses: "DNS"),
     Module(
         "EtcdDialectTests",
@@ -371,10 +393,11 @@ let tests: [Module] = [
             """),
     Module("SynodTestingTests", uses: "SynodClient SynodTesting"),
     Module(
-        "SynodTests",
+        "ServerHostTests",
         uses: """
-            synod Runtime Coordination Listening TLS EtcdDialect ZooKeeperDialect WriteAheadLog TextForms
-            CommandSupport ConsulCLI ConsulAgent ScheduledBackups Endpoints
+            CommandSupport ConsulAgent ConsulCLI Coordination Endpoints EtcdDialect Listening Runtime
+            ScheduledBackups ServerCommands ServerConfiguration ServerHost TLS TextForms WriteAheadLog
+            ZooKeeperDialect
             """),
     Module("TLSTests", uses: "TLS Listening NIOCore NIOEmbedded NIOPosix NIOSSL"),
     Module(
@@ -561,7 +584,9 @@ func swiftSettings(of module: Module) -> [SwiftSetting] {
 /// Optimization makes a module four times as slow to compile, so each profile spends it only where that pays.
 func staysUnoptimized(_ module: Module) -> Bool {
     // These read flags, connect the other modules and print. Loops over data belong in lower layers.
-    let wiring: [String] = ["synod", "SynodGroup", "StudyCommands", "Lab"]
+    let wiring: [String] = [
+        "synod", "ServerCommands", "ServerConfiguration", "ServerHost", "SynodGroup", "StudyCommands", "Lab",
+    ]
     // Tests send little work through these.
     let lightlyUsed: [String] = [
         "AdminAPI", "AdminCLI", "ChubbyCLI", "ChubbyProxy", "ConsulAgent", "ConsulCLI", "ConsulRPC",

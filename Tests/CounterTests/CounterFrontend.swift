@@ -4,7 +4,8 @@ import NIOCore
 import Runtime
 
 @testable import CommandSupport
-@testable import synod
+@testable import ServerConfiguration
+@testable import ServerHost
 
 /// The counters' place at the front door.
 struct CounterFrontend: Frontend {

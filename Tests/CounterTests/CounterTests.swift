@@ -6,7 +6,8 @@ import Runtime
 import Testing
 
 @testable import CommandSupport
-@testable import synod
+@testable import ServerConfiguration
+@testable import ServerHost
 
 /// A family of clients that only tests have: what the page "Where do I add…" says of one is true.
 @Suite("A family of clients of one's own", .serialized) struct CounterTests {

@@ -138,7 +138,7 @@ def check_complete(command: str, found: set[str], listed: set[str]) -> None:
 def server_table(flags: Flags) -> str:
     found = {name for name in flags.by_name if name.startswith("listen-")}
     # Each API declares its listen flags, and not all of them begin with "listen-".
-    for names in re.findall(r"listenFlags:\s*\[([^]]*)\]", "".join(sources("Programs/synod"))):
+    for names in re.findall(r"listenFlags:\s*\[([^]]*)\]", "".join(sources("Server/ServerHost"))):
         found.update(re.findall(r'"([\w-]+)"', names))
     check_complete("serve", found, {listener.flag for listener in SERVER})
     text = table(HEADER, [row(listener, flags[listener.flag].default) for listener in SERVER])

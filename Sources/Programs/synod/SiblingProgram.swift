@@ -1,6 +1,7 @@
 import CommandSupport
 import FileAccess
 import Glibc
+import ServerHost
 
 /// A binary that is installed in the same directory as `synod`, and implements some of its commands.
 ///

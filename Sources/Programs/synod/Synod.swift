@@ -7,13 +7,12 @@ import CommandSummaries
 import CommandSupport
 import ConsulAgent
 import ConsulCLI
-import ConsulDialect
-import EtcdDialect
 import FileAccess
 import Glibc
-import Runtime
+import ServerCommands
+import ServerConfiguration
+import ServerHost
 import TextForms
-import ZooKeeperDialect
 
 /// The command. `serve` reads its flags as etcd does; a link named `etcd` is `serve` with etcd's names, one named `etcdutl`
 /// deals with snapshots as etcd's tool does, one named `zkServer.sh` starts and asks a server as Apache's script does, and
@@ -190,21 +189,5 @@ struct Subcommand: Sendable {
             }
             return 0
         }
-    }
-}
-
-enum Versions {
-    static let synod = Release.current.description
-    /// The version whose API this is; clients decide by it what they may ask.
-    static let etcd: String = EtcdServer.version
-    /// What a cluster of that version agrees on.
-    static let etcdAPI: String = EtcdServer.apiVersion
-    /// The version of Apache ZooKeeper whose behaviour is offered.
-    static let zooKeeper = ZooKeeperServer.version
-    /// The version of HashiCorp's Consul whose behaviour is offered.
-    static let consul = ConsulServer.version
-    /// The benchmarks and `scripts/package` refuse a binary whose line says "not optimized".
-    static var line: String {
-        "synod \(synod) (serves the API of etcd \(etcd)\(BuildProfile.isOptimized ? "" : "; not optimized"))"
     }
 }

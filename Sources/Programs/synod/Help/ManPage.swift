@@ -1,4 +1,5 @@
 import CommandSupport
+import ServerHost
 import TextForms
 
 /// The man page synod(1) in roff, made from the help of each subcommand.
