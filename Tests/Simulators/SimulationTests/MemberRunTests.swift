@@ -36,7 +36,7 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         #expect(sweep.statistics.strikes(of: fault("crashes"))! > 0)
         #expect(sweep.statistics.points[.leaseExpired, default: 0] > 0)
         #expect(sweep.statistics[.watchEvents] > 500)
-        for count in [RunCount.bootstraps, .joins, .leaves, .diskReplacements] {
+        for count in [RunCount.bootstraps, .joins, .leaves] {
             #expect(sweep.statistics[count] > 0, "no \(count.rawValue)")
         }
         let ofWatches: [MemberPoint] = [

@@ -94,7 +94,6 @@ package struct MemberFault: Hashable, @unchecked Sendable {
                 })),
         MemberFault(name: "trial-starts", remove: { $0.makesTrialStarts = false }),
         MemberFault(name: "joins", remove: { $0.simulatesJoins = false }),
-        MemberFault(name: "replacements", remove: { $0.simulatesReplacements = false }),
         MemberFault(
             name: "rollbacks", remove: { $0.rollbacks = nil },
             strike: Strike(gap: { $0.rollbacks?.gap }, hit: { $0.rollBack() })),

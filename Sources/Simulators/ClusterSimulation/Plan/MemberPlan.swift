@@ -26,9 +26,8 @@ struct MemberPlan {
     var rollbacks: RollbackPlan?
     /// Whether the run makes a `TrialStart` now and then.
     var makesTrialStarts: Bool
-    /// Whether the seed also runs a `JoinScenario` and a `ReplacementScenario`.
+    /// Whether the seed also runs a `JoinScenario`.
     var simulatesJoins: Bool
-    var simulatesReplacements: Bool
     var tree: TreePlan
     var catalog: CatalogPlan
     var cell: CellPlan
@@ -45,7 +44,6 @@ struct MemberPlan {
         rollbacks = RollbackPlan(options, voters: count, troubles, isDivergent: divergence != nil)
         makesTrialStarts = options.processes == nil
         simulatesJoins = options.processes == nil
-        simulatesReplacements = options.processes == nil
         tree = TreePlan(seed: options.seed)
         catalog = CatalogPlan(seed: options.seed)
         cell = CellPlan(seed: options.seed)

@@ -34,8 +34,7 @@ import Simulation
 /// - the end: every request is answered once and in time, all members hold the same and serve a write and a
 ///   read, and no store keeps what compaction has given up.
 ///
-/// A run that stresses clients and stores begins with a `JoinScenario` and a `ReplacementScenario`, which have
-/// servers and checks of their own.
+/// A run that stresses clients and stores begins with a `JoinScenario`, which has servers and checks of their own.
 ///
 /// A run that stresses the protocol also demands progress of a spared quorum within 30 election timeouts,
 /// 20 delays of applying and 3 s, and that a leader keeps its lead while its links are full.

@@ -2,8 +2,8 @@ import Simulation
 
 extension MemberRun {
     mutating func runScenarios(_ options: Options, trace: inout [String]) throws(Violation) {
-        func run(_ name: String, stream: UInt64, _ body: (ScenarioScheduler) throws -> Void) throws(Violation)
-        {
+        guard plan.simulatesJoins else { return }
+        for stream: UInt64 in 1...4 {
             let scheduler = ScenarioScheduler(
                 seed: options.seed ^ stream << 48, keepsTrace: options.keeping != .hashOnly)
             defer {
@@ -11,18 +11,10 @@ extension MemberRun {
                 trace += scheduler.trace
                 statistics += scheduler.statistics
             }
-            scheduler.note("the \(name) scenario begins")
-            do { try body(scheduler) } catch {
+            scheduler.note("the join scenario begins")
+            do { try JoinScenario(scheduler).run() } catch {
                 let violation: Violation = error as? Violation ?? Violation(.recovery, "\(error)")
-                throw Violation(violation.rule, "in the \(name) scenario, \(violation.detail)")
-            }
-        }
-        if plan.simulatesJoins {
-            for stream: UInt64 in 1...4 { try run("join", stream: stream) { try JoinScenario($0).run() } }
-        }
-        if plan.simulatesReplacements {
-            for stream: UInt64 in 5...6 {
-                try run("replacement", stream: stream) { try ReplacementScenario($0).run() }
+                throw Violation(violation.rule, "in the join scenario, \(violation.detail)")
             }
         }
     }

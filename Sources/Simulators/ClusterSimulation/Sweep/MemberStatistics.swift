@@ -43,7 +43,6 @@ package enum RunCount: String, Hashable, Sendable, CaseIterable {
     case bootstraps = "clusters bootstrapped in scenarios"
     case joins = "servers admitted in scenarios"
     case leaves = "members that left in scenarios"
-    case diskReplacements = "disks replaced in scenarios"
 }
 
 /// How much has happened in one run of members or in many.
