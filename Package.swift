@@ -255,6 +255,7 @@ let modules: [Module] = [
         "ServerSimulation", in: .simulators, layer: 9,
         uses: "Automata Simulation ProtobufWire TextForms FileAccess SynodClient CLinux CSimulatedLibc"),
     Module("SynodLab", in: .programs, layer: 9, part: .lab, uses: "StudyCommands FileAccess"),
+    Module("SynodSim", in: .programs, layer: 10, uses: "ServerSimulation"),
     Module(
         "SynodGroup", in: .programs, layer: 9,
         uses: """
@@ -494,7 +495,7 @@ let products: [Product] =
         ? [
             .executable(name: "synod", targets: ["synod"]),
             .executable(name: "synod-group", targets: ["SynodGroup"]),
-            .executable(name: "synod-sim", targets: ["ServerSimulation"]),
+            .executable(name: "synod-sim", targets: ["SynodSim"]),
         ] : [])
     // This replaces libc's `read` in a program that links it. Sources/System/CSockets/read.c says who needs that.
     + (part == .server ? [.library(name: "SocketReadWorkaround", targets: ["CSockets"])] : [])
@@ -529,7 +530,7 @@ func target(_ module: Module) -> Target {
         return .testTarget(
             name: name, dependencies: uses, path: path, exclude: exclude, swiftSettings: settings)
     }
-    if module.folder == .programs || name == "ServerSimulation" {
+    if module.folder == .programs {
         // gold would warn about the use of mktemp in Swift's static Foundation.
         let lld: [LinkerSetting] =
             part == .server ? [.unsafeFlags(["-use-ld=lld"], .when(configuration: .release))] : []

@@ -4,7 +4,7 @@ import Glibc
 import TextForms
 
 /// `synod-sim`, which runs each seed in a process and a directory of its own.
-@main struct Sweep {
+package struct Sweep {
     private static var usage: String {
         """
         usage: synod-sim [options]
@@ -23,7 +23,7 @@ import TextForms
     private var failed: Int = 0
     private var skipped: Int = 0
 
-    static func main() {
+    package static func main() -> Never {
         let arguments: [String] = Array(CommandLine.arguments.dropFirst())
         if arguments.first == LibraryContender.command { LibraryContender.main(Array(arguments.dropFirst())) }
         let complain: (String) -> Void = { StandardStreams.write(Array("\($0)\n".utf8), to: STDERR_FILENO) }
