@@ -26,7 +26,6 @@ RARE_RUNS = {
     66000326: "members wait if one is wiped and another, just given its vote back, has a damaged WAL",
     67002136: "members wait if one is wiped, another has a torn last write and neither knows of the replacement",
     68009407: "members wait if one that joined later is wiped and another has a torn last write",
-    73007953: "a read that waits through a disk replacement is confirmed by the new disk's promise",
 }
 
 
