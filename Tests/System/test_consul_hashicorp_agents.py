@@ -13,7 +13,6 @@ from harness import consul, consul_transcripts
 from harness.configured_agent import ROOT_TOKEN
 from harness.consul_rpc import RPCError, Session
 from harness.mixed_site import GOSSIP_KEY, MixedSite
-from harness.report import Skip
 from harness.servers import free_port, until
 
 NEXT_KEY = "MDEyMzQ1Njc4OWFiY2RlZg=="
@@ -33,11 +32,8 @@ def start_agents(site):
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    try:
-        consul.program()
-        site = MixedSite(tmp_path_factory.mktemp("synod"), secured=True)
-    except Skip as reason:
-        pytest.skip(str(reason))
+    consul.program()
+    site = MixedSite(tmp_path_factory.mktemp("synod"), secured=True)
     with site:
         site.servers = site.three_servers()
         site.agents = start_agents(site)

@@ -7,7 +7,6 @@ import urllib.parse
 import pytest
 from harness import places
 from harness.consul import Agents, Client, Consul
-from harness.report import Skip
 from harness.servers import until
 
 OLD_TOKEN = "0c6f2a0e-5b1d-4c3e-9a77-1f2e3d4c5b6a"
@@ -63,11 +62,8 @@ def snapshot(api, verb, path):
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory):
     """Clients of Consul and of Synod, and the path of the snapshot."""
-    try:
-        source = Consul(1, primary_datacenter="dc1", acl={
-            "enabled": True, "default_policy": "deny", "tokens": {"master": OLD_TOKEN}})
-    except Skip as reason:
-        pytest.skip(str(reason))
+    source = Consul(1, primary_datacenter="dc1", acl={
+        "enabled": True, "default_policy": "deny", "tokens": {"master": OLD_TOKEN}})
     with source, Agents(1, "--consul-acl=deny", f"--consul-acl-token={NEW_TOKEN}") as target:
         old, new = Client(source.leading_port(), OLD_TOKEN), Client(target.leading_port(), NEW_TOKEN)
         for api in (old, new):

@@ -7,7 +7,6 @@ import pytest
 from harness import consul, places
 from harness.admin import run
 from harness.mixed_site import MixedSite
-from harness.report import Skip
 from harness.servers import until
 
 TTL = {"TTL": "1h", "Status": "passing"}
@@ -50,10 +49,7 @@ def test_a_fenced_write_has_its_token_in_the_path(site, role, name):
 
 
 def test_a_fenced_write_fails_through_the_agent_of_hashicorp(site):
-    try:
-        consul.program()
-    except Skip as reason:
-        pytest.skip(str(reason))
+    consul.program()
     agent = site.hashicorp_client("hashicorp").start().registered()
     former, _ = lock_twice(site.first.api, "relayed")
     assert site.first.api.ask("PUT", f"fence/{former}/relayed", "late")[:2] == (200, False)

@@ -23,7 +23,6 @@ from harness.certificates import Authority
 from harness.gateway import Gateway, decode
 from harness.helm_release import CHART, Release, Writer
 from harness.kubelet import Kubelet
-from harness.report import Skip
 from torture import isolation
 
 ALL_APIS = ["etcd", "zookeeper", "consul", "chubby"]
@@ -33,10 +32,7 @@ NAMESPACES = (f"test-{number}" for number in itertools.count())
 @pytest.fixture(scope="module")
 def helm(tmp_path_factory):
     """Runs helm without a cluster, with the given values."""
-    try:
-        path = programs.ensure(control_plane.PACKAGES)["kubernetes-helm"]
-    except Skip as reason:
-        pytest.skip(str(reason))
+    path = programs.ensure(control_plane.PACKAGES)["kubernetes-helm"]
     home = tmp_path_factory.mktemp("helm")
     return lambda *arguments, values: subprocess.run(
         [path, *arguments, "--values=-"], input=json.dumps(values), capture_output=True, text=True, timeout=60,

@@ -1,4 +1,7 @@
-"""Outages raise a shipped alert, and `synod admin doctor` names the cause first. alert_faults.py has the slower faults."""
+"""Outages raise a shipped alert, and `synod admin doctor` names the cause first.
+
+test_alert_faults.py has the slower faults.
+"""
 
 import shutil
 from pathlib import Path

@@ -7,7 +7,6 @@ import subprocess
 
 import pytest
 from harness import zookeeper
-from harness.report import Skip
 from harness.secured import CONSUL_TOKEN, SUPERUSER, request
 from harness.servers import program, until
 from harness.session import ANYONE, Session
@@ -161,10 +160,7 @@ def test_synod_restores_a_snapshot(saved, tmp_path):
 
 def test_apache_zookeeper_loads_a_snapshot(saved):
     body, zxid, expected = saved
-    try:
-        cluster = zookeeper.start("apache", settings={"admin.enableServer": "false"})
-    except Skip as reason:
-        pytest.skip(str(reason))
+    cluster = zookeeper.start("apache", settings={"admin.enableServer": "false"})
     folder = pathlib.Path(cluster.members[0].directory, "version-2")
     folder.mkdir(parents=True)
     (folder / f"snapshot.{zxid:x}").write_bytes(body)

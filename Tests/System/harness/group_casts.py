@@ -1,4 +1,4 @@
-"""The programs that are members in group_faults.py, and what must hold of each kind in the end."""
+"""The programs that are members in test_group_faults.py, and what must hold of each kind in the end."""
 
 import os
 import shutil

@@ -5,11 +5,9 @@ import os
 import shutil
 from contextlib import ExitStack
 
-import pytest
 
 from . import places, servers
 from .group_casts import python_package
-from .report import Skip
 from .terminal import Terminal
 
 
@@ -30,10 +28,7 @@ class Replicas(ExitStack):
     def __init__(self, directory):
         super().__init__()
         self.directory = directory
-        try:
-            self.python = python_package(directory)
-        except Skip as reason:
-            pytest.skip(str(reason))
+        self.python = python_package(directory)
         shutil.copy(os.path.join(os.path.dirname(__file__), "group_replica.py"), directory)
 
     def keep(self, name, terminal):
