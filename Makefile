@@ -1,7 +1,6 @@
-# `make help` lists the targets. There are three build profiles:
-#   quick    .build/debug: not optimized, fast to compile, and with all runtime checks on
-#   checked  .build-test/release: optimized where tests spend time, with all runtime checks on; `make test` runs everything in it
-#   release  .build/release: optimized; the only one that benchmarks and packages accept
+# `make help` lists the targets. There are two build profiles:
+#   development  .build/debug: not optimized, with all runtime checks, and with warnings as errors
+#   release      .build/release: optimized; the only one that benchmarks and packages accept
 
 .DEFAULT_GOAL := run
 # Every target is a command. This also keeps a file or folder of the same name, such as docs, from satisfying it.
@@ -11,33 +10,29 @@ MAKEFLAGS += --always-make
 SWIFT_BUILD = LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always,metadata_thp:always CC="$(CURDIR)/scripts/clang" swift build
 
 # The compiler's checks of its own intermediate code change no instruction and take a quarter of the time.
-# `make check` and `make simulate` keep them.
+# `make simulate` keeps them.
 NO_VERIFIERS = $(foreach flag,-sil-verify-none -disable-sil-ownership-verifier -disable-ast-verifier -disable-llvm-verify,\
 	-Xswiftc -Xfrontend -Xswiftc $(flag))
 
 # A whole module compiles 40% faster than its files one by one, but a changed declaration then recompiles every module that
-# imports it. With INCREMENTAL=1, the first build takes longer and later ones recompile only the affected files.
+# imports it. With INCREMENTAL=1, the first build takes longer and later ones recompile only the affected files. Such a
+# build is for editing, so it tolerates warnings.
 WHOLE_MODULE = -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 1 -Xswiftc -disable-batch-mode \
 	-Xswiftc -no-emit-module-separately-wmo
 
 # Neither profile has debug information; a backtrace has function names without it. For a debugger, use `swift build`.
-QUICK = -debug-info-format none $(NO_VERIFIERS) $(if $(INCREMENTAL),,$(WHOLE_MODULE))
+DEVELOPMENT = -debug-info-format none $(NO_VERIFIERS) $(if $(INCREMENTAL),,$(WHOLE_MODULE) -Xswiftc -warnings-as-errors)
 
 # The binary contains Swift's runtime and exports no symbols, whose table would take 2 MB of memory. The linker needs a section
-# for each function to order them.
-OPTIMIZED = -c release --static-swift-stdlib -Xswiftc -gnone $(NO_VERIFIERS) \
-	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xlinker --no-export-dynamic
-# Exclusivity checks would cost 5% of the release's CPU time.
-RELEASE = $(OPTIMIZED) -Xswiftc -enforce-exclusivity=unchecked
+# for each function to order them. Exclusivity checks would cost 5% of the release's CPU time.
+RELEASE = -c release --static-swift-stdlib -Xswiftc -gnone $(NO_VERIFIERS) \
+	-Xswiftc -Xfrontend -Xswiftc -function-sections -Xlinker --no-export-dynamic -Xswiftc -enforce-exclusivity=unchecked
 
 # With only one job for each core, the last large modules would be compiled one after the other.
 JOBS = --jobs $$(($$(nproc) + 1))
 RELEASE_BUILD = SYNOD_PROFILE=release $(SWIFT_BUILD) $(RELEASE) $(JOBS)
-# Assertions include the bounds checks of unsafe buffers.
-CHECKED_BUILD = SYNOD_PROFILE=checked $(SWIFT_BUILD) --scratch-path .build-test $(OPTIMIZED) $(JOBS) \
-	-Xswiftc -assert-config -Xswiftc Debug
 
-# Runs a system test or a benchmark with the release, even if the quick build is newer.
+# Runs a system test or a benchmark with the release, even if the development build is newer.
 WITH_RELEASE = SYNOD_BINARY="$${SYNOD_BINARY:-$(CURDIR)/.build/release/synod}"
 SWIFT_TESTS = .build/debug/synodPackageTests.xctest --testing-library swift-testing
 
@@ -49,20 +44,20 @@ FORMATTED = $(filter-out %Protobuf,$(wildcard Sources/*/*)) Tests Package.swift 
 
 ##@ Build and run
 
-run: build ## Start a server from the quick build, with its data in default.synod
+run: build ## Start a server from the development build, with its data in default.synod
 	exec .build/debug/synod serve
 
 lab: ## Build only the lab and serve its pages; LAB="--listen HOST:PORT"
-	SYNOD_LAB=1 swift build --scratch-path .build-lab --product synod-lab $(QUICK)
+	SYNOD_LAB=1 swift build --scratch-path .build-lab --product synod-lab $(DEVELOPMENT)
 	exec .build-lab/debug/synod-lab lab serve $(LAB)
 
 build: bootstrap ## Build .build/debug/synod, which is not optimized
-	$(SWIFT_BUILD) $(QUICK) --product synod
+	$(SWIFT_BUILD) $(DEVELOPMENT) --product synod
 
 programs: build ## Also build synod-lab, synod-group and synod-sim beside it
-	$(SWIFT_BUILD) $(QUICK) --product synod-lab
-	$(SWIFT_BUILD) $(QUICK) --product synod-group
-	$(SWIFT_BUILD) $(QUICK) --product synod-sim
+	$(SWIFT_BUILD) $(DEVELOPMENT) --product synod-lab
+	$(SWIFT_BUILD) $(DEVELOPMENT) --product synod-group
+	$(SWIFT_BUILD) $(DEVELOPMENT) --product synod-sim
 	$(SIMULATED_LIBC) -o .build/debug/libsimulated.so
 
 release: bootstrap ## Build the optimized synod, synod-lab and synod-group in .build/release
@@ -78,49 +73,51 @@ help: ## List these targets
 
 ##@ Test
 
-test: ## Run everything but the long tests
-	@scripts/test
+test: ## Lint, and run the Swift tests and the basic system tests in the development build
+	@scripts/test basic
 
-unit-tests: build-tests ## Run the Swift tests in the quick build; TESTS=REGEX selects some
+test-more: ## Run the remaining tests of the development build
+	@scripts/test more
+
+test-release: ## Run the tests that need the release: sweeps, large model checks, deadlines and packages
+	@scripts/test release
+
+unit-tests: build-tests ## Run the Swift tests in the development build; TESTS=REGEX selects some
 	$(SWIFT_TESTS) --no-parallel $(if $(TESTS),--filter '$(TESTS)')
 
 core: ## Test only the cores, which need no package and no C library; TESTS=REGEX
-	SYNOD_CORE=1 swift test --scratch-path .build-core $(QUICK) $(if $(TESTS),--filter '$(TESTS)')
+	SYNOD_CORE=1 swift test --scratch-path .build-core $(DEVELOPMENT) $(if $(TESTS),--filter '$(TESTS)')
 
 lab-tests: ## Test the cores, the models and the lab; TESTS=REGEX
-	SYNOD_LAB=1 swift test --scratch-path .build-lab $(QUICK) $(if $(TESTS),--filter '$(TESTS)')
-	python3 Tests/System/public_interface.py --build .build-lab
+	SYNOD_LAB=1 swift test --scratch-path .build-lab $(DEVELOPMENT) $(if $(TESTS),--filter '$(TESTS)')
 
 lint: ## Check the format of Swift files, and the style and types of new Python files
 	scripts/ruff check --quiet .
 	scripts/mypy --no-error-summary
 	swift format lint --strict --parallel --recursive $(FORMATTED)
 
-STRICT = -debug-info-format none $(WHOLE_MODULE) -Xswiftc -warnings-as-errors
-check: bootstrap lint ## Lint, build everything with warnings as errors, and check the layers
+check: lint build-all ## Lint, build everything and the benchmark programs, and check the layers
 	scripts/mutations --list >/dev/null
-	set -e; for product in synodPackageTests synod synod-lab synod-group synod-sim; do \
-		$(SWIFT_BUILD) --scratch-path .build-check $(STRICT) --product $$product; done
 	set -e; for package in Load Groups Clients; do \
-		swift build --package-path Benchmarks/$$package --scratch-path .build-check/$$package $(STRICT); done
-	.build-check/debug/synodPackageTests.xctest --testing-library swift-testing --filter ArchitectureTests
+		swift build --package-path Benchmarks/$$package --scratch-path .build-benchmarks/$$package $(DEVELOPMENT); done
+	$(SWIFT_TESTS) --filter ArchitectureTests
 
 ##@ Long tests (docs/internals/testing.md describes them)
 
-long-tests: build build-tests release bootstrap-test ## Run the tests that `make test` leaves out or shortens
-	$(WITH_RELEASE) scripts/pytest --parallel -q -m long
-	$(WITH_RELEASE) python3 -u Tests/System/examples.py
-	$(WITH_RELEASE) python3 -u Tests/System/installing.py
-	$(WITH_RELEASE) python3 -u Tests/System/simulation.py
-	$(WITH_RELEASE) python3 -u Tests/System/documented_commands.py --long
-	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest Tests/System/test_lab_solver.py Tests/System/test_manual_tasks.py \
-		Tests/System/test_consul_hashicorp_agents.py Tests/System/test_consul_gossip_sites.py Tests/System/test_nomad.py
+# These files have a target of their own below, or are part of `make conformance`.
+OWN_TARGET = overload agent_fleet upgrade consul_programs etcd_end_to_end etcd_programs patroni zookeeper_programs
+# These files test more with SYNOD_LONG_TESTS.
+SHORTENED = examples installing simulation documented_commands lab_solver manual_tasks consul_hashicorp_agents \
+	consul_gossip_sites nomad
+long-tests: build-all release bootstrap-test ## Run the tests that the three tiers above leave out or shorten
+	$(WITH_RELEASE) scripts/pytest --parallel -q -m long $(OWN_TARGET:%=--ignore-glob='*/test_%.py')
+	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest $(SHORTENED:%=Tests/System/test_%.py)
 	SYNOD_LONG_TESTS=1 $(SWIFT_TESTS) --no-parallel
 
 CONFORMANCE = differential client_suites etcd_end_to_end patroni kubernetes etcd_programs consul_programs \
 	zookeeper_programs zookeeper_differential zookeeper_suites zookeeper_tools zookeeper_curator
 conformance: release bootstrap-test ## Run third-party clients and test suites in full
-	set -e; for each in $(CONFORMANCE); do $(WITH_RELEASE) python3 -u Tests/Conformance/$$each.py; done
+	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest -s $(CONFORMANCE:%=Tests/Conformance/test_%.py)
 
 SEEDS ?= 2000
 FROM ?= 1
@@ -150,10 +147,10 @@ bit-flips: release bootstrap-test ## Damage one member's files FLIPS=1000 times,
 
 FAULT_SECONDS ?= 120
 faults: release bootstrap-test ## Kill leaders for FAULT_SECONDS=120
-	$(WITH_RELEASE) python3 -u Tests/System/leader_faults.py --seconds $(FAULT_SECONDS)
+	FAULT_SECONDS=$(FAULT_SECONDS) $(WITH_RELEASE) scripts/pytest -s Tests/System/test_leader_faults.py
 
 overload: release ## Flood three members that have little memory and few file descriptors
-	$(WITH_RELEASE) python3 -u Tests/System/overload.py
+	$(WITH_RELEASE) scripts/pytest -s Tests/System/test_overload.py
 
 recovery: release bootstrap-test ## Restore a week of archive from S3, and undo 1 GB in 512 MiB; needs root
 	$(WITH_RELEASE) python3 -u Tests/System/recovery_at_scale.py $(RECOVERY)
@@ -167,31 +164,31 @@ upgrade: release bootstrap-test ## Upgrade a cluster under load from FROM_COMMIT
 
 MIGRATIONS ?= 100
 migrations: release bootstrap-test ## Migrate MIGRATIONS=100 times from each source under faults, then at full size
-	$(WITH_RELEASE) python3 -u Tests/System/cutover_faults.py --count $(MIGRATIONS)
 	SYNOD_TEST_MIGRATIONS=$(MIGRATIONS) SYNOD_TEST_STORE_MB=1000 SYNOD_TEST_ZNODES=100000 $(WITH_RELEASE) scripts/pytest -q -s \
 		Tests/System/test_migrate_faults.py Tests/System/test_migrate_kubernetes.py Tests/System/test_migrate_zookeeper.py \
-		Tests/System/test_cutover_programs.py
+		Tests/System/test_cutover_programs.py Tests/System/test_cutover_faults.py
 
 unattended: release bootstrap-test ## Replace machines, move them and turn on TLS for 30 minutes; UNATTENDED="--server consul"
 	$(WITH_RELEASE) python3 -u Tests/System/unattended.py $(UNATTENDED)
 
-agent-fleet: release ## Fail Consul servers beside 200 client agents; FLEET="--agents 20"
-	$(WITH_RELEASE) python3 -u Tests/System/agent_fleet.py --beside-consul $(FLEET)
+AGENTS ?= 200
+agent-fleet: release ## Fail Consul servers beside AGENTS=200 client agents
+	SYNOD_LONG_TESTS=1 SYNOD_TEST_AGENTS=$(AGENTS) $(WITH_RELEASE) scripts/pytest -s Tests/System/test_agent_fleet.py
 
 GROUP_SECONDS ?= 60
 group-faults: release ## Partition groups for GROUP_SECONDS=60 each; needs root
 	swift build --package-path Benchmarks/Groups $(RELEASE)
 	swift build --package-path Examples/ReplicatedMap --scratch-path .build-examples
-	$(WITH_RELEASE) python3 -u Tests/System/group_faults.py --seconds $(GROUP_SECONDS)
+	SYNOD_LONG_TESTS=1 SYNOD_GROUP_SECONDS=$(GROUP_SECONDS) $(WITH_RELEASE) scripts/pytest -s Tests/System/test_group_faults.py
 	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest -s Tests/System/test_group_replacement.py Tests/System/test_group_members.py
 	SYNOD_GROUP_SECONDS=$$((10 * $(GROUP_SECONDS))) $(WITH_RELEASE) scripts/pytest -s Tests/System/test_group_recovery.py
 
 CLIENT_SEEDS ?= 1000
 CLIENT_SECONDS ?= 600
-client-tests: release checked bootstrap-test ## Test the Swift client's package, CLIENT_SEEDS=1000 and CLIENT_SECONDS=600
+client-tests: release build-tests bootstrap-test ## Test the Swift client's package, CLIENT_SEEDS=1000 and CLIENT_SECONDS=600
 	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest -s Tests/System/test_client_package.py
-	SYNOD_CLIENT_SEEDS=$(CLIENT_SEEDS) .build-test/release/synodPackageTests.xctest --testing-library swift-testing --filter RecipeFaultTests
-	$(WITH_RELEASE) python3 -u Tests/System/swift_client.py --seconds $(CLIENT_SECONDS)
+	SYNOD_CLIENT_SEEDS=$(CLIENT_SEEDS) $(SWIFT_TESTS) --filter RecipeFaultTests
+	SYNOD_TEST_SECONDS=$(CLIENT_SECONDS) $(WITH_RELEASE) scripts/pytest -s Tests/System/test_swift_client.py
 
 fuzz: bootstrap ## Fuzz each parser for FUZZ_SECONDS=600; FUZZ_TARGETS="json hcl"
 	SYNOD_FUZZ_RUNTIME="$$(clang -print-file-name=libclang_rt.fuzzer_no_main-$$(uname -m).a)" \
@@ -227,7 +224,7 @@ function-order: release load ## Regenerate the order of the release's functions;
 	rm .build/release/synod
 	$(RELEASE_BUILD) --product synod
 
-DOCUMENTED = Automata LogicalTime Paxos Consensus GlobalSnapshot Multicast GroupCommunication Replica Simulation \
+DOCUMENTED = Automata LogicalTime Paxos Consensus GlobalSnapshot Multicast GroupCommunication Simulation \
 	ModelChecking Linearizability SpaceTime Exploration
 docs: bootstrap ## Write the libraries' API pages to .build-docs/pages and .build-docs-client/pages
 	SYNOD_LAB=1 SYNOD_DOCS=1 swift package --scratch-path .build-docs \
@@ -248,15 +245,14 @@ bootstrap-test:
 
 # The product is named, because `--build-tests` would also build the tools of other packages, which takes minutes.
 build-tests: bootstrap
-	$(SWIFT_BUILD) $(QUICK) --product synodPackageTests
+	$(SWIFT_BUILD) $(DEVELOPMENT) --product synodPackageTests
 
-# The Swift tests and the server share their object files. Unoptimized simulations would take 30 minutes of CPU time.
-checked: bootstrap
-	@scripts/link-test-modules "$$(swift build -c release --scratch-path .build-test --show-bin-path)"
-	$(CHECKED_BUILD) --product synodPackageTests
-	$(CHECKED_BUILD) --product synod
-	$(CHECKED_BUILD) --product synod-sim
-	$(SIMULATED_LIBC) -o .build-test/release/libsimulated.so
+build-all: programs build-tests
+
+# Package.swift says which Swift tests this profile has.
+build-release-tests: simulator
+	@scripts/link-test-modules "$$(swift build -c release --show-bin-path)"
+	$(RELEASE_BUILD) --product synodPackageTests
 
 # SwiftPM would link this library with Swift's runtime, which must run above it.
 SIMULATED_LIBC = clang -shared -fPIC -O2 -fno-strict-aliasing -Wall -Werror -Wl,-Bsymbolic,-z,now Sources/System/CSimulatedLibc/*.c

@@ -477,8 +477,8 @@ let part: Part = isStudyOnly ? .lab : isSet("SYNOD_CORE") ? .core : isSet("SYNOD
 /// the executable `synod-fuzz`.
 let fuzzRuntime: String? = part == .server ? Context.environment["SYNOD_FUZZ_RUNTIME"] : nil
 
-/// The Makefile sets this to `release`, to `checked` for `make test`, or to `coverage`. Other builds get none of the flags of
-/// these profiles, which would keep a package from depending on a tag of this one.
+/// The Makefile sets this to `release` or `coverage`. Other builds get none of the flags of these profiles, which
+/// would keep a package from depending on a tag of this one.
 let profile: String? = Context.environment["SYNOD_PROFILE"]
 
 /// `make docs` adds the plugin that writes the pages of the libraries.
@@ -486,7 +486,14 @@ let plugins: [Package.Dependency] =
     isSet("SYNOD_DOCS")
     ? [.package(url: "https://github.com/swiftlang/swift-docc-plugin", from: "1.5.0")] : []
 
-let built: [Module] = (modules + (isStudyOnly ? [] : tests)).filter { $0.part <= part }
+/// The release has only the tests with sweeps and large model checks. They may use the internals of the lab and the
+/// simulators, but not those of the server, which would then be optimized less.
+let releaseTests: [String] = [
+    "GroupSimulationTests", "ModelsTests", "SimulationTests", "SnapshotSimulationTests",
+]
+let builtTests: [Module] =
+    isStudyOnly ? [] : tests.filter { profile != "release" || releaseTests.contains($0.name) }
+let built: [Module] = (modules + builtTests).filter { $0.part <= part }
 
 let products: [Product] =
     libraries.filter(built.map(\.name).contains).map { .library(name: $0, targets: [$0]) }
@@ -569,7 +576,8 @@ func swiftSettings(of module: Module) -> [SwiftSetting] {
     let unoptimized: [String] = ["-Onone", "-no-emit-module-separately-wmo"]
     var flags: [String] = []
     // Optimizing the tests would take longer than running them.
-    if profile == "checked" { flags += module.folder == nil ? unoptimized : ["-enable-testing"] }
+    if profile == "release", module.folder == nil { flags += unoptimized }
+    if profile == "release", [.lab, .simulators].contains(module.folder) { flags.append("-enable-testing") }
     if profile == "coverage", [.cluster, .frontends].contains(module.folder),
         !module.name.hasSuffix("Protobuf")
     {
@@ -577,7 +585,7 @@ func swiftSettings(of module: Module) -> [SwiftSetting] {
     }
     if part == .server, staysUnoptimized(module) {
         // SwiftNIO's assertions must be on in all modules or in none.
-        flags += unoptimized + ["-assert-config", profile == "checked" ? "Debug" : "Release"]
+        flags += unoptimized + ["-assert-config", "Release"]
     }
     return flags.isEmpty ? [] : [.unsafeFlags(flags, .when(configuration: .release))]
 }
@@ -588,7 +596,7 @@ func staysUnoptimized(_ module: Module) -> Bool {
     let wiring: [String] = [
         "synod", "ServerCommands", "ServerConfiguration", "ServerHost", "SynodGroup", "StudyCommands", "Lab",
     ]
-    // Tests send little work through these.
+    // The simulator sends little work through these.
     let lightlyUsed: [String] = [
         "AdminAPI", "AdminCLI", "ChubbyCLI", "ChubbyProxy", "ConsulAgent", "ConsulCLI", "ConsulRPC",
         "EtcdProtobuf", "GroupProtobuf", "GroupService", "Migration", "ScheduledBackups", "Serf",
@@ -596,7 +604,7 @@ func staysUnoptimized(_ module: Module) -> Bool {
     ]
     switch profile {
     case "coverage" where [.lab, .simulators, .groups, .clients].contains(module.folder): return true
-    case "coverage", "checked": return (wiring + lightlyUsed).contains(module.name)
+    case "coverage": return (wiring + lightlyUsed).contains(module.name)
     default: return wiring.contains(module.name)
     }
 }

@@ -33,6 +33,8 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
+    # The tests of each folder import packages of the other.
+    sys.path += [str(table.TESTS / folder) for folder in ("System", "Conformance")]
     for marker, description in table.MARKERS.items():
         config.addinivalue_line("markers", f"{marker}: {description}")
     config.pluginmanager.register(Totals(config), "totals")

@@ -6,8 +6,8 @@ import Synchronization
 package struct AuditEvent: Sendable {
     package let api: String
     /// The operation and its object, such as `add user "bob"`.
-    package package(set) var action: String
-    package package(set) var caller: String
+    package var action: String
+    package var caller: String
     package let address: String
 
     package static let anonymous: String = "an unauthenticated client"
