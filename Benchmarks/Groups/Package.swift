@@ -2,7 +2,7 @@
 import PackageDescription
 
 // A member of a group that multicasts all the time and writes down what it sees: for runs in which members are killed, stopped
-// and cut off (`Tests/System/group_faults.py`), and for measurements beside other systems (`Benchmarks/groups.py`). And a
+// and cut off (`Tests/System/test_group_faults.py`), and for measurements beside other systems (`Benchmarks/groups.py`). And a
 // process of a program that is recorded while it is busy (`Benchmarks/snapshots.py`).
 
 let settings: [SwiftSetting] = [.swiftLanguageMode(.v6)]

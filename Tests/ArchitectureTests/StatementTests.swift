@@ -11,7 +11,7 @@ import Testing
         #expect(stated.count > 60 && stated == Array(1...stated.count))
         let lines =
             tree.tests.flatMap(\.lines)
-            + tree.text("Tests/System/chubby.py").split(separator: "\n").map(String.init)
+            + tree.text("Tests/System/test_chubby.py").split(separator: "\n").map(String.init)
         let named = lines.filter { $0.contains("\"C") }.compactMap {
             $0.firstMatch(of: #/"((?:C\d+(?:, )?)+): /#)?.1
         }

@@ -60,7 +60,7 @@ def test_an_example_builds_and_runs(name):
         return
     environment = dict(os.environ)
     if name == "Leader":
-        # It needs servers, with which swift_client.py runs it.
+        # It needs servers, with which test_swift_client.py runs it.
         subprocess.run(
             ["swift", "build", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name), *FAST_BUILD],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True, timeout=900)

@@ -14,7 +14,7 @@ CHUBBY_MASTER = COORDINATION + "Chubby/Master/"
 CHUBBY_MESSAGES = "Protocols/ChubbyProtocol/CallMessages.swift"
 GRPC = "Network/GRPC/GRPCSettings.swift"
 RESOURCES = "Network/Listening/Limits/ResourceLimits.swift"
-SERVE_SETTINGS = "Programs/synod/Serve/ServeSettings.swift"
+SERVE_SETTINGS = "Server/ServerHost/Settings/ServeSettings.swift"
 
 
 class Limit(NamedTuple):
@@ -155,7 +155,7 @@ def transaction_results() -> str:
 
 
 def etcd(flags: Flags) -> list[Limit]:
-    overhead = literal("Programs/synod/Frontends/Etcd/EtcdFrontend.swift", r"requestBytes \+ \(#\)")
+    overhead = literal("Server/ServerHost/Frontends/Etcd/EtcdFrontend.swift", r"requestBytes \+ \(#\)")
     elections = literal(SERVE_SETTINGS, r"minimumLeaseSeconds = Int64\(\(# \* election \+ 1_999\) / 2_000") / 2
     largest_response = 2 ** (literal("Frontends/EtcdDialect/Wire/EtcdFault.swift", r"answerBytes > Int\(Int#\.max\)") - 1)
     return [
@@ -224,7 +224,7 @@ def zookeeper(flags: Flags) -> list[Limit]:
     tick = flags.number("zookeeper-tick-time") / 1000
     ticks = {end: literal(settings, rf"{end}SessionTimeout \?\? # \* tickTime") for end in ("min", "max")}
     timeouts = {end: f"{duration(number * tick)}: {count(number)} ticks" for end, number in ticks.items()}
-    zoo_cfg = "Programs/synod/Frontends/ZooKeeper/ZooConfiguration.swift"
+    zoo_cfg = "Server/ServerConfiguration/ZooKeeper/ZooConfiguration.swift"
     file_tick = literal(zoo_cfg, r'number\("tickTime"\) \?\? #') / 1000
     file_connections = literal(zoo_cfg, r'"zookeeper-max-client-connections"\] = "#"')
     response, connections = flags.number("zookeeper-max-answer-bytes"), flags.number("zookeeper-max-client-connections")
@@ -340,8 +340,8 @@ def consul_requests(flags: Flags) -> list[Limit]:
         Limit("CSR names", count(constant("Network/TLS/CertificateRequest.swift", "maxNames"))),
         Limit("Client agent's HTTP or DNS cache", size(constant("Server/ConsulAgent/Client/ResponseCache.swift", "maxBytes"))),
         Limit("Cached response", size(constant("Server/ConsulAgent/Client/ResponseCache.swift", "maxBodyBytes"))),
-        Limit("Nesting depth of JSON", count(constant(CONSUL + "Wire/JSONReader.swift", "deepest"))),
-        Limit("Nesting depth of HCL", count(constant(CONSUL + "Wire/HCLReader.swift", "deepest"))),
+        Limit("Nesting depth of JSON", count(constant("Base/TextForms/JSON/JSONReader.swift", "deepest"))),
+        Limit("Nesting depth of HCL", count(constant("Base/TextForms/HCLReader.swift", "deepest"))),
         Limit("Nesting depth of a filter", count(constant(CONSUL + "Wire/FilterParser.swift", "deepest"))),
         Limit("Memory of a regular expression", size(constant(CONSUL + "Wire/Pattern.swift", "maxMemoryBytes"))),
         Limit(
@@ -365,10 +365,10 @@ def consul_state() -> list[Limit]:
             "Wait of a blocking query, without jitter",
             f"{duration(constant(options, 'usualWait'))} by default, at most {duration(constant(options, 'longestWait'))}",
         ),
-        Limit("Services and checks of one agent", count(constant(CONSUL + "Agent/State/LocalState.swift", "maxItems"))),
-        Limit("Their definitions together", size(constant(CONSUL + "Agent/State/LocalState.swift", "maxBytes"))),
+        Limit("Services and checks of one agent", count(constant("Frontends/ConsulNode/State/LocalState.swift", "maxItems"))),
+        Limit("Their definitions together", size(constant("Frontends/ConsulNode/State/LocalState.swift", "maxBytes"))),
         Limit("Output of a TTL check", size(constant(CONSUL + "Agent/API/AgentEvaluation+Changes.swift", "maxOutputBytes"))),
-        Limit("Script checks that an agent runs at once", share_of_descriptors("maxThreads", CONSUL + "Probing/ScriptThreads.swift")),
+        Limit("Script checks that an agent runs at once", share_of_descriptors("maxThreads", "Frontends/ConsulNode/Checks/ScriptThreads.swift")),
         Limit("Records in a snapshot of Consul", count(constant(CONSUL + "Import/ConsulStateImport.swift", "maxRecords"))),
         Limit("Values in one of those records", count(constant(CONSUL + "Import/MessagePackReader.swift", "maxElements"))),
         Limit("Deleted keys that are remembered for blocking queries", f"{count(deletions / 2)} to {count(deletions)}"),
@@ -380,15 +380,15 @@ def consul_state() -> list[Limit]:
 
 
 def consul_checks() -> list[Limit]:
-    probe, http = CONSUL + "Probing/Probe.swift", CONSUL + "Probing/HTTPProbe.swift"
+    probe, http = "Frontends/ConsulNode/Checks/Probe.swift", "Frontends/ConsulNode/Checks/HTTPProbe.swift"
     return [
         Limit("Default timeout of a script check", duration(constant(probe, "usualScriptTimeout"))),
         Limit("Default timeout of other checks", duration(constant(probe, "usualTimeout"))),
-        Limit("Output that a script check keeps", size(constant(CONSUL + "Probing/ScriptProbe.swift", "mostBytes"))),
+        Limit("Output that a script check keeps", size(constant("Frontends/ConsulNode/Checks/ScriptProbe.swift", "mostBytes"))),
         Limit("Response body that an HTTP check keeps", size(constant(http, "mostBytes"))),
         Limit(
             "Shortest `DeregisterCriticalServiceAfter`",
-            duration(constant(CONSUL + "Agent/API/RequestFields+Registrations.swift", "minDeregisterMilliseconds") / 1000),
+            duration(constant("Frontends/ConsulNode/RequestFields+Registrations.swift", "minDeregisterMilliseconds") / 1000),
         ),
         Limit("Redirects that an HTTP check follows", count(constant(http, "mostMoves"))),
     ]

@@ -153,7 +153,7 @@ import Testing
     /// Every put writes the one key, so its versions number all changes, also those whose puts had no answer.
     @Test(
         "under kills a watch has every change once and in order",
-        .enabled(if: Outside.variable("WATCH_SECONDS") != nil, "run by swift_client.py"))
+        .enabled(if: Outside.variable("WATCH_SECONDS") != nil, "run by test_swift_client.py"))
     func underKills() async throws {
         let settings = try #require(try Outside.settings())
         let (writer, reader) = (try EtcdClient(settings), try EtcdClient(settings))

@@ -41,7 +41,7 @@ import Testing
 
     @Test(
         "under kills and freezes no lock has two holders and no event is lost",
-        .enabled(if: Outside.variable("WATCH_SECONDS") != nil, "run by swift_client.py"))
+        .enabled(if: Outside.variable("WATCH_SECONDS") != nil, "run by test_swift_client.py"))
     func underKills() async throws {
         let (client, tally, count) = (try EtcdClient(try #require(try Outside.settings())), Tally(), 1_000)
         let end = ContinuousClock.now + .seconds(Int(Outside.variable("WATCH_SECONDS")!)!)

@@ -106,7 +106,7 @@ final class ConnectionGate: Sendable {
     }
 }
 
-/// Servers that `Tests/System/swift_client.py` has started: a real etcd, or members that it kills.
+/// Servers that `Tests/System/test_swift_client.py` has started: a real etcd, or members that it kills.
 enum Outside {
     static func variable(_ name: String) -> String? {
         ProcessInfo.processInfo.environment["SYNOD_CLIENT_" + name]

@@ -2,7 +2,7 @@ import Foundation
 import SynodClient
 import Testing
 
-/// `swift_client.py` also runs this suite against a cluster of Synod and against etcd.
+/// `test_swift_client.py` also runs this suite against a cluster of Synod and against etcd.
 @Suite("Recipes and values", .timeLimit(.minutes(2))) struct RecipeTests {
     private struct Limits: Codable, Equatable {
         var requests = 0

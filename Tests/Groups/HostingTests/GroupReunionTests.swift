@@ -6,7 +6,7 @@ import Testing
 
 @testable import Hosting
 
-/// Founding, founding again and merging over loopback; `group_faults.py` does it over networks that are cut.
+/// Founding, founding again and merging over loopback; `test_group_faults.py` does it over networks that are cut.
 @Suite("Groups on sockets that come together") struct GroupReunionTests {
     /// Of their own for each test, as those that are apart ask at addresses that another test may have by
     /// then.

@@ -4,7 +4,7 @@ import Testing
 @testable import GroupSimulation
 
 @Suite("Multicast under simulation") struct MulticastRunTests {
-    /// A debug build needs minutes for all kinds. `Tests/System/simulation.py` runs them on the release binary.
+    /// A debug build needs minutes for all kinds. `Tests/System/test_simulation.py` runs them on the release binary.
     private static let kinds =
         getenv("SYNOD_LONG_TESTS") == nil ? ["causal", "sequencer"] : MulticastKind.allCases.map(\.name)
 

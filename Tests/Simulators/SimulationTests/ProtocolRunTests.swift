@@ -17,7 +17,7 @@ import Testing
         #expect(first.statistics == second.statistics)
     }
 
-    /// A few of what `make simulate` runs; `Tests/System/simulation.py` runs more of them, built for speed.
+    /// A few of what `make simulate` runs; `Tests/System/test_simulation.py` runs more of them, built for speed.
     @Test(
         "with faults of every kind nothing goes wrong, and once they stop everything is well again",
         arguments: [(3, 1, 6), (5, 1, 3)])

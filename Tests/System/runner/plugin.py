@@ -3,8 +3,6 @@
 import contextlib
 import sys
 
-import pytest
-
 from . import lanes, results, table
 
 
