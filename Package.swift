@@ -16,7 +16,8 @@ enum Part: Comparable {
 
 /// The folders of `Sources`, except for the C libraries in `System`.
 enum Folder {
-    case base, protocols, network, cluster, frontends, server, clients, groups, lab, simulators, programs
+    case base, protocols, network, cluster, frontends, clients, commandLine, server
+    case groups, lab, simulators, programs
 }
 
 struct Module {
@@ -207,18 +208,18 @@ let modules: [Module] = [
             """),
 
     Module(
-        "CommandSupport", in: .server, layer: 7,
+        "CommandSupport", in: .commandLine, layer: 7,
         uses: """
             Automata CLinux Coordination HTTP Listening Runtime TLS TextForms WriteAheadLog FileAccess
             CommandBasics AgeEncryption NIOCore NIOPosix NIOHTTP1 ArgumentParser
             """),
     Module(
-        "ConsulCLI", in: .clients, layer: 8,
+        "ConsulCLI", in: .commandLine, layer: 8,
         uses: """
             CommandSupport ConsulDialect TLS TextForms WriteAheadLog FileAccess NIOCore NIOPosix NIOHTTP1
             """),
     Module(
-        "AdminCLI", in: .clients, layer: 8,
+        "AdminCLI", in: .commandLine, layer: 8,
         uses: "AdminAPI CommandSupport Coordination Runtime TLS TextForms NIOHTTP1"),
     Module(
         "ScheduledBackups", in: .server, layer: 8,
@@ -227,7 +228,7 @@ let modules: [Module] = [
             AdminAPI AgeEncryption Replica Runtime NIOCore NIOPosix NIOHTTP1
             """),
     Module(
-        "ChubbyCLI", in: .clients, layer: 8,
+        "ChubbyCLI", in: .commandLine, layer: 8,
         uses: """
             ChubbyProtocol CommandSupport SynodClient SynodClientTLS FileAccess NIOCore NIOPosix
             ArgumentParser
@@ -246,7 +247,7 @@ let modules: [Module] = [
             CLinux FileAccess Listening
             """),
     Module(
-        "ChubbyProxy", in: .clients, layer: 9,
+        "ChubbyProxy", in: .commandLine, layer: 9,
         uses: """
             Automata ChubbyCLI ChubbyDialect ChubbyProtocol CommandSupport Coordination GRPC Listening
             Runtime SynodClient FileAccess NIOCore NIOPosix ArgumentParser

@@ -34,14 +34,21 @@ import Testing
         "Protocols": ["Base"],
         "Network": ["Base", "Protocols/Gossip"],
         "Cluster": ["Base", "Protocols/Paxos", "Protocols/ChubbyProtocol", "Network/PeerLinks"],
-        "Dialects": ["Base", "Protocols/ChubbyProtocol", "Network", "Cluster/Coordination"],
+        "Frontends": ["Base", "Protocols/ChubbyProtocol", "Network", "Cluster/Coordination"],
         "Groups": ["Base", "Protocols", "Network"],
         "Clients": [
             "Base", "Protocols/ChubbyProtocol", "Protocols/ClientSessions", "Cluster/Coordination",
             "Cluster/Member",
         ],
-        "Study": ["Base", "Protocols", "Network/PeerLinks", "Cluster"],
-        "Commands": ["Base", "Protocols", "Network", "Cluster", "Dialects", "Groups", "Clients", "Study"],
+        "CommandLine": ["Base", "Protocols/ChubbyProtocol", "Network", "Cluster", "Frontends", "Clients"],
+        "Server": [
+            "Base", "Protocols/ChubbyProtocol", "Network", "Cluster", "Frontends", "Clients", "CommandLine",
+        ],
+        "Simulators": [
+            "Base", "Protocols", "Network/PeerLinks", "Cluster", "Clients/SynodClient", "Lab/Linearizability",
+        ],
+        "Lab": ["Base", "Protocols", "Cluster", "Simulators"],
+        "Programs": ["Base", "Network", "CommandLine", "Server", "Groups", "Lab", "Simulators"],
     ]
 
     @Test("a module uses only the folders that its own folder may use")

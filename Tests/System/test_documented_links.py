@@ -8,13 +8,12 @@ from harness import places
 
 ROOT = Path(places.ROOT)
 # The files of earlier releases stay as they were.
-FROZEN = ROOT / "Tests/Compatibility"
 ARCHITECTURE_LINES_LIMIT = 150
 
 
 def files(*suffixes):
     for folder, folders, names in os.walk(ROOT):
-        folders[:] = [name for name in folders if not name.startswith(".") and Path(folder, name) != FROZEN]
+        folders[:] = [name for name in folders if not name.startswith(".")]
         yield from (Path(folder, name) for name in sorted(names) if name.endswith(suffixes))
 
 

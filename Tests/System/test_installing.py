@@ -71,7 +71,7 @@ def test_the_programs_run_on_the_oldest_glibc(program):
 def test_only_a_release_is_packaged_and_measured(tmp_path):
     binary = os.path.join(places.ROOT, ".build/debug/synod")
     if not os.path.exists(binary):
-        pytest.skip("there is no quick build: run make build")
+        pytest.skip("there is no development build: run make build")
     for command in ["scripts/package", binary, tmp_path], [sys.executable, "Benchmarks/bench.py"]:
         done = subprocess.run(command, cwd=places.ROOT, env={**os.environ, "SYNOD_BINARY": binary}, capture_output=True,
                               text=True, timeout=120)

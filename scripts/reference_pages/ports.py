@@ -106,7 +106,7 @@ COMMANDS = {
             "Chubby",
             "gRPC and HTTP",
             "Nothing. Every client acts as the proxy's principal.",
-            ("Clients/ChubbyProxy/ProxyCommand.swift", LISTEN_OPTION),
+            ("CommandLine/ChubbyProxy/ProxyCommand.swift", LISTEN_OPTION),
         ),
         METRICS,
     ],

@@ -1,4 +1,4 @@
-/// Whether this binary comes from `make release` or from the quick build of `make run`.
+/// Whether this binary comes from `make release` or from the development build of `make run`.
 package enum BuildProfile {
     #if DEBUG
         package static let isOptimized = false

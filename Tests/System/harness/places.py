@@ -28,14 +28,14 @@ def beside_synod(name: str) -> Path:
 
 
 def require_optimized(binary: str | os.PathLike[str] | None) -> None:
-    """Ends a benchmark that would measure the quick build. Releases before 0.5 do not say how they were built."""
+    """Ends a benchmark that would measure the development build. Releases before 0.5 do not say how they were built."""
     if binary and b"not optimized" in subprocess.run([binary, "version"], capture_output=True).stdout:
         raise SystemExit(f"{binary} is not optimized; build one with `make release` and name it in SYNOD_BINARY")
 
 
 def newest_built(name: str, scratch: str = ".build") -> str | None:
-    """The file of the release, checked or quick build, whichever is newest."""
-    folders = [f"{scratch}/release", f"{scratch}/debug", f"{scratch}-test/release"]
+    """The file of the release or of the development build, whichever is newest."""
+    folders = [f"{scratch}/release", f"{scratch}/debug"]
     built = [path for folder in folders if os.path.exists(path := os.path.join(ROOT, folder, name))]
     return max(built, key=os.path.getmtime) if built else None
 
