@@ -36,9 +36,7 @@ struct AgentAuthorization: CallScoped {
 
     private func authorizeDirectRequest(_ route: ConsulRoute) throws(ConsulFault) {
         if case .agentProtocol = route {
-            guard caller.isOwn else {
-                throw ConsulFault(.forbidden, "Permission denied: this endpoint is for agents")
-            }
+            guard caller.isOwn else { throw .onlyForAgents }
             call.caller.authority = .unrestricted
         } else if route.acceptsRecoveryToken, hasRecoveryToken {
             call.caller.authority = .unrestricted
@@ -56,6 +54,13 @@ struct AgentAuthorization: CallScoped {
         let access: AccessDesk = endpoint.server.access
         guard access.settings.isOn else { return }
         try store.read { try access.rights(of: caller.agentSecret, in: $0.all) }.demand(node: nodeName)
+    }
+}
+
+extension ConsulFault {
+    /// The response to a client that requests an `AgentProtocolRoute`.
+    static var onlyForAgents: ConsulFault {
+        ConsulFault(.forbidden, "Permission denied: this endpoint is for agents")
     }
 }
 

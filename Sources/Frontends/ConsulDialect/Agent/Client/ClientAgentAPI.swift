@@ -56,10 +56,13 @@ package final class ClientAgentAPI: Sendable {
     /// Nil for a request that goes to the servers.
     package func request(for head: HTTPRequestHead, hasServer: () -> Bool) -> Request? {
         guard case .path(let path) = RequestTarget(head.method, head.uri),
-            path.hasPrefix("/v1/agent/"), let route = ConsulRoute(path: path)
+            path.hasPrefix("/v1/agent/") || path.hasPrefix("/v1/internal/"),
+            let route = ConsulRoute(path: path)
         else { return nil }
         switch route {
         case .agent(.forget), .operators: return nil
+        // The relay tells another agent that this one is not a server.
+        case .agentProtocol where head.headers.contains(name: RemoteAgent.nodeHeader): return nil
         // No server knows this agent's recovery token.
         case .agent(.members) where hasServer() && !agent.tokens.isRecovery(Self.secret(of: head)): return nil
         default: return Request(route: route, head: head)
@@ -107,6 +110,8 @@ package final class ClientAgentAPI: Sendable {
     }
 
     private static func validate(_ request: Request, _ query: QueryParameters) throws {
+        // A forwarded request has this agent's name and token, so a server would take it for the agent's own.
+        if case .agentProtocol = request.route { throw ConsulFault.onlyForAgents }
         let method: String = request.head.method.rawValue
         guard request.route.methods.contains(method) else {
             throw method == "OPTIONS"
