@@ -134,9 +134,11 @@ class Call:
 class Connection:
     """One connection; any number of calls on it, one thread."""
 
-    def __init__(self, host, port, timeout=20.0, first=b""):
+    def __init__(self, host, port, timeout=20.0, first=b"", tls=None):
         self.socket = socket.create_connection((host, port), timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_hostname=host)
         self.received, self.calls, self.next, self.authority = bytearray(), {}, 1, f"{host}:{port}".encode()
         # Told that the connection ends: no new call is to be made on it.
         self.is_leaving = False

@@ -10,11 +10,50 @@ ANYBODY = "anybody"
 USERS = "users"
 #: Refused without credentials and to the application.
 ADMINS = "administrators"
+#: As `ANYBODY`, and the response to an administrator must show something that is classified.
+FILTERED = "filtered"
+
+FROM_CONSULS_FILES = "consul agent"
+#: A row of docs/reference/ports.md: [(routes, site, port)]. A test is marked with the routes, and a site is a fixture.
+LISTENERS = {
+    # `test_peer_access.py` checks who may join and fetch a checkpoint.
+    "serve --listen-peer-urls": [("no HTTP", "serve", "peers"), ("no HTTP", "split", "peers")],
+    "serve --listen-client-urls": [
+        ("etcd over gRPC", "serve", "etcd"), ("etcd over HTTP", "serve", "etcd"), ("etcd over gRPC", "split", "etcd gRPC")],
+    "serve --listen-client-http-urls": [("etcd over HTTP", "split", "etcd")],
+    "serve --listen-metrics-urls": [("etcd's metrics", "serve", "metrics")],
+    "serve --listen-zookeeper": [("ZooKeeper", "serve", "zookeeper"), ("no HTTP", "serve", "zookeeper")],
+    "serve --listen-zookeeper-secure": [("ZooKeeper", "serve", "ZooKeeper over TLS")],
+    "serve --zookeeper-admin-address": [("AdminServer", "serve", "AdminServer")],
+    "serve --zookeeper-metrics-address": [("AdminServer", "serve", "ZooKeeper metrics")],
+    "serve --listen-consul": [
+        ("Consul", "serve", "consul"), ("Consul for client agents", "serve", "consul"), ("console", "serve", "consul")],
+    "serve --listen-consul-https": [("Consul", "serve", "Consul over TLS")],
+    "serve --listen-consul-dns": [("DNS", "serve", "DNS")],
+    "serve --listen-chubby": [("Chubby", "serve", "chubby")],
+    "serve --listen-admin": [("admin API", "serve", "admin")],
+    "serve --listen-console": [("console", "serve", "console")],
+    "agent --listen": [("Consul", "serve", "agent")],
+    "agent --listen-dns": [("DNS", "serve", "agent DNS")],
+    "agent --listen-metrics": [("metrics", "serve", "agent metrics")],
+    "proxy --listen": [("Chubby", "serve", "proxy")],
+    "proxy --listen-metrics": [("metrics", "serve", "proxy metrics")],
+    # These have no flags. `test_consul_gossip.py` checks that gossip needs the `encrypt` key.
+    FROM_CONSULS_FILES: [
+        ("Consul", "configured", "consul"), ("DNS", "configured", "DNS"),
+        ("Consul", "configured", "agent"), ("DNS", "configured", "agent DNS"),
+        ("Consul's RPC", "configured", "server port"), ("Consul for client agents", "configured", "server port"),
+        ("no HTTP", "configured", "server port"), ("no HTTP", "configured", "gossip")],
+}
+#: Process groups have no authentication and no access to a server. `test_web_pages.py` checks their HTTP port.
+WITHOUT_CREDENTIALS = ("group --listen", "group --listen-metrics")
 
 NAME = "classified"
 KEY = NAME.encode()
 #: The ID of the administrators' etcd lease.
 LEASE = 7
+#: The addresses of the classified node and service in Consul's catalog.
+NODE_ADDRESS, SERVICE_ADDRESS = "127.0.0.71", "127.0.0.72"
 
 
 def rows(audience, names, *request):
@@ -192,6 +231,86 @@ AgentProtocol.dns           PUT             internal/agent/dns                  
 AgentProtocol.certificate   PUT             internal/agent/certificate          administrators  {}
 """
 
+#: The cases whose audience changes if a request names a client agent's node, which anybody can do. The first two apply the
+#: request's own token. A heartbeat is refused in the body of its response, which still lists the servers.
+CONSUL_FOR_CLIENT_AGENTS = {
+    **dict.fromkeys(("AgentProtocol.rights", "AgentProtocol.dns"), ANYBODY),
+    **dict.fromkeys(("Agent.version", "Agent.services", "Agent.checks"), ADMINS),
+}
+
+OF_NODE, OF_SERVICE = {"Node": NAME}, {"ServiceName": NAME}
+QUERY = {"Name": NAME, "Service": {"Service": NAME}}
+#: (methods, audience, arguments). $kind stands for the ID of such an object, $secret for the caller's token, and $csr for a
+#: certificate request of the classified node. `Service.*` stands for a service of which every method is refused.
+CONSUL_RPC = [
+    *(("KVS.Apply", ADMINS, {"Op": operation, "DirEnt": {"Key": NAME, "Session": "$session"}})
+      for operation in ("set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree")),
+    ("KVS.Get", ADMINS, {"Key": NAME}),
+    ("KVS.List KVS.ListKeys Session.List PreparedQuery.List", FILTERED, {}),
+    ("Txn.Apply", ADMINS, {"Ops": [{"KV": {"Verb": "delete", "DirEnt": {"Key": NAME}}}]}),
+    ("Txn.Read", FILTERED, {"Ops": [{"KV": {"Verb": "get-tree", "DirEnt": {"Key": "class"}}}]}),
+    ("Session.Get", FILTERED, {"SessionID": "$session"}),
+    ("Session.Renew", ADMINS, {"SessionID": "$session"}),
+    ("Session.Apply", ADMINS, {"Op": "create", "Session": OF_NODE}),
+    ("Session.Apply", ADMINS, {"Op": "destroy", "Session": {"ID": "$session"}}),
+    ("Catalog.Register Catalog.Deregister Coordinate.Update", ADMINS, {**OF_NODE, "Address": "127.0.0.1"}),
+    ("""Catalog.ListDatacenters Coordinate.ListDatacenters Status.Ping Status.Leader Status.Peers ConnectCA.Roots
+        ACL.ReplicationStatus Coordinate.ListNodes""", ANYBODY, {}),
+    ("Coordinate.Node", ANYBODY, OF_NODE),
+    ("Catalog.ListNodes Catalog.ListServices Catalog.ServiceList Internal.NodeDump Internal.ServiceDump", FILTERED, {}),
+    ("Catalog.NodeServices Catalog.NodeServiceList Health.NodeChecks Session.NodeSessions Internal.NodeInfo", FILTERED, OF_NODE),
+    ("Catalog.ServiceNodes Health.ServiceNodes Health.ServiceChecks", FILTERED, OF_SERVICE),
+    ("Catalog.ServiceNodes", FILTERED, {"ServiceAddress": SERVICE_ADDRESS}),
+    ("Health.ChecksInState", FILTERED, {"State": "any"}),
+    ("PreparedQuery.Apply", ADMINS, {"Op": "create", "Query": {**QUERY, "Name": "new"}}),
+    *(("PreparedQuery.Apply", ADMINS, {"Op": operation, "Query": {**QUERY, "ID": "$query"}}) for operation in ("update", "delete")),
+    ("PreparedQuery.Get", ADMINS, {"QueryID": "$query"}),
+    ("PreparedQuery.Execute", FILTERED, {"QueryIDOrName": NAME}),
+    ("PreparedQuery.Explain", ADMINS, {"QueryIDOrName": NAME}),
+    ("ACL.TokenRead", ANYBODY, {"TokenIDType": "secret", "TokenID": "$secret"}),
+    ("ACL.GetPolicy", USERS, {"ACL": "$secret"}),
+    ("ACL.PolicyResolve", ADMINS, {"PolicyIDs": ["$policy"]}),
+    ("ACL.RoleResolve", ADMINS, {"RoleIDs": ["$role"]}),
+    ("ACL.Login", ADMINS, {"Auth": {"AuthMethod": NAME, "BearerToken": "a"}}),
+    ("ACL.TokenClone ACL.TokenSet", ADMINS, {"ACLToken": {"AccessorID": "$token"}}),
+    ("ACL.BootstrapTokens ACL.Logout ACL.TokenSet", ADMINS, {}),
+    *((f"ACL.{kind}Set", ADMINS, {kind: {"Name": "new"}}) for kind in ("Policy", "Role", "BindingRule", "AuthMethod")),
+    *((f"ACL.{kind}Read ACL.{kind}List ACL.{kind}Delete", ADMINS, {field: value}) for kind, field, value in [
+        ("Token", "TokenID", "$token"), ("Policy", "PolicyID", "$policy"), ("Role", "RoleID", "$role"),
+        ("BindingRule", "BindingRuleID", "$policy"), ("AuthMethod", "AuthMethodName", NAME)]),
+    ("""Operator.RaftGetConfiguration Operator.AutopilotGetConfiguration Operator.AutopilotSetConfiguration Operator.ServerHealth
+        Operator.AutopilotState Operator.Usage Operator.RaftRemovePeerByID""", ADMINS, {"ID": "1", "Config": {}}),
+    ("Operator.RaftRemovePeerByAddress", ADMINS, {"Address": "127.0.0.1:1"}),
+    ("Internal.EventFire", ADMINS, {"Name": NAME, "Payload": "0"}),
+    *(("Internal.KeyringOperation", ADMINS, {"Operation": operation}) for operation in ("list", "install", "use", "remove")),
+    ("AutoEncrypt.Sign ConnectCA.Sign", ADMINS, {"CSR": "$csr"}),
+    ("ConfigEntry.* DiscoveryChain.* Intention.*", ADMINS, {}),
+]
+#: gRPC path on the server port: the fields before the token. Anybody may subscribe, and the events are filtered.
+CONSUL_STREAMS = {"/subscribe.StateChangeSubscription/Subscribe": {"topic": 1, "service": NAME}}
+
+ANY_TYPE, SERVFAIL = 255, 2
+
+
+def pointer(address):
+    return ".".join(reversed(address.split("."))) + ".in-addr.arpa"
+
+
+#: (case of `NameMeaning`, name, a name of the same form that does not exist). Each is asked with every record type, and the
+#: two responses must not differ. A row without the second name has no classified object.
+DNS = [
+    *((case, form.format(NAME), form.format("absent")) for case, form in [
+        ("node", "{}.node.consul"), ("node", "{}.node.dc1.consul"), ("query", "{}.query.consul"),
+        ("service", "{}.service.consul"), ("service", "_{}._tcp.consul"), ("service", "_{}._tcp.service.dc1.consul")]),
+    ("service", "consul.service.consul", "absent.service.consul"),
+    ("owner", pointer(NODE_ADDRESS), pointer("127.0.0.99")),
+    ("owner", pointer(SERVICE_ADDRESS), pointer("127.0.0.99")),
+    ("address", "7f000001.addr.consul", None),
+    ("brokenAddress", "7f.addr.consul", None),
+    ("nothing", "consul", None),
+    ("foreign", "page.example", None),
+]
+
 ZNODE, CHILD = f"/{NAME}", f"/{NAME}/child"
 OPEN_ACL = [(31, ("world", "anyone"))]
 #: opcode: (audience, fields). Anybody may open a session, and the ACL of a znode decides about the rest.
@@ -237,8 +356,8 @@ ADMIN_SERVER = {
 }
 
 CELL_FILE = f"/ls/local/{NAME}"
-#: call: (audience, fields besides the caller). A call on a handle gets one that was opened without permissions. The calls
-#: are sent as JSON, so only the listener's own checks apply to the stream `Session`.
+#: call: (audience, fields besides the caller). A call on a handle gets one that was opened without permissions.
+#: The stream `Session` has no JSON form, so only the listener's own checks apply to it over HTTP.
 CHUBBY = {
     **rows(USERS, "Locate KeepAlive Session Close", {}),
     "Open": (ADMINS, {"path": CELL_FILE, "rights": {"read": True}}),

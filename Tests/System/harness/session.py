@@ -17,13 +17,15 @@ ANYONE = [(31, ("world", "anyone"))]
 class Session:
     """Open from the start until `close`, or the end of its `with`. `address` is `host:port`."""
 
-    def __init__(self, address):
-        self.address, self.number, self.password = address, 0, bytes(16)
+    def __init__(self, address, tls=None):
+        self.address, self.tls, self.number, self.password = address, tls, 0, bytes(16)
         self.connect()
 
     def connect(self):
         """Opens the session, or goes on with it over a new connection."""
         self.connection = Connection(self.address)
+        if self.tls:
+            self.connection.socket = self.tls.wrap_socket(self.connection.socket, server_hostname=self.address.rpartition(":")[0])
         said = self.connection.handshake(session=self.number, password=self.password)
         expect(said["timeout"] > 0, "the session has expired")
         self.number, self.password = said["session"], said["password"]
