@@ -50,15 +50,19 @@ def test_a_machine_has_services_and_checks_of_its_own(agent: Agent, member: Clie
 def test_an_agent_runs_only_what_it_was_told(cluster: Agents, agent: Agent, member: Client) -> None:
     """What somebody registers for it at a member, and not at itself, is not run; and nobody speaks for a member."""
     stranger = Client(member.port)
-    stranger.headers = {"X-Synod-Agent": agent.node, "X-Synod-Agent-Scripts": "on"}
+    stranger.headers = {"X-Synod-Agent": agent.node}
     check = {"Name": "theirs", "Args": ["/bin/true"], "Interval": "1s", "Status": "passing"}
-    stranger.put("agent/check/register", check)
+    for path in ("agent/check/register", "agent/leave", "agent/token/default"):
+        status, answer, _ = stranger.ask("PUT", path, check)
+        assert status == 403 and "upgrade the agent" in answer, f"a member serves a forwarded {path}: {status} {answer}"
+    theirs = {"CheckID": "theirs", "Name": "theirs", "Status": "passing"}
+    member.put("catalog/register", {"Node": agent.node, "SkipNodeUpdate": True, "Check": theirs})
     until(20, lambda: all(each["CheckID"] != "theirs" for each in member.get(f"health/node/{agent.node}")),
           "it keeps what it was not told")
     assert "theirs" not in agent.client.get("agent/checks"), "it runs what it was not told"
     stranger.headers["X-Synod-Agent"] = cluster.members[1].name
     status, answer, _ = stranger.ask("PUT", "agent/check/register", check)
-    assert status == 403, f"somebody speaks for a member: {status} {answer}"
+    assert status == 403 and "is a server" in answer, f"somebody speaks for a member: {status} {answer}"
 
 
 def test_an_agent_that_is_asked_to_leave_ends_alone(agent: Agent, member: Client) -> None:
