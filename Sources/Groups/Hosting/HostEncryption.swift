@@ -6,7 +6,7 @@ public struct HostEncryption: Sendable {
     let open: @Sendable (_ notice: @escaping @Sendable (String) -> Void) throws -> any LinkEncryption
 
     /// - Parameter open: called once for each host, on its event loop. What is amiss later on it tells by `notice`.
-    public init(
+    package init(
         _ open:
             @escaping @Sendable (_ notice: @escaping @Sendable (String) -> Void) throws -> any LinkEncryption
     ) { self.open = open }
@@ -16,7 +16,7 @@ public struct HostEncryption: Sendable {
 }
 
 /// Encrypts the connections of one host. Lives on its event loop.
-public protocol LinkEncryption: AnyObject {
+package protocol LinkEncryption: AnyObject {
     /// Before the handlers that the channel has already.
     func encryptDialled(_ channel: any Channel) throws
     func encryptAccepted(_ channel: any Channel, after handler: any ChannelHandler) throws

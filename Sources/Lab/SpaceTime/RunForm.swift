@@ -1,8 +1,8 @@
 /// How a run can be written.
-public enum RunForm: String, CaseIterable, Sendable {
+package enum RunForm: String, CaseIterable, Sendable {
     case text, json, shiviz, svg, html
 
-    public func text(of run: SpaceTimeRun) -> String {
+    package func text(of run: SpaceTimeRun) -> String {
         switch self {
         case .text: run.transcript.joined(separator: "\n") + "\n"
         case .json: run.json + "\n"
@@ -13,7 +13,7 @@ public enum RunForm: String, CaseIterable, Sendable {
     }
 
     /// Their names, for people.
-    public static func words(separator: String) -> String {
+    package static func words(separator: String) -> String {
         allCases.map(\.rawValue).joined(separator: separator)
     }
 }

@@ -1,16 +1,16 @@
 /// Reads what is there of one run: the journals of its processes, logs for ShiViz, or the run as the
 /// laboratory's JSON.
-public struct RunReader: Sendable {
+package struct RunReader: Sendable {
     /// For logs: a regular expression with the groups `host`, `clock` and `event`, as ShiViz takes it. Nil:
     /// that of a file's first line, or the layout that its lines show.
-    public var expression: String?
+    package var expression: String?
     /// For logs: a regular expression for what stands between two executions, whose group `trace` names the
     /// next.
-    public var delimiter: String?
+    package var delimiter: String?
     /// For logs: the name of an execution, or its number from 1. Nil: the first.
-    public var execution: String?
+    package var execution: String?
 
-    public init(expression: String? = nil, delimiter: String? = nil, execution: String? = nil) {
+    package init(expression: String? = nil, delimiter: String? = nil, execution: String? = nil) {
         self.expression = expression
         self.delimiter = delimiter
         self.execution = execution
@@ -20,7 +20,7 @@ public struct RunReader: Sendable {
     /// `RunFault` with the file and the line that do not belong.
     ///
     /// - Parameter files: with the names by which people know them.
-    public func read(_ files: [(name: String, text: String)]) throws(RunFault) -> (
+    package func read(_ files: [(name: String, text: String)]) throws(RunFault) -> (
         run: SpaceTimeRun, remarks: [String]
     ) {
         guard !files.isEmpty else { throw RunFault("there is no file") }
@@ -68,7 +68,7 @@ public struct RunReader: Sendable {
 }
 
 extension SpaceTimeRun {
-    /// As a `RunReader` reads the files when it is told nothing of them.
+    /// Reads the journals of a run, logs for ShiViz in its default format, or a run as JSON.
     public init(reading files: [(name: String, text: String)]) throws(RunFault) {
         self = try RunReader().read(files).run
     }
