@@ -453,8 +453,8 @@ let externalModules: [(name: String, package: String, isForServer: Bool)] = [
 /// The modules that other packages can depend on.
 let libraries: [String] = [
     "Automata", "LogicalTime", "Paxos", "Consensus", "Multicast", "GlobalSnapshot", "GroupCommunication",
-    "Replica", "Simulation", "ModelChecking", "Linearizability", "SpaceTime", "Exploration", "GRPC",
-    "Hosting", "HostingTLS", "SynodClient", "SynodClientTLS", "SynodTesting",
+    "Simulation", "ModelChecking", "Linearizability", "SpaceTime", "Exploration", "Hosting", "HostingTLS",
+    "SynodClient", "SynodClientTLS", "SynodTesting",
 ]
 
 /// The files and folders inside a module that are not compiled.
@@ -505,8 +505,6 @@ let products: [Product] =
             .executable(name: "synod-group", targets: ["SynodGroup"]),
             .executable(name: "synod-sim", targets: ["SynodSim"]),
         ] : [])
-    // This replaces libc's `read` in a program that links it. Sources/System/CSockets/read.c says who needs that.
-    + (part == .server ? [.library(name: "SocketReadWorkaround", targets: ["CSockets"])] : [])
     + (fuzzRuntime != nil ? [.executable(name: "synod-fuzz", targets: ["FuzzTests"])] : [])
 
 let package = Package(

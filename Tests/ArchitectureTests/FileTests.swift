@@ -11,8 +11,6 @@ import Testing
     @Test("a file is named after what it holds, never after a bag of things")
     func names() {
         for file in tree.sources + tree.tests where !Self.generated.contains(file.target) {
-            // The examples of a release stay unchanged, and Swift demands this name for top-level code.
-            if file.target == "Compatibility", file.name == "main.swift" { continue }
             #expect(
                 file.name.wholeMatch(of: /[A-Z][A-Za-z0-9]*(\+[A-Z][A-Za-z0-9]*)?\.swift/) != nil,
                 "\(file.path): write TypeName.swift or TypeName+Part.swift")

@@ -79,7 +79,7 @@ import Testing
             #expect(try names(in: "Sources/\(folder)") == expected, "Sources/\(folder) beside Package.swift")
         }
         // What tests the built program or the libraries from outside stands on no floor.
-        let fromOutside = ["Compatibility", "Conformance", "Mutations", "System"]
+        let fromOutside = ["Conformance", "Mutations", "System"]
         let groups = Set(floors.all.compactMap(\.folder))
         let tests = try names(in: "Tests").filter { !fromOutside.contains($0) }
             .flatMap { groups.contains($0) ? try names(in: "Tests/\($0)") : [$0] }

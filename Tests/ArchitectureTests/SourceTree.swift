@@ -21,8 +21,7 @@ struct SourceTree {
         /// `Replica` in `Sources/Cluster/Replica/Replica.swift`, and `FuzzTests` in `Tests/FuzzTests/FuzzTarget.swift`.
         var target: String {
             let parts = path.split(separator: "/")
-            let isUngrouped =
-                parts[0] == "Tests" && (parts[1].hasSuffix("Tests") || parts[1] == "Compatibility")
+            let isUngrouped = parts[0] == "Tests" && parts[1].hasSuffix("Tests")
             return String(parts[isUngrouped ? 1 : 2])
         }
     }

@@ -59,17 +59,20 @@ def test_an_example_builds_and_runs(name):
         explorers.explore(os.path.join(EXAMPLES, name), scratch(name), EXPLORED[name])
         return
     environment = dict(os.environ)
+    # With the cache, SwiftPM could take the build plan of one example for that of the next.
+    options = [
+        "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name), "--disable-build-manifest-caching",
+        *FAST_BUILD]
     if name == "Leader":
         # It needs servers, with which test_swift_client.py runs it.
         subprocess.run(
-            ["swift", "build", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name), *FAST_BUILD],
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True, timeout=900)
+            ["swift", "build", *options], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=True, timeout=900)
         return
     if not uses_sockets(name):
         # Without even looking at what needs a network.
         environment["SYNOD_CORE"] = "1"
     done = subprocess.run(
-        ["swift", "run", "--package-path", os.path.join(EXAMPLES, name), "--scratch-path", scratch(name), *FAST_BUILD],
+        ["swift", "run", *options],
         env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=900)
     assert done.returncode == 0, f"exit code {done.returncode}:\n{done.stdout[-2000:]}{done.stderr[-2000:]}"
     lines = done.stdout.strip().splitlines()

@@ -40,7 +40,7 @@ def builds() -> None:
     # At the lowest priority, these builds get the CPU time that Synod's own builds leave unused.
     os.nice(19)
     os.environ.update(LD_PRELOAD="libjemalloc.so.2", MALLOC_CONF="thp:always,metadata_thp:always")
-    for package in "Tests/Compatibility", "Tests/System/torture/programs/LockContenders":
+    for package in "Examples/ReplicatedMap", "Tests/System/torture/programs/LockContenders":
         # With the cache, SwiftPM could take the build plan of one package for that of the next.
         subprocess.run(
             ["swift", "build", "--package-path", package, "--scratch-path", scratch, "--disable-build-manifest-caching",
