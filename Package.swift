@@ -490,7 +490,8 @@ let plugins: [Package.Dependency] =
 /// The release has only the tests with sweeps and large model checks. They may use the internals of the lab and the
 /// simulators, but not those of the server, which would then be optimized less.
 let releaseTests: [String] = [
-    "GroupSimulationTests", "ModelsTests", "SimulationTests", "SnapshotSimulationTests",
+    "GroupSimulationTests", "LinearizabilityTests", "ModelsTests", "RunSolverTests", "SimulationTests",
+    "SnapshotSimulationTests",
 ]
 let builtTests: [Module] =
     isStudyOnly ? [] : tests.filter { profile != "release" || releaseTests.contains($0.name) }

@@ -39,6 +39,15 @@ def test_stage_names_are_distinct():
     assert sorted(names) == sorted(set(names))
 
 
+def test_slow_swift_tests_exist_in_the_build_of_their_tier():
+    listing = (table.TESTS / "System/runner/slow-swift-tests.txt").read_text()
+    release_tests = re.search(r"let releaseTests: .*= \[([^]]*)", (stages.ROOT / "Package.swift").read_text())[1]
+    for target, suite, function in re.findall(r"(?m)^(\w+)\.(\w+)/(\w+)$", listing):
+        sources = [path.read_text() for path in table.TESTS.glob(f"**/{target}/**/*.swift")]
+        assert any(suite in source and f"func {function}(" in source for source in sources), f"{suite}/{function}"
+    assert set(re.findall(r"(?m)^(\w+)\.", listing.partition("[release]")[2])) == set(re.findall(r"\w+", release_tests))
+
+
 @pytest.mark.parametrize("script, expected", [
     ("echo '9 passed, 9 failed'; echo '3 passed, 0 failed, 2 skipped'", (3, 0, 2)),
     ("echo '3 passed, 2 failed'; exit 1", (3, 2, 0)),
