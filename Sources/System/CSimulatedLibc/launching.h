@@ -2,15 +2,11 @@
 #pragma once
 #include <linux/memfd.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdint.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-
-extern int posix_spawn_file_actions_addchdir_np(posix_spawn_file_actions_t *actions, const char *path);
-extern int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *actions, int first);
 
 /// Gives child processes the same addresses in every run. The order of a hash table can depend on them.
 static inline int sim_fix_addresses(void) { return personality(ADDR_NO_RANDOMIZE) != -1; }

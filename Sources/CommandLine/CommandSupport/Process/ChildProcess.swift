@@ -1,5 +1,5 @@
+import FileAccess
 import Glibc
-import Listening
 
 /// A program that a verb runs, by itself or by a shell.
 package struct ChildProcess {
@@ -16,37 +16,21 @@ package struct ChildProcess {
     ) throws(UsageError) {
         let shell = ProcessInput.environment["SHELL"].flatMap { $0.isEmpty ? nil : $0 } ?? "/bin/sh"
         let arguments = usesShell ? [shell, "-c", words.joined(separator: " ")] : words
-        let environment = ProcessInput.environment.merging(variables) { $1 }.map { "\($0.key)=\($0.value)" }
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_adddup2(&actions, input, 0)
-        if closesDescriptors, actions.closeInheritedDescriptors() != 0 {
-            throw UsageError(message: "Error starting handler: cannot close the inherited file descriptors")
+        var request = SpawnRequest(arguments)
+        request.environment = ProcessInput.environment.merging(variables) { $1 }.map {
+            "\($0.key)=\($0.value)"
         }
-        var attributes = posix_spawnattr_t()
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        // What this process blocks or passes over is not meant for the child.
-        var (none, usual) = (sigset_t(), sigset_t())
-        sigemptyset(&none)
-        sigemptyset(&usual)
-        sigaddset(&usual, SIGPIPE)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setsigdefault(&attributes, &usual)
-        let flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (leadsGroup ? POSIX_SPAWN_SETPGROUP : 0)
-        posix_spawnattr_setflags(&attributes, Int16(flags))
-        var argv: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]
-        var envp: [UnsafeMutablePointer<CChar>?] = environment.map { strdup($0) } + [nil]
-        defer { for pointer in argv + envp { free(pointer) } }
-        var id: pid_t = 0
-        let result = posix_spawnp(&id, arguments[0], &actions, &attributes, &argv, &envp)
-        guard result == 0 else {
-            let reason =
-                result == ENOENT ? "executable file not found in $PATH" : String(cString: strerror(result))
+        request.fileActions = [.duplicate(input, as: STDIN_FILENO)]
+        if closesDescriptors { request.fileActions.append(.closeAll(above: STDERR_FILENO)) }
+        (request.unblocksSignals, request.resetsSIGPIPE, request.leadsGroup) = (true, true, leadsGroup)
+        do { id = try request.start() } catch {
+            guard !error.isFromClosing else {
+                throw UsageError(
+                    message: "Error starting handler: cannot close the inherited file descriptors")
+            }
+            let reason = error.code == ENOENT ? "executable file not found in $PATH" : error.reason
             throw UsageError(message: "Error starting handler: exec: \"\(arguments[0])\": \(reason)")
         }
-        self.id = id
     }
 
     /// How it ended, as Go says it; empty where all was well. Nil while it runs.

@@ -1,6 +1,6 @@
 import CLinux
+import FileAccess
 import Glibc
-import Listening
 import NIOCore
 
 /// A program, whose exit code says how well something is: 0 well, 1 a warning.
@@ -21,11 +21,9 @@ struct ScriptProbe: Sendable {
             return Probe.Result(status: "critical", output: Self.reason(errno))
         }
         defer { close(ends[0]) }
-        let started = spawn(output: ends[1])
-        close(ends[1])
-        guard case .success(let child) = started else {
-            guard case .failure(let error) = started else { fatalError("neither started nor failed") }
-            return Probe.Result(status: "critical", output: "\(arguments[0]): \(Self.reason(error.code))")
+        let child: pid_t
+        do { child = try spawn(output: ends[1]) } catch {
+            return Probe.Result(status: "critical", output: "\(arguments[0]): \(error.reason)")
         }
         let deadline = NIODeadline.now() + timeout
         guard let output = read(ends[0], until: deadline), let status = end(of: child, by: deadline) else {
@@ -41,34 +39,16 @@ struct ScriptProbe: Sendable {
         return Probe.Result(status: word, output: output)
     }
 
-    private struct Failure: Error { let code: Int32 }
-
-    private func spawn(output: Int32) -> Result<pid_t, Failure> {
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-        posix_spawn_file_actions_adddup2(&actions, output, 1)
-        posix_spawn_file_actions_adddup2(&actions, output, 2)
-        let closing = actions.closeInheritedDescriptors()
-        guard closing == 0 else { return .failure(Failure(code: closing)) }
-        var attributes = posix_spawnattr_t()
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        var (none, usual) = (sigset_t(), sigset_t())
-        sigemptyset(&none)
-        sigemptyset(&usual)
-        sigaddset(&usual, SIGPIPE)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setsigdefault(&attributes, &usual)
-        posix_spawnattr_setpgroup(&attributes, 0)
-        posix_spawnattr_setflags(
-            &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP))
-        var words: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]
-        defer { for word in words { free(word) } }
-        var child: pid_t = 0
-        let code = posix_spawnp(&child, arguments[0], &actions, &attributes, &words, environ)
-        return code == 0 ? .success(child) : .failure(Failure(code: code))
+    /// Closes `output` in this process.
+    private func spawn(output: Int32) throws(SpawnRequest.Failure) -> pid_t {
+        defer { close(output) }
+        var request = SpawnRequest(arguments)
+        request.fileActions = [
+            .open("/dev/null", flags: O_RDONLY, as: STDIN_FILENO), .duplicate(output, as: STDOUT_FILENO),
+            .duplicate(output, as: STDERR_FILENO), .closeAll(above: STDERR_FILENO),
+        ]
+        (request.unblocksSignals, request.resetsSIGPIPE, request.leadsGroup) = (true, true, true)
+        return try request.start()
     }
 
     /// Nil where it goes on, as one can that has closed its output.

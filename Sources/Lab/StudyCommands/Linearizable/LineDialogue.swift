@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 
 /// A program that is started, is told lines on its standard input, and answers with lines on its standard
@@ -23,20 +24,12 @@ final class LineDialogue {
             throw Fault(description: "cannot be started: \(String(cString: strerror(errno)))")
         }
         defer { close(ends[1]) }
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_adddup2(&actions, ends[1], STDIN_FILENO)
-        posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO)
-        let words: [UnsafeMutablePointer<CChar>?] = [strdup("sh"), strdup("-c"), strdup(command)]
-        defer { for word in words { free(word) } }
-        var child: pid_t = 0
-        let code = posix_spawn(&child, "/bin/sh", &actions, nil, words + [nil], environ)
-        guard code == 0 else {
+        var request = SpawnRequest(["sh", "-c", command], executable: "/bin/sh")
+        request.fileActions = [.duplicate(ends[1], as: STDIN_FILENO), .duplicate(ends[1], as: STDOUT_FILENO)]
+        do { child = try request.start() } catch {
             close(ends[0])
-            throw Fault(description: "cannot be started: \(String(cString: strerror(code)))")
+            throw Fault(description: "cannot be started: \(error.reason)")
         }
-        self.child = child
         self.patience = patience
         socket = ends[0]
     }

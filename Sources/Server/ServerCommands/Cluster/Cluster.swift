@@ -94,27 +94,14 @@ package struct Cluster: ParsableCommand {
                 "cannot create a pipe for the output of \(name): \(String(cString: strerror(errno))).")
         }
         defer { for end in [ends.output, ends.errors] { close(end) } }
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_adddup2(&actions, ends.output, 1)
-        posix_spawn_file_actions_adddup2(&actions, ends.errors, 2)
-        var attributes = posix_spawnattr_t()
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        var none = sigset_t()
-        sigemptyset(&none)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setpgroup(&attributes, 0)
-        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP))
-        var argv: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]
-        defer { for pointer in argv { free(pointer) } }
-        var pid: pid_t = 0
-        let result = posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, &argv, environ)
-        guard result == 0 else {
-            throw ValidationError("cannot start member \(name): \(String(cString: strerror(result))).")
+        var request = SpawnRequest(arguments, executable: "/proc/self/exe")
+        request.fileActions = [
+            .duplicate(ends.output, as: STDOUT_FILENO), .duplicate(ends.errors, as: STDERR_FILENO),
+        ]
+        (request.unblocksSignals, request.leadsGroup) = (true, true)
+        do { return try request.start() } catch {
+            throw ValidationError("cannot start member \(name): \(error.reason).")
         }
-        return pid
     }
 
     /// A member that fails within it has not started, and the others would wait for it for ever.

@@ -1,4 +1,4 @@
-import CSimulatedLibc
+import FileAccess
 import Glibc
 import TextForms
 
@@ -14,28 +14,21 @@ enum Subprocess {
         _ arguments: [String], environment: [String], in directory: String, log: String? = nil,
         descriptors: [(own: Int32, child: Int32)] = []
     ) throws(OptionError) -> pid_t {
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_addchdir_np(&actions, directory)
+        var request = SpawnRequest(arguments, executable: arguments[0])
+        request.environment = environment
+        request.fileActions = [.changeDirectory(directory)]
         if let log {
-            posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDWR, 0)
-            posix_spawn_file_actions_addopen(
-                &actions, STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND, 0o600)
-            posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
+            request.fileActions += [
+                .open("/dev/null", flags: O_RDWR, as: STDIN_FILENO),
+                .open(log, flags: O_WRONLY | O_CREAT | O_APPEND, as: STDOUT_FILENO),
+                .duplicate(STDOUT_FILENO, as: STDERR_FILENO),
+            ]
         }
-        for (own, child) in descriptors { posix_spawn_file_actions_adddup2(&actions, own, child) }
+        for (own, child) in descriptors { request.fileActions.append(.duplicate(own, as: child)) }
         // An inherited descriptor would change the numbers of all that the child opens.
-        posix_spawn_file_actions_addclosefrom_np(
-            &actions, (descriptors.map(\.child).max() ?? STDERR_FILENO) + 1)
-        let words: [UnsafeMutablePointer<CChar>?] = arguments.map { strdup($0) } + [nil]
-        let variables: [UnsafeMutablePointer<CChar>?] = environment.map { strdup($0) } + [nil]
-        defer { for string in words + variables { free(string) } }
-        var id: pid_t = 0
-        let error: Int32 = posix_spawn(&id, arguments[0], &actions, nil, words, variables)
-        guard error == 0 else {
-            throw OptionError("cannot start \(arguments[0]): \(String(cString: strerror(error)))")
+        request.fileActions.append(.closeAll(above: descriptors.map(\.child).max() ?? STDERR_FILENO))
+        do { return try request.start() } catch {
+            throw OptionError("cannot start \(arguments[0]): \(error.reason)")
         }
-        return id
     }
 }
