@@ -335,7 +335,7 @@ let tests: [Module] = [
     Module("SpaceTimeTests", part: .lab, uses: "SpaceTime TextForms"),
     Module("StudyCommandsTests", part: .lab, uses: "StudyCommands Lab Linearizability TextForms"),
     Module("AgeEncryptionTests", uses: "AgeEncryption"),
-    Module("AdminAPITests", uses: "AdminAPI Coordination Endpoints NIOCore"),
+    Module("AdminAPITests", uses: "AdminAPI Coordination Endpoints TextForms NIOCore"),
     Module(
         "ConsulDialectTests",
         uses: """

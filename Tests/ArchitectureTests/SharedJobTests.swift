@@ -49,9 +49,11 @@ struct SharedJob: Sendable, CustomTestStringConvertible {
             samples: ["try pipeline.addHTTPClientHandlers()"]),
         SharedJob(
             name: "a JSON value", pattern: #"\benum \w*JSON\w*\b[^{]*\{[^}]*(\}[^}]*)?\bcase null\b"#,
-            instead: "JSONValue for Consul's API, or an AdminMessage for Synod's own",
-            owners: ["JSONValue.swift", "AdminJSON.swift"],
+            instead: "JSONValue, or an AdminMessage for the admin API", owners: ["JSONValue.swift"],
             samples: ["indirect enum JSON: Sendable {\n    case text(String)\n    case null\n}"]),
+        SharedJob(
+            name: "starting a process", pattern: #"\bposix_spawnp?\("#, instead: "SpawnRequest",
+            owners: ["SpawnRequest.swift"], samples: ["posix_spawnp(&id, path, nil, nil, argv, environ)"]),
     ]
 
     func matches(_ texts: [String]) throws -> [Bool] {

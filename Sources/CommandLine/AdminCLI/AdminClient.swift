@@ -10,7 +10,7 @@ import TextForms
 @dynamicMemberLookup
 package struct AdminResponse<Body: AdminMessage> {
     /// For `--json`, which also prints the fields of a later release.
-    let json: AdminJSON
+    let json: JSONValue
     let body: Body
 
     package subscript<Value>(dynamicMember path: KeyPath<Body, Value>) -> Value { body[keyPath: path] }
@@ -106,7 +106,7 @@ package struct AdminClient {
         _ method: HTTPMethod, _ route: String, _ parameters: [String: String?] = [:],
         patienceSeconds: Int64 = 30
     ) throws -> AdminResponse<Body> {
-        let json: AdminJSON = try send(method, route, parameters, patienceSeconds: patienceSeconds)
+        let json: JSONValue = try send(method, route, parameters, patienceSeconds: patienceSeconds)
         return AdminResponse(json: json, body: try Body(json: json))
     }
 
@@ -116,7 +116,7 @@ package struct AdminClient {
         _ method: HTTPMethod, _ route: String, _ parameters: [String: String?] = [:],
         patienceSeconds: Int64 = 30
     )
-        throws -> AdminJSON
+        throws -> JSONValue
     {
         var body: [UInt8] = []
         try stream(method, route, parameters, patienceSeconds: patienceSeconds) {
@@ -125,7 +125,7 @@ package struct AdminClient {
                 throw UsageError(message: "the response is too large")
             }
         }
-        guard let response = AdminJSON(decoding: body), case .object = response else {
+        guard let response = JSONValue(decoding: body), case .members = response else {
             throw notAdminAPI
         }
         return response
@@ -149,7 +149,7 @@ package struct AdminClient {
         do {
             try call.send(method, path, headers: headers, body: body, into: write)
         } catch let failure as MemberCall.Failure {
-            if let reported: AdminFailure = AdminJSON(decoding: Array(failure.reason.utf8)).flatMap(
+            if let reported: AdminFailure = JSONValue(decoding: Array(failure.reason.utf8)).flatMap(
                 AdminFailure.init(response:))
             {
                 throw reported

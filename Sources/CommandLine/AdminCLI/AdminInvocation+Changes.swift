@@ -1,6 +1,7 @@
 import AdminAPI
 import CommandSupport
 import Coordination
+import TextForms
 
 // The commands that change the cluster, and the backup.
 extension AdminInvocation {
@@ -108,7 +109,7 @@ extension AdminInvocation {
         describe: (Body) -> String
     ) throws -> Int32 {
         let all: [(String, String)] = try client.status().members.map { ($0.id, $0.label) }
-        var (results, exitCode): ([AdminJSON], Int32) = ([], 0)
+        var (results, exitCode): ([JSONValue], Int32) = ([], 0)
         for (member, label) in name.map({ [($0, $0)] }) ?? all {
             do {
                 let result: AdminResponse<Body> = try body(member, label)

@@ -1,5 +1,6 @@
 import AdminAPI
 import CommandSupport
+import TextForms
 
 // `history`, `undo` and `top`.
 extension AdminInvocation {
@@ -79,8 +80,8 @@ extension AdminInvocation {
         case nil: break
         }
         let preview: AdminResponse<AdminUndoPreview> = try requestLong("undo/preview", parameters)
-        var (pending, untouched, exitCode): ([AdminUndo], [AdminJSON], Int32) = ([], [], 0)
-        for (api, json) in zip(preview.apis, preview.json["apis"].list) {
+        var (pending, untouched, exitCode): ([AdminUndo], [JSONValue], Int32) = ([], [], 0)
+        for (api, json) in zip(preview.apis, preview.json[field: "apis"].list) {
             if case .refused = api { exitCode = 1 }
             if case .planned(let plan) = api, plan.valuesNotKept > 0 { exitCode = 1 }
             if case .planned(let plan) = api, !plan.changes.isEmpty {
@@ -107,7 +108,7 @@ extension AdminInvocation {
             "revision": single == nil ? "\(preview.revision)" : nil, "previewed": "\(preview.previewed)",
             "until": preview.until.map { "\($0)" },
         ]
-        let results: [AdminJSON] = try pending.map { (planned: AdminUndo) in
+        let results: [JSONValue] = try pending.map { (planned: AdminUndo) in
             progress("undoing the changes in \(planned.api)")
             var parameters: [String: String?] = common.merging(revisions) { $1 }
             parameters["api"] = planned.api

@@ -65,7 +65,7 @@ extension AdminInvocation {
 
     func listMembers() throws -> Int32 {
         let status: AdminResponse<AdminStatus> = try client.status()
-        show(["members": status.json["members"]]) {
+        show(["members": status.json[field: "members"]]) {
             printTable(
                 ["MEMBER", "ID", "ROLE", "PEER URLS", "CLIENT URLS"],
                 status.members.map {
@@ -80,7 +80,7 @@ extension AdminInvocation {
 
     func listAlarms() throws -> Int32 {
         let status: AdminResponse<AdminStatus> = try client.status()
-        show(["alarms": status.json["alarms"]]) {
+        show(["alarms": status.json[field: "alarms"]]) {
             guard !status.alarms.isEmpty else { return print("no alarms") }
             printTable(["ALARM", "MEMBER"], status.alarms.map { [$0.alarm, $0.member] })
         }

@@ -1,6 +1,7 @@
 import AdminAPI
 import CommandSupport
 import Glibc
+import TextForms
 
 /// One run of a command: its arguments, and the member that it talks to.
 struct AdminInvocation {
@@ -16,8 +17,8 @@ struct AdminInvocation {
     func operand(_ index: Int) -> String? { operands.dropFirst(index).first }
 
     /// Prints the response as JSON, or lets `text` print it.
-    func show(_ response: AdminJSON, text: () -> Void) {
-        if wantsJSON { print(response.encoded) } else { text() }
+    func show(_ response: JSONValue, text: () -> Void) {
+        if wantsJSON { print(response.adminEncoded) } else { text() }
     }
 
     /// Progress goes to standard error, so that it never mixes with JSON.

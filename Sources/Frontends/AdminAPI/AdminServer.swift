@@ -67,7 +67,7 @@ package final class AdminServer: Sendable {
 
     /// Returns nil if the client has asked for a backup and may have it.
     func serve(_ head: HTTPRequestHead, body: [UInt8] = [], from client: AdminClient) async throws
-        -> AdminJSON?
+        -> JSONValue?
     {
         let route: AdminRoute = try AdminRoute.find(head)
         var arguments = try AdminArguments(uri: head.uri, allowing: route.parameters)
@@ -84,7 +84,7 @@ package final class AdminServer: Sendable {
             arguments.isFromLocalSocket = client.origin.localAdministrator != nil
             arguments.client = client.origin.label.naming(
                 (event.caller == AuditEvent.anonymous ? "admin" : "admin:\(event.caller)").utf8)
-            let response: AdminJSON? = try await route.handler?(self, arguments)
+            let response: JSONValue? = try await route.handler?(self, arguments)
             if route.isAudited { authorizer.audit.succeeded(event) }
             return response
         } catch {

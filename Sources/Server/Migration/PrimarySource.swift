@@ -63,7 +63,7 @@ final class PrimarySource: SourceConnection {
     }
 
     @discardableResult
-    private func send(_ route: String, _ number: Int64?) throws -> AdminJSON {
+    private func send(_ route: String, _ number: Int64?) throws -> JSONValue {
         try client.send(.POST, "standby/" + route, ["number": number.map { "\($0)" }], patienceSeconds: 5)
     }
 
@@ -76,16 +76,16 @@ final class PrimarySource: SourceConnection {
     }
 
     func verify() throws -> MigrationResult {
-        let theirs: AdminJSON = try client.send(.GET, "standby/digests", patienceSeconds: 600)
-        let last = Int64(theirs["last"].integer ?? 0)
+        let theirs: JSONValue = try client.send(.GET, "standby/digests", patienceSeconds: 600)
+        let last = Int64(theirs[field: "last"].integer ?? 0)
         guard last >= target.position else {
             throw MigrationFailure("the primary's member is behind the standby")
         }
         while target.position < last { try copy(through: last, waits: false) }
         return try target.scan { (reader: any OrderedReader) in
             var differences = Differences()
-            for (name, hash) in try StandbySlot.digests(of: reader) where theirs["digests"][name].text != hash
-            {
+            for (name, hash) in try StandbySlot.digests(of: reader)
+            where theirs[field: "digests"][field: name].text != hash {
                 differences.add(Array(name.utf8), "the hashes differ")
             }
             return differences.result(

@@ -2,6 +2,7 @@ import AdminAPI
 import CommandSupport
 import Coordination
 import TLS
+import TextForms
 
 /// Carries out the actions of `MigrationPlanner` against one product. The calls block, and a connection that has thrown is
 /// not used again.
@@ -69,7 +70,7 @@ struct Differences {
     mutating func add(_ name: [UInt8], _ problem: String) {
         count += 1
         guard count <= Self.maxListed else { return }
-        let text: String = AdminJSON(key: Array(name.prefix(Self.maxNameBytes))).encoded
+        let text: String = JSONValue(key: Array(name.prefix(Self.maxNameBytes))).adminEncoded
         lines.append("\(text): \(problem)")
     }
 

@@ -60,7 +60,7 @@ package enum StandbySeed {
 
     /// Tries every member, because the one that served the backup may be what has failed.
     private static func detach(secret: String, from source: MigrationSource) -> Bool {
-        let response: AdminJSON? = try? source.firstAvailable { (url: ServerURL) in
+        let response: JSONValue? = try? source.firstAvailable { (url: ServerURL) in
             try source.adminClient(url, authorization: "Standby " + secret).send(
                 .POST, "standby/detach", patienceSeconds: 10)
         }

@@ -1,4 +1,5 @@
 import Testing
+import TextForms
 
 @testable import AdminAPI
 
@@ -56,11 +57,11 @@ import Testing
 
     @Test("any text survives JSON, and a key that is not UTF-8 is escaped")
     func json() {
-        let value: AdminJSON = [
+        let value: JSONValue = [
             "a": "\"\n\u{1}<é😀\\", "b": [1, Int.min], "c": String?.none, "d": true, "e": "true",
         ]
-        #expect(AdminJSON(decoding: Array(value.encoded.utf8)) == value)
-        #expect(AdminJSON(key: [0x61, 0xFF]) == .text("a\\xff"))
+        #expect(JSONValue(decoding: Array(value.adminEncoded.utf8)) == value)
+        #expect(JSONValue(key: [0x61, 0xFF]) == .text("a\\xff"))
     }
 
     @Test("a peer URL has a scheme, a host and a port, and nothing else")

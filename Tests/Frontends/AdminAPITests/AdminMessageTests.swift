@@ -1,4 +1,5 @@
 import Testing
+import TextForms
 
 @testable import AdminAPI
 
@@ -95,14 +96,14 @@ import Testing
         (MemberTally.self, #"{"requests":6,\#(counts)}"#),
     ]
 
-    private func json(_ text: String) throws -> AdminJSON {
-        try #require(AdminJSON(decoding: Array(text.utf8)))
+    private func json(_ text: String) throws -> JSONValue {
+        try #require(JSONValue(decoding: Array(text.utf8)))
     }
 
     @Test("the responses of release 0.5 are read, and written again with the same order and nulls")
     func releasedResponses() throws {
         for (type, text) in Self.released {
-            #expect(try type.init(json: json(text)).json.encoded == text)
+            #expect(try type.init(json: json(text)).json.adminEncoded == text)
         }
     }
 
@@ -117,14 +118,14 @@ import Testing
     @Test("a reader ignores the fields of a later release, and takes a missing optional field for nil")
     func otherReleases() throws {
         let migration = try AdminMigration(json: json(#"{"revision":3,"later":[1]}"#))
-        #expect(migration.json.encoded == #"{"revision":3,"migration":null,"standby":null}"#)
+        #expect(migration.json.adminEncoded == #"{"revision":3,"migration":null,"standby":null}"#)
     }
 
     @Test(
         "a required field that is missing or invalid is named",
         arguments: [#"{"peerURLs":[]}"#, #"{"name":null,"peerURLs":[]}"#, #"{"name":1,"peerURLs":[]}"#])
     func invalidField(member: String) throws {
-        let response: AdminJSON = try json(#"{"id":"1","peerURLs":[],"otherMembers":[\#(member)]}"#)
+        let response: JSONValue = try json(#"{"id":"1","peerURLs":[],"otherMembers":[\#(member)]}"#)
         let failure: AdminFailure? = #expect(throws: AdminFailure.self) { try AddedMember(json: response) }
         #expect(failure?.message.contains("\"otherMembers.0.name\"") == true)
     }

@@ -1,7 +1,8 @@
 import Coordination
+import TextForms
 
 extension AdminServer {
-    func clearAlarms(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func clearAlarms(_ arguments: AdminArguments) async throws -> JSONValue {
         let name: String = try arguments.required("alarm").uppercased()
         guard ["NOSPACE", "CORRUPT"].contains(name) else {
             throw AdminFailure.invalid("the alarm must be NOSPACE or CORRUPT")
@@ -37,7 +38,7 @@ extension AdminServer {
     }
 
     /// Discards etcd's revisions before the given one, and waits until this member has removed them.
-    func compact(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func compact(_ arguments: AdminArguments) async throws -> JSONValue {
         let wanted: Int? = try arguments.integer("revision", in: 1...Int.max)
         try await call(.linearizableRead)
         let current: Int64 = try service.read { try LedgerReader($0).revision() }

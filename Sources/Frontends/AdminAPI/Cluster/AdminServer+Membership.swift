@@ -1,6 +1,7 @@
 import Automata
 import Coordination
 import Endpoints
+import TextForms
 
 // Changes of the members and of the leader. They use the same log entries as etcd's API.
 extension AdminServer {
@@ -22,7 +23,7 @@ extension AdminServer {
         return member
     }
 
-    func addMember(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func addMember(_ arguments: AdminArguments) async throws -> JSONValue {
         let isLearner: Bool = try arguments.flag("learner")
         try await call(.linearizableRead)
         let id: UInt64 = UInt64.random(in: 1 ... .max)
@@ -38,7 +39,7 @@ extension AdminServer {
         return AddedMember(id: String(id, radix: 16), peerURLs: urls, otherMembers: others).json
     }
 
-    func updateMember(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func updateMember(_ arguments: AdminArguments) async throws -> JSONValue {
         let member: ServiceMember = try await currentMember(arguments)
         let urls: [String] = try peerURLs(arguments, for: member.id)
         let command: LedgerCommand = .publishMember(
@@ -47,14 +48,14 @@ extension AdminServer {
         return ChangedMember(member: member.label).json.merging(["peerURLs": urls])
     }
 
-    func promoteMember(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func promoteMember(_ arguments: AdminArguments) async throws -> JSONValue {
         let member: ServiceMember = try await currentMember(arguments)
         guard member.isLearner else { throw AdminFailure.conflict("\(member.label) is already a voter") }
         try await change(.promote(ProcessID(member.id)), refusal: "\(member.label) has not caught up yet")
         return ChangedMember(member: member.label).json
     }
 
-    func removeMember(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func removeMember(_ arguments: AdminArguments) async throws -> JSONValue {
         let member: ServiceMember = try await currentMember(arguments)
         if member.id == service.status.memberID {
             do { try await host.leave() } catch {
@@ -67,7 +68,7 @@ extension AdminServer {
         return ChangedMember(member: member.label).json
     }
 
-    func transferLeadership(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func transferLeadership(_ arguments: AdminArguments) async throws -> JSONValue {
         let status: ServiceStatus = service.status
         guard let leader: ServiceMember = status.members.first(where: { $0.id == status.leaderID }) else {
             throw ServiceError.noLeader

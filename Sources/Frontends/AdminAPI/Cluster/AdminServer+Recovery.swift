@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import TextForms
 
 // `synod admin recover`. The member that the operator has reached asks and instructs the other survivors.
 extension AdminServer {
@@ -28,7 +29,7 @@ extension AdminServer {
         }
     }
 
-    func recover(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func recover(_ arguments: AdminArguments) async throws -> JSONValue {
         let token: String = try arguments.required("token")
         let plan: RecoveryPlan = try await planRecovery()
         guard plan.token == token,

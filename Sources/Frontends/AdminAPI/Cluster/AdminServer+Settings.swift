@@ -1,11 +1,12 @@
 import Coordination
 import Endpoints
+import TextForms
 
 // The settings that an operator changes for all members at once.
 extension AdminServer {
     private static let maxSettingBytes: Int = 16 << 10
 
-    func listSettings() throws -> AdminJSON {
+    func listSettings() throws -> JSONValue {
         let stored: ClusterSettings = try service.read { try ClusterSettings(from: $0) }
         let rows: [AdminSettingList.Setting] = ClusterSettings.Key.allCases.compactMap {
             (key: ClusterSettings.Key) in
@@ -18,7 +19,7 @@ extension AdminServer {
         return AdminSettingList(settings: rows).json
     }
 
-    func setSetting(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func setSetting(_ arguments: AdminArguments) async throws -> JSONValue {
         let key: ClusterSettings.Key = try Self.settingKey(arguments)
         guard let value: String = arguments["value"], value.utf8.count <= Self.maxSettingBytes else {
             throw AdminFailure.invalid(
@@ -30,11 +31,11 @@ extension AdminServer {
         return try await store(value, for: key)
     }
 
-    func resetSetting(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func resetSetting(_ arguments: AdminArguments) async throws -> JSONValue {
         try await store(nil, for: try Self.settingKey(arguments))
     }
 
-    private func store(_ value: String?, for key: ClusterSettings.Key) async throws -> AdminJSON {
+    private func store(_ value: String?, for key: ClusterSettings.Key) async throws -> JSONValue {
         if ClusterSettings.Key.followedByStandby.contains(key),
             let record: MigrationRecord = try service.read({ try MigrationRecord.read(from: $0) }),
             record.source.kind == SourceKind.synod.rawValue, ![.finished, .aborted].contains(record.phase)

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// The cluster as one member sees it, with the reports of all members that have responded.
 struct ClusterSurvey: Sendable {
@@ -91,7 +92,7 @@ struct ClusterSurvey: Sendable {
         status.members.first { $0.id == id }?.label ?? String(id, radix: 16)
     }
 
-    var json: AdminJSON {
+    var json: JSONValue {
         let isDegraded: Bool =
             !status.alarms.isEmpty || health.healthyVoters < health.voters
             || members.contains { $0.report == nil || $0.isAtRisk } || !brokenLinks.isEmpty

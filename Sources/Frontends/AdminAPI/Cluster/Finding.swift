@@ -1,6 +1,6 @@
 /// One thing that `synod admin doctor` or `synod migrate check` reports.
 package struct Finding: Equatable, AdminMessage {
-    package enum Severity: String, Decodable, Sendable, AdminJSONConvertible {
+    package enum Severity: String, Decodable, Sendable, JSONConvertible {
         /// Requests fail now, or will soon.
         case error
         case warning

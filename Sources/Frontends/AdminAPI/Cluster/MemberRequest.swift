@@ -1,6 +1,7 @@
 import Automata
 import Coordination
 import Endpoints
+import TextForms
 
 /// What the admin API asks of one particular member: this one, or another one over its peer port.
 enum MemberRequest: Equatable, Sendable {
@@ -17,7 +18,7 @@ enum MemberRequest: Equatable, Sendable {
     /// Without peer URLs, the member forces a new cluster.
     case recover(joining: [String])
 
-    var json: AdminJSON {
+    var json: JSONValue {
         switch self {
         case .report: ["request": "report"]
         case .survivorReport: ["request": "survivor-report"]
@@ -35,9 +36,9 @@ enum MemberRequest: Equatable, Sendable {
         }
     }
 
-    init?(_ json: AdminJSON) {
-        let argument: String = json["argument"].text ?? ""
-        switch json["request"].text {
+    init?(_ json: JSONValue) {
+        let argument: String = json[field: "argument"].text ?? ""
+        switch json[field: "request"].text {
         case "report": self = .report
         case "survivor-report": self = .survivorReport
         case "force": self = .recover(joining: [])
@@ -51,19 +52,19 @@ enum MemberRequest: Equatable, Sendable {
             guard let member = UInt64(argument, radix: 16) else { return nil }
             self = .transferLeadership(to: member)
         case "tally":
-            guard let seconds: Int = json["seconds"].integer, (1...300).contains(seconds),
-                let limit: Int = json["limit"].integer, limit > 0
+            guard let seconds: Int = json[field: "seconds"].integer, (1...300).contains(seconds),
+                let limit: Int = json[field: "limit"].integer, limit > 0
             else { return nil }
             self = .tally(seconds: seconds, limit: limit)
         // Release 0.5 uses both names.
         case "undo", "exact-undo":
-            guard let request = UndoRequest(json["argument"]) else { return nil }
+            guard let request = UndoRequest(json[field: "argument"]) else { return nil }
             self = .undo(request)
         case "cell-writes":
-            guard let writes = CellWrites(json["argument"]) else { return nil }
+            guard let writes = CellWrites(json[field: "argument"]) else { return nil }
             self = .cellWrites(writes)
         case "stop-renewing":
-            guard let api = DataAPI(rawValue: json["api"].text ?? ""),
+            guard let api = DataAPI(rawValue: json[field: "api"].text ?? ""),
                 let session = ClientSession(argument, of: api)
             else { return nil }
             self = .stopRenewing(session)
@@ -85,25 +86,25 @@ enum MemberRequest: Equatable, Sendable {
 extension AdminServer {
     /// Serves a request that another member has relayed. That member has authorized it.
     package func serveRelayed(_ bytes: [UInt8]) async -> [UInt8] {
-        let response: AdminJSON
+        let response: JSONValue
         do {
-            guard let request: MemberRequest = AdminJSON(decoding: bytes).flatMap({ MemberRequest($0) })
+            guard let request: MemberRequest = JSONValue(decoding: bytes).flatMap({ MemberRequest($0) })
             else {
                 throw AdminFailure.invalid(
                     "release \(host.configuration.release) does not support the request")
             }
             response = try await performHere(request)
         } catch { response = AdminFailure(error).response }
-        return Array(response.encoded.utf8)
+        return Array(response.adminEncoded.utf8)
     }
 
-    func perform(_ request: MemberRequest, on member: ServiceMember) async throws -> AdminJSON {
+    func perform(_ request: MemberRequest, on member: ServiceMember) async throws -> JSONValue {
         guard member.id != service.status.memberID else { return try await performHere(request) }
         let bytes: [UInt8]
         do {
             bytes = try await relay(request, to: member)
         } catch { throw AdminFailure.unavailable("cannot ask \(member.label): \(error)") }
-        guard let response = AdminJSON(decoding: bytes) else {
+        guard let response = JSONValue(decoding: bytes) else {
             throw AdminFailure(status: 502, "\(member.label) sent a response that is not JSON")
         }
         if let failure = AdminFailure(response: response) {
@@ -119,7 +120,7 @@ extension AdminServer {
             do {
                 continuation.yield(
                     try await host.relay(
-                        Array(request.json.encoded.utf8), to: member.id,
+                        Array(request.json.adminEncoded.utf8), to: member.id,
                         timeoutSeconds: request.timeoutSeconds))
             } catch { continuation.finish(throwing: error) }
         }
@@ -138,7 +139,7 @@ extension AdminServer {
         var description: String { "the peer connection to it was lost" }
     }
 
-    private func performHere(_ request: MemberRequest) async throws -> AdminJSON {
+    private func performHere(_ request: MemberRequest) async throws -> JSONValue {
         switch request {
         case .report: return MemberReport(service, host.configuration).summary.json
         case .survivorReport: return try survivorReportHere().json

@@ -17,7 +17,7 @@ struct SurvivorReport: AdminMessage {
 
 /// How a cluster without a quorum is rebuilt from its survivors. It is the response to `recover/preview` and `recover`.
 package struct RecoveryPlan: AdminMessage {
-    package enum Action: String, Decodable, Sendable, AdminJSONConvertible {
+    package enum Action: String, Decodable, Sendable, JSONConvertible {
         /// The member forces a new cluster from its data.
         case keep
         /// The member sets its data aside, and joins the new cluster.

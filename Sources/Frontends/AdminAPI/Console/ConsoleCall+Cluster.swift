@@ -1,9 +1,10 @@
 import Coordination
 import Endpoints
+import TextForms
 
 extension ConsoleCall {
     /// What every client can find out. It asks no other member.
-    func health() -> AdminJSON {
+    func health() -> JSONValue {
         let status: ServiceStatus = server.service.status
         return [
             "member": status.members.first { $0.id == status.memberID }?.label,
@@ -12,12 +13,12 @@ extension ConsoleCall {
         ]
     }
 
-    func overview() async -> AdminJSON {
+    func overview() async -> JSONValue {
         let survey: ClusterSurvey = await server.survey()
         return survey.json.merging(["findings": survey.findings])
     }
 
-    func metrics() throws -> AdminJSON {
+    func metrics() throws -> JSONValue {
         console.metrics.json(after: try arguments.integer("after", in: 0...Int.max) ?? 0)
     }
 
@@ -28,7 +29,7 @@ extension ConsoleCall {
             viewer: viewer.isAdministrator ? nil : viewer)
     }
 
-    func undo() async throws -> AdminJSON {
+    func undo() async throws -> JSONValue {
         let counted: ClientAPI? = ClientAPI(rawValue: try api.rawValue)
         guard
             viewer.mayAdminister
@@ -38,10 +39,10 @@ extension ConsoleCall {
         return try await audited("undo" + arguments.summary) { try await server.undo(try undoCall()) }
     }
 
-    func audited(_ action: String, _ body: () async throws -> AdminJSON) async throws -> AdminJSON {
+    func audited(_ action: String, _ body: () async throws -> JSONValue) async throws -> JSONValue {
         let event = AuditEvent(api: "console", action: action, by: viewer.label)
         do {
-            let response: AdminJSON = try await body()
+            let response: JSONValue = try await body()
             server.audit.succeeded(event)
             return response
         } catch {

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 extension ConsoleCall {
     private static let historyPageSize: Int = 20
@@ -6,7 +7,7 @@ extension ConsoleCall {
     private static let historyPageBytes: Int = 2 << 20
 
     /// The changes of one key, newest first, each with the value before and after it.
-    func history() async throws -> AdminJSON {
+    func history() async throws -> JSONValue {
         let (api, key): (DataAPI, [UInt8]) = (try api, try bytes("key"))
         let before = Int64(try arguments.integer("before", in: 1...Int.max) ?? .max)
         let limit: Int? = try arguments.integer("limit", in: 1...Self.historyPageSize)
@@ -17,7 +18,7 @@ extension ConsoleCall {
             var later: PastValue = try browser.entry(key).map { .value($0.value) } ?? .absent
             let coverage: JournalReader.Coverage = try journal.coverage(of: [api.space])
             let recorded: [UInt8] = api == .consul ? [CatalogKind.key.rawValue] + key : key
-            var (changes, bytes, hasMore): ([AdminJSON], Int, Bool) = ([], 0, false)
+            var (changes, bytes, hasMore): ([JSONValue], Int, Bool) = ([], 0, false)
             try journal.visitNewestFirst { (entry: JournalEntry) in
                 guard entry.revision > coverage.after else { return false }
                 guard entry.space == api.space, entry.key.elementsEqual(recorded) else { return true }
@@ -41,21 +42,21 @@ extension ConsoleCall {
     }
 
     /// One page of what a revision has changed in one API, last change first.
-    func revision() async throws -> AdminJSON {
+    func revision() async throws -> JSONValue {
         let api: DataAPI = try api
         _ = try arguments.required("revision")
         let revision = Int64(try arguments.integer("revision", in: 1...Int.max - 1) ?? 1)
         let offset: Int = try arguments.integer("offset", in: 0...Int(Int32.max)) ?? 0
         return try await read { (view: any OrderedReader) in
             let browser: any KeyBrowser = try api.browser(for: viewer, in: view)
-            var (rows, total): ([AdminJSON], Int) = ([], 0)
+            var (rows, total): ([JSONValue], Int) = ([], 0)
             try JournalReader(view).visitNewestFirst(before: revision + 1) { (entry: JournalEntry) in
                 guard entry.revision == revision else { return false }
                 guard entry.space == api.space, !entry.repeatsServiceChange,
                     try entry.isVisible(to: viewer, in: browser)
                 else { return true }
                 if total >= offset, rows.count < Self.pageSize {
-                    let name = AdminJSON(base64: [UInt8](RecordedChange.storedName(of: entry)))
+                    let name = JSONValue(base64: [UInt8](RecordedChange.storedName(of: entry)))
                     rows.append(
                         entry.consoleJSON(for: viewer).merging(["kind": "\(entry.kind)", "key": name]))
                 }
@@ -66,7 +67,7 @@ extension ConsoleCall {
         }
     }
 
-    func timeline() async throws -> AdminJSON {
+    func timeline() async throws -> JSONValue {
         let page = TimelinePage(
             viewer: viewer, apis: try DataAPI.selected(by: arguments).filter(viewer.mayUse),
             prefix: try bytes("prefix"), principal: arguments["principal"] ?? "",
@@ -83,15 +84,15 @@ struct TimelinePage: Sendable {
         let api: DataAPI
         let action: String
         let kind: String
-        let origin: AdminJSON
+        let origin: JSONValue
         /// The shortest of the keys, and the length of the prefix that all of them have.
         var key: [UInt8]
         var commonBytes: Int
         var count: Int = 1
 
-        var json: AdminJSON {
+        var json: JSONValue {
             origin.merging([
-                "api": api.rawValue, "kind": kind, "key": AdminJSON(base64: key), "commonBytes": commonBytes,
+                "api": api.rawValue, "kind": kind, "key": JSONValue(base64: key), "commonBytes": commonBytes,
                 "count": count,
             ])
         }
@@ -110,7 +111,7 @@ struct TimelinePage: Sendable {
     let before: Int64
 
     /// `next` in the result is the `before` of the next older page, if there is one.
-    @Sendable func read(_ view: any OrderedReader) throws -> AdminJSON {
+    @Sendable func read(_ view: any OrderedReader) throws -> JSONValue {
         let sources: [(api: DataAPI, browser: any KeyBrowser, prefix: [UInt8])] = try apis.compactMap {
             (api: DataAPI) in
             try api.storedPrefix(prefix, in: view).map { (api, try api.browser(for: viewer, in: view), $0) }
@@ -184,7 +185,7 @@ extension JournalEntry {
     }
 
     /// Only administrators see the addresses of other clients.
-    fileprivate func consoleJSON(for viewer: Viewer) -> AdminJSON {
+    fileprivate func consoleJSON(for viewer: Viewer) -> JSONValue {
         let client: ClientLabel? = origin.client
         let change: CatalogChange? = catalogChange
         return [
@@ -198,11 +199,11 @@ extension JournalEntry {
 }
 
 extension PastValue {
-    var json: AdminJSON {
+    var json: JSONValue {
         switch self {
         case .absent: ["state": "absent"]
         case .unavailable: ["state": "unavailable"]
-        case .value(let value): ["state": "present", "value": AdminJSON(base64: value)]
+        case .value(let value): ["state": "present", "value": JSONValue(base64: value)]
         }
     }
 }

@@ -1,10 +1,11 @@
 import Coordination
 import Endpoints
+import TextForms
 
 extension ConsoleCall {
     private static let listSize: Int = 50
 
-    func locks() async throws -> AdminJSON {
+    func locks() async throws -> JSONValue {
         let apis: [DataAPI] = try DataAPI.selected(by: arguments).filter(viewer.mayUse)
         let prefix: [UInt8] = try bytes("prefix")
         let waits: LeaderWaits = apis.contains(.chubby) ? await cellWaits() : LeaderWaits()
@@ -26,20 +27,20 @@ extension ConsoleCall {
         }
         let left: [ClientSession: Int] = await secondsLeft(
             of: found.page.flatMap { $0.holders.prefix(5).compactMap(\.session) }, waits)
-        let rows: [AdminJSON] = try await read { (view: any OrderedReader) in
+        let rows: [JSONValue] = try await read { (view: any OrderedReader) in
             let listed: [LockTable.Contender] = found.page.flatMap {
                 Array($0.holders.prefix(5)) + $0.waiters.prefix(5)
             }
             let authors: [Int64: ClientLabel] = try console.authors.authors(
                 of: listed.compactMap(\.creation), in: view)
-            func row(_ contender: LockTable.Contender) throws -> AdminJSON {
+            func row(_ contender: LockTable.Contender) throws -> JSONValue {
                 try json(of: contender, authors, in: view).merging([
                     "secondsLeft": contender.session.flatMap { left[$0] }
                 ])
             }
-            return try found.page.map { (lock: LockTable.Lock) -> AdminJSON in
+            return try found.page.map { (lock: LockTable.Lock) -> JSONValue in
                 [
-                    "api": lock.name.api.rawValue, "name": AdminJSON(base64: lock.name.path),
+                    "api": lock.name.api.rawValue, "name": JSONValue(base64: lock.name.path),
                     "holderCount": lock.holders.count,
                     "waiterCount": lock.name.api == .consul ? nil : lock.waiters.count,
                     "holders": try lock.holders.prefix(5).map(row),
@@ -54,12 +55,12 @@ extension ConsoleCall {
     }
 
     /// Consul's ACLs say who may see a session. Those of the other APIs are for administrators.
-    func clientSessions() async throws -> AdminJSON {
+    func clientSessions() async throws -> JSONValue {
         let apis: [DataAPI] = try DataAPI.selected(by: arguments).filter {
             viewer.mayAdminister || $0 == .consul
         }
         let offset: Int = try arguments.integer("offset", in: 0...Int(Int32.max)) ?? 0
-        let found: (page: [(session: ClientSession, json: AdminJSON)], total: Int) = try await read {
+        let found: (page: [(session: ClientSession, json: JSONValue)], total: Int) = try await read {
             (view: any OrderedReader) in
             let all: [ClientSession] = try apis.flatMap { try sessions(of: $0, in: view) }
             let page: [ClientSession] = Array(all.dropFirst(offset).prefix(Self.listSize))

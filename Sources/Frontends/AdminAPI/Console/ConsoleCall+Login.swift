@@ -1,10 +1,11 @@
 import Coordination
 import Endpoints
+import TextForms
 
 extension ConsoleCall {
     /// Tells the page who the viewer is and what to offer. Before a login it says only how to log in.
-    func session() throws -> AdminJSON {
-        try server.service.read { (view: any OrderedReader) -> AdminJSON in
+    func session() throws -> JSONValue {
+        try server.service.read { (view: any OrderedReader) -> JSONValue in
             let logins: [String] = try console.settings.accountProviders.filter {
                 try $0.acceptsLogins(in: view) && isServed($0.api.rawValue)
             }.map(\.api.rawValue)
@@ -13,17 +14,17 @@ extension ConsoleCall {
             let apis: [DataAPI] = DataAPI.allCases.filter {
                 viewer.mayUse($0) && (isServed($0.rawValue) || inUse.contains($0.space))
             }
-            let limits: [AdminJSON.Field] = apis.map {
+            let limits: [JSONValue.Member] = apis.map {
                 .init(name: $0.rawValue, value: console.maxValueBytes(of: $0, on: server).json)
             }
             return [
-                "draftOwner": viewer.draftOwner, "maxValueBytes": AdminJSON.object(limits),
+                "draftOwner": viewer.draftOwner, "maxValueBytes": JSONValue.members(limits),
                 "needsLogin": false, "loginAPIs": logins, "principal": viewer.account?.principal,
                 "mayAdminister": viewer.mayAdminister,
                 "isReadOnly": console.settings.isReadOnly, "apis": apis.map(\.rawValue),
                 "release": server.host.configuration.release,
                 "cellRoot": viewer.mayUse(.chubby)
-                    ? AdminJSON(key: try DataAPI.chubby.root(in: view).dropLast()) : "".json,
+                    ? JSONValue(key: try DataAPI.chubby.root(in: view).dropLast()) : "".json,
             ]
         }
     }
@@ -31,7 +32,7 @@ extension ConsoleCall {
     func isServed(_ api: String) -> Bool { server.host.servedAPIs.contains(api) }
 
     /// The password is the body of the request.
-    func logIn() async throws -> AdminJSON {
+    func logIn() async throws -> JSONValue {
         let (name, password): (String, String) = (
             arguments["name"] ?? "", String(decoding: request.body, as: UTF8.self)
         )
@@ -67,7 +68,7 @@ extension ConsoleCall {
         ]
     }
 
-    func logOut() -> AdminJSON {
+    func logOut() -> JSONValue {
         console.sessions.end(request.bearerToken)
         return [:]
     }

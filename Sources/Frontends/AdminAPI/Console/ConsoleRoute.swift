@@ -1,9 +1,10 @@
 import Endpoints
 import NIOHTTP1
+import TextForms
 
 /// One route of the console. `all` is the only list of them. They serve the console's own pages, and may change in any release.
 struct ConsoleRoute: Sendable {
-    typealias Handler = @Sendable (ConsoleCall) async throws -> AdminJSON
+    typealias Handler = @Sendable (ConsoleCall) async throws -> JSONValue
 
     enum Audience: Sendable {
         case anybody

@@ -2,6 +2,7 @@ import Coordination
 import Endpoints
 import NIOCore
 import Synchronization
+import TextForms
 
 /// The last hour of this member's metrics and of the leaders that it has seen. It is kept in memory only.
 final class MetricsHistory: Sendable {
@@ -9,14 +10,14 @@ final class MetricsHistory: Sendable {
     /// Of each list. The oldest entry makes way for a new one.
     private static let capacity: Int = 3600 / sampleSeconds + 1
 
-    private let samples: Mutex<[AdminJSON]> = Mutex([])
-    private let leaders: Mutex<[AdminJSON]> = Mutex([])
+    private let samples: Mutex<[JSONValue]> = Mutex([])
+    private let leaders: Mutex<[JSONValue]> = Mutex([])
 
     /// The samples after a time in Unix milliseconds, and all leader changes.
-    func json(after time: Int) -> AdminJSON {
+    func json(after time: Int) -> JSONValue {
         [
             "unixMilliseconds": Int(ClientTraffic.unixMilliseconds), "sampleSeconds": Self.sampleSeconds,
-            "samples": samples.withLock { $0 }.filter { $0["unixMilliseconds"].integer ?? 0 > time },
+            "samples": samples.withLock { $0 }.filter { $0[field: "unixMilliseconds"].integer ?? 0 > time },
             "leaders": leaders.withLock { $0 },
         ]
     }
@@ -24,13 +25,13 @@ final class MetricsHistory: Sendable {
     /// Runs until its task is cancelled.
     func recordSamples(of server: AdminServer) async throws {
         while true {
-            let counters: AdminJSON = Self.counters(server.service.metrics)
+            let counters: JSONValue = Self.counters(server.service.metrics)
             let start: NIODeadline = .now()
             var readMicroseconds: Int?
             if server.mayHaveQuorum, (try? await server.call(.linearizableRead)) != nil {
                 readMicroseconds = Int((NIODeadline.now() - start).nanoseconds / 1000)
             }
-            let sample: AdminJSON = counters.merging(["readMicroseconds": readMicroseconds])
+            let sample: JSONValue = counters.merging(["readMicroseconds": readMicroseconds])
             samples.withLock { Self.append(sample, to: &$0) }
             try await Task.sleep(for: .seconds(Self.sampleSeconds))
         }
@@ -46,7 +47,7 @@ final class MetricsHistory: Sendable {
             let current: (id: UInt64, round: UInt64) = leader.map { ($0.id, status.ballotRound) } ?? (0, 0)
             if current != last, leader?.name != "" {
                 last = current
-                let change: AdminJSON = [
+                let change: JSONValue = [
                     "unixMilliseconds": Int(ClientTraffic.unixMilliseconds), "leader": leader?.name,
                 ]
                 leaders.withLock { Self.append(change, to: &$0) }
@@ -55,15 +56,15 @@ final class MetricsHistory: Sendable {
         }
     }
 
-    private static func append(_ entry: AdminJSON, to list: inout [AdminJSON]) {
+    private static func append(_ entry: JSONValue, to list: inout [JSONValue]) {
         if list.count == capacity { list.removeFirst() }
         list.append(entry)
     }
 
     /// The page computes rates from them.
-    private static func counters(_ metrics: [ServiceMetric]) -> AdminJSON {
-        var (requests, usage): ([AdminJSON.Field], [AdminJSON.Field]) = ([], [])
-        var syncs: AdminJSON = .null
+    private static func counters(_ metrics: [ServiceMetric]) -> JSONValue {
+        var (requests, usage): ([JSONValue.Member], [JSONValue.Member]) = ([], [])
+        var syncs: JSONValue = .null
         for metric in metrics {
             let api: String = metric.labels.first?.value ?? ""
             switch (metric.name, metric.value) {
@@ -77,8 +78,8 @@ final class MetricsHistory: Sendable {
             }
         }
         return [
-            "unixMilliseconds": Int(ClientTraffic.unixMilliseconds), "requests": AdminJSON.object(requests),
-            "usageBytes": AdminJSON.object(usage), "walSyncs": syncs,
+            "unixMilliseconds": Int(ClientTraffic.unixMilliseconds), "requests": JSONValue.members(requests),
+            "usageBytes": JSONValue.members(usage), "walSyncs": syncs,
         ]
     }
 }

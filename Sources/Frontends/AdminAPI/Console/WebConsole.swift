@@ -99,11 +99,11 @@ package final class WebConsole: WebApplication {
         return response
     }
 
-    private static func response(_ status: Int, _ body: AdminJSON) -> WebResponse {
-        WebResponse(status: status, Array(body.encoded.utf8), type: "application/json")
+    private static func response(_ status: Int, _ body: JSONValue) -> WebResponse {
+        WebResponse(status: status, Array(body.adminEncoded.utf8), type: "application/json")
     }
 
-    private func serve(_ request: WebRequest) async throws -> AdminJSON {
+    private func serve(_ request: WebRequest) async throws -> JSONValue {
         // A page of another origin needs a preflight for this header, and no preflight is answered.
         guard request.head.headers.contains(name: "x-synod-console") else {
             throw AdminFailure(status: 403, "the request lacks the header X-Synod-Console")
@@ -205,9 +205,9 @@ struct ConsoleCall: Sendable {
     }
 }
 
-extension AdminJSON {
+extension JSONValue {
     init(base64 bytes: [UInt8]) { self = .text(String(decoding: Base64.encode(bytes), as: UTF8.self)) }
 
     /// An object with the fields of both.
-    func merging(_ other: AdminJSON) -> AdminJSON { .object(fields + other.fields) }
+    func merging(_ other: JSONValue) -> JSONValue { .members(fields + other.fields) }
 }

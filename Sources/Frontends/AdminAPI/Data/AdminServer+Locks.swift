@@ -1,8 +1,9 @@
 import Coordination
+import TextForms
 
 extension AdminServer {
     /// Reads the holders from this member's store, and asks the leader what Chubby's clients are waiting for.
-    func locks(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func locks(_ arguments: AdminArguments) async throws -> JSONValue {
         let apis: [DataAPI] = try DataAPI.selected(by: arguments)
         let limit: Int = try arguments.integer("limit", in: 1...10_000) ?? 100
         let prefix: [UInt8] = Array((arguments["prefix"] ?? "").utf8)

@@ -1,5 +1,6 @@
 import Coordination
 import Endpoints
+import TextForms
 
 // Ends sessions. The members that can be reached are told at once. The leader, as its only writer, adds the session to a
 // replicated list, from which a member learns of it after a restart or a network partition.
@@ -27,7 +28,7 @@ extension AdminServer {
         }
     }
 
-    func stopRenewingHere(_ session: ClientSession) async throws -> AdminJSON {
+    func stopRenewingHere(_ session: ClientSession) async throws -> JSONValue {
         try await call(.linearizableRead)
         guard traffic.endingSessions.insert(session) else {
             throw AdminFailure.conflict(

@@ -1,12 +1,13 @@
 import Coordination
 import Endpoints
+import TextForms
 
 extension AdminServer {
     /// Each member reports this many clients and keys, or as many as the request asks for.
     private static let rowsPerMember: Int = 200
 
     /// Has all members count their requests for some seconds, and adds up the results.
-    func top(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func top(_ arguments: AdminArguments) async throws -> JSONValue {
         let seconds: Int = try arguments.integer("seconds", in: 1...300) ?? 5
         let limit: Int = try arguments.integer("limit", in: 1...RequestTally.capacity / 2) ?? 10
         let request: MemberRequest = .tally(seconds: seconds, limit: max(limit, Self.rowsPerMember))
@@ -43,7 +44,7 @@ extension AdminServer {
         }
         let keys: [AdminTop.Key] = tally.keys.busiest(limit).map {
             AdminTop.Key(
-                api: $0.subject.api.rawValue, key: AdminJSON.text(ofKey: $0.subject.name),
+                api: $0.subject.api.rawValue, key: JSONValue.text(ofKey: $0.subject.name),
                 reads: $0.counts.reads, writes: $0.counts.writes, refused: $0.counts.refused)
         }
         return MemberTally(
@@ -53,7 +54,7 @@ extension AdminServer {
 
     /// The busiest come first.
     static func sum<Row: RequestCounts>(_ rows: [Row], limit: Int) -> [Row] {
-        let keyed: [(String, Row)] = rows.map { ($0.subject.map(\.json.encoded).joined(), $0) }
+        let keyed: [(String, Row)] = rows.map { ($0.subject.map(\.json.adminEncoded).joined(), $0) }
         let sums = [String: Row](keyed) { (first: Row, second: Row) in
             var sum: Row = first
             sum.reads &+= second.reads

@@ -1,6 +1,7 @@
 import ChubbyProtocol
 import Coordination
 import Endpoints
+import TextForms
 
 /// The holders and waiters of locks. etcd and ZooKeeper have no lock objects, so their locks are recognized by the
 /// keys that the usual client recipes create.
@@ -66,7 +67,7 @@ struct LockTable: Sendable {
     func rows(limit: Int) -> (locks: [AdminLocks.Lock], isTruncated: Bool) {
         let listed: [AdminLocks.Lock] = ranked.prefix(limit).map {
             AdminLocks.Lock(
-                api: $0.name.api.rawValue, name: AdminJSON.text(ofKey: $0.name.path),
+                api: $0.name.api.rawValue, name: JSONValue.text(ofKey: $0.name.path),
                 holderCount: $0.holders.count,
                 waiterCount: $0.name.api == .consul ? nil : $0.waiters.count,
                 holders: Self.rows($0.holders), waiters: Self.rows($0.waiters))

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// Adds up keys and bytes by prefix, in bounded memory.
 ///
@@ -69,7 +70,7 @@ struct PrefixUsage: Sendable {
 
 extension AdminServer {
     /// Reads this member's store, so it works without a quorum.
-    func usage(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func usage(_ arguments: AdminArguments) async throws -> JSONValue {
         let apis: [DataAPI] = try DataAPI.selected(by: arguments)
         let depth: Int = try arguments.integer("depth", in: 1...64) ?? 1
         let limit: Int = try arguments.integer("limit", in: 1...10_000) ?? 20
@@ -83,7 +84,7 @@ extension AdminServer {
                 try api.visit(prefix: prefix, in: view) { usage.add($0, bytes: $1, isCurrent: $2) }
                 let prefixes: [AdminUsage.Prefix] = usage.largest(limit).map {
                     AdminUsage.Prefix(
-                        prefix: AdminJSON.text(ofKey: $0.prefix), keys: $0.amount.keys,
+                        prefix: JSONValue.text(ofKey: $0.prefix), keys: $0.amount.keys,
                         bytes: $0.amount.bytes, historyBytes: $0.amount.historyBytes)
                 }
                 let quota: Int = report.number("storage_quota_bytes", label: api.rawValue)

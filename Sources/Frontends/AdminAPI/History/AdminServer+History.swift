@@ -1,8 +1,9 @@
 import Coordination
+import TextForms
 
 extension AdminServer {
     /// Reads this member's change journal, so it works without a quorum.
-    func history(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func history(_ arguments: AdminArguments) async throws -> JSONValue {
         let apis: [DataAPI] = try DataAPI.selected(by: arguments)
         guard let name: String = arguments["key"] ?? arguments["prefix"],
             arguments["key"] == nil || arguments["prefix"] == nil

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// Who asks for an undo, and for which keys.
 struct UndoCall: Sendable {
@@ -24,7 +25,7 @@ extension AdminServer {
     private static let maxUndos: Int = 4
 
     /// Changes nothing. An API that cannot return to the revision has an error in place of its counts.
-    func previewUndo(_ call: UndoCall) async throws -> AdminJSON {
+    func previewUndo(_ call: UndoCall) async throws -> JSONValue {
         let requests: [UndoRequest] = try await undoRequests(call)
         return try await withUndoView(for: call.viewer) { (view: UndoView) in
             var results: [AdminUndoPreview.API] = []
@@ -65,19 +66,19 @@ extension AdminServer {
         return report
     }
 
-    func undo(_ call: UndoCall) async throws -> AdminJSON {
+    func undo(_ call: UndoCall) async throws -> JSONValue {
         _ = try call.arguments.required("api")
         let request: UndoRequest = try await undoRequests(call)[0]
         guard request.api == .chubby else { return try await undoHere(request) }
         // Only this member knows whether its history has told the revision exactly.
         if request.isFromTime { try await scan { _ = try request.plan(in: $0) } }
         // Only the master can invalidate the caches of Chubby's clients.
-        let result: AdminJSON = try await perform(.undo(request), on: try leader())
+        let result: JSONValue = try await perform(.undo(request), on: try leader())
         try await self.call(.linearizableRead)
         return result
     }
 
-    func undoHere(_ request: UndoRequest) async throws -> AdminJSON {
+    func undoHere(_ request: UndoRequest) async throws -> JSONValue {
         try await call(.linearizableRead)
         return try await withUndoView(for: request.viewer) { (view: UndoView) in
             var run = UndoRun(of: request, on: self, report: try await view.begin(request))
@@ -98,8 +99,8 @@ extension AdminServer {
     }
 
     /// The last place is kept for administrators.
-    private func withUndoView(for viewer: Viewer?, _ body: (UndoView) async throws -> AdminJSON) async throws
-        -> AdminJSON
+    private func withUndoView(for viewer: Viewer?, _ body: (UndoView) async throws -> JSONValue) async throws
+        -> JSONValue
     {
         let count: Int = runningUndos.add(1, ordering: .relaxed).newValue
         defer { runningUndos.subtract(1, ordering: .relaxed) }

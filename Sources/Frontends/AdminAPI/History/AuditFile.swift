@@ -3,6 +3,7 @@ import Endpoints
 import FileAccess
 import Glibc
 import Synchronization
+import TextForms
 
 /// The output of `--audit-log`: one JSON object per line, for each change, administrative request and denied request.
 ///
@@ -148,20 +149,21 @@ package final class AuditFile: Sendable {
         var pending: RecordedChange?
         func addPending(partial entries: Int = 0) {
             guard let change: RecordedChange = pending.take() else { return }
-            let type = AdminJSON.Field(name: "type", value: .text("change"))
+            let type = JSONValue.Member(name: "type", value: .text("change"))
             lines +=
-                AdminJSON.object([type] + change.fields + AuditPosition.fields(partial: entries)).encoded
+                JSONValue.members([type] + change.fields + AuditPosition.fields(partial: entries))
+                .adminEncoded
                 + "\n"
         }
         do {
             try JournalReader(view).visit(after: start.revision) { (gap: ClosedRange<Int64>) in
                 addPending()
-                let line: AdminJSON = [
+                let line: JSONValue = [
                     "type": "gap", "time": utcTime(ClientTraffic.unixMilliseconds),
                     "revision": Int(gap.upperBound),
                     "firstRevision": Int(gap.lowerBound),
                 ]
-                lines += line.encoded + "\n"
+                lines += line.adminEncoded + "\n"
             } _: { (entry: JournalEntry) in
                 if entry.revision - 1 > visited.revision {
                     visited = AuditPosition(revision: entry.revision - 1)
@@ -212,16 +214,16 @@ package final class AuditFile: Sendable {
         return !isQueued
     }
 
-    private func append(type: String, _ details: AdminJSON, isDurable: Bool = false) {
+    private func append(type: String, _ details: JSONValue, isDurable: Bool = false) {
         let time: String = utcTime(ClientTraffic.unixMilliseconds)
         // The revision is read when the line is written, because a batch of changes may be queued before it.
-        output.add(bytes: details.encoded.utf8.count + 80, isDurable: isDurable) { [self] in
+        output.add(bytes: details.adminEncoded.utf8.count + 80, isDurable: isDurable) { [self] in
             let position: AuditPosition? = state.withLock { $0.position }
-            let head: AdminJSON = [
+            let head: JSONValue = [
                 "type": type, "time": time, "revision": position.map { Int($0.revision) },
             ]
-            let partial: [AdminJSON.Field] = AuditPosition.fields(partial: position?.furtherEntries ?? 0)
-            return Array((AdminJSON.object(head.fields + partial + details.fields).encoded + "\n").utf8)
+            let partial: [JSONValue.Member] = AuditPosition.fields(partial: position?.furtherEntries ?? 0)
+            return Array((JSONValue.members(head.fields + partial + details.fields).adminEncoded + "\n").utf8)
         }
     }
 

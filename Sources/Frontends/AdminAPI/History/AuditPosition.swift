@@ -1,5 +1,6 @@
 import FileAccess
 import Glibc
+import TextForms
 
 /// How far an audit log has the changes.
 struct AuditPosition: Comparable, Sendable {
@@ -17,17 +18,18 @@ struct AuditPosition: Comparable, Sendable {
 
 extension AuditPosition {
     /// What a line needs to tell that so many entries of an unfinished revision are written.
-    static func fields(partial entries: Int) -> [AdminJSON.Field] {
-        entries > 0 ? [AdminJSON.Field(name: partialField, value: entries.json)] : []
+    static func fields(partial entries: Int) -> [JSONValue.Member] {
+        entries > 0 ? [JSONValue.Member(name: partialField, value: entries.json)] : []
     }
 
     /// The position after a line of the log, or nil if the line is torn or tells none.
     init?(line: [UInt8]) {
-        guard let json = AdminJSON(decoding: line), let revision: Int = json["revision"].integer, revision > 0
+        guard let json = JSONValue(decoding: line), let revision: Int = json[field: "revision"].integer,
+            revision > 0
         else { return nil }
-        let entries: Int = max(0, json[Self.partialField].integer ?? 0)
+        let entries: Int = max(0, json[field: Self.partialField].integer ?? 0)
         // A change has its own revision, and any other line the last complete one.
-        let isIncomplete: Bool = entries > 0 && json["type"].text == "change"
+        let isIncomplete: Bool = entries > 0 && json[field: "type"].text == "change"
         self.init(revision: Int64(isIncomplete ? revision - 1 : revision), furtherEntries: entries)
     }
 }
@@ -54,10 +56,10 @@ struct AuditPositionFile: Sendable {
 
     /// Only the first record is fsynced, because the WAL shares the disk.
     func save(_ position: AuditPosition) throws(FileFailure) {
-        let json: AdminJSON = [
+        let json: JSONValue = [
             "revision": Int(position.revision), AuditPosition.partialField: position.furtherEntries,
         ]
-        let text: [UInt8] = Array(json.encoded.utf8)
+        let text: [UInt8] = Array(json.adminEncoded.utf8)
         let record: [UInt8] =
             text + repeatElement(UInt8(ascii: " "), count: max(0, Self.recordBytes - text.count))
         let descriptor: Int32 = open(path, O_WRONLY | O_CLOEXEC)

@@ -30,15 +30,15 @@ struct RecordedChange: Sendable {
         AdminHistory.Change(
             time: utcTime(origin.unixMilliseconds), revision: Int(revision), api: api.rawValue,
             action: action, kind: kind,
-            key: AdminJSON.text(ofKey: name), principal: principal, address: origin.client?.address,
+            key: JSONValue.text(ofKey: name), principal: principal, address: origin.client?.address,
             count: count)
     }
 
     /// For the audit file. It has a line for every write, so it avoids the cost of reflection in `AdminMessage`.
-    var fields: [AdminJSON.Field] {
-        let object: AdminJSON = [
+    var fields: [JSONValue.Member] {
+        let object: JSONValue = [
             "time": utcTime(origin.unixMilliseconds), "revision": Int(revision), "api": api.rawValue,
-            "action": action, "kind": kind, "key": AdminJSON(key: name), "principal": principal,
+            "action": action, "kind": kind, "key": JSONValue(key: name), "principal": principal,
             "address": origin.client?.address,
         ]
         return object.fields

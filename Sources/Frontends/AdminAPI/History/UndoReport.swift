@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// What an undo would do, or has done, to one API. It counts every key and lists the first few.
 struct UndoReport: Sendable {
@@ -24,7 +25,7 @@ struct UndoReport: Sendable {
     mutating func count(_ step: UndoPlan.Step) {
         counts[step.action, default: 0] += 1
         if changes.count < limit {
-            changes.append(.init(action: step.action.rawValue, key: AdminJSON.text(ofKey: root + step.key)))
+            changes.append(.init(action: step.action.rawValue, key: JSONValue.text(ofKey: root + step.key)))
         }
     }
 
@@ -39,7 +40,7 @@ struct UndoReport: Sendable {
     mutating func skip(_ key: [UInt8], because reason: String) {
         skippedCount += 1
         if skipped.count < limit {
-            skipped.append(.init(key: AdminJSON.text(ofKey: root + key), reason: reason))
+            skipped.append(.init(key: JSONValue.text(ofKey: root + key), reason: reason))
         }
     }
 

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// The parameters of an undo, for one API.
 struct UndoRequest: Sendable {
@@ -76,9 +77,11 @@ struct UndoRequest: Sendable {
 
 // An undo of Chubby nodes travels to the leader.
 extension UndoRequest: Equatable {
-    static func == (left: UndoRequest, right: UndoRequest) -> Bool { left.json.encoded == right.json.encoded }
+    static func == (left: UndoRequest, right: UndoRequest) -> Bool {
+        left.json.adminEncoded == right.json.adminEncoded
+    }
 
-    var json: AdminJSON {
+    var json: JSONValue {
         [
             "api": api.rawValue, "prefix": String(decoding: name, as: UTF8.self), "revision": Int(revision),
             "previewed": Int(previewedRevision), "deletedOnly": restoresOnlyDeleted, "limit": limit,
@@ -87,19 +90,22 @@ extension UndoRequest: Equatable {
         ]
     }
 
-    init?(_ json: AdminJSON) {
-        guard let api: DataAPI = json["api"].text.flatMap(DataAPI.init),
-            let prefix: String = json["prefix"].text,
-            let revision: Int = json["revision"].integer, (1..<Int.max).contains(revision),
-            let previewed: Int = json["previewed"].integer, let limit: Int = json["limit"].integer, limit > 0
+    init?(_ json: JSONValue) {
+        guard let api: DataAPI = json[field: "api"].text.flatMap(DataAPI.init),
+            let prefix: String = json[field: "prefix"].text,
+            let revision: Int = json[field: "revision"].integer, (1..<Int.max).contains(revision),
+            let previewed: Int = json[field: "previewed"].integer,
+            let limit: Int = json[field: "limit"].integer, limit > 0
         else { return nil }
         let client = ClientLabel(
-            address: json["address"].text ?? "", principal: (json["principal"].text ?? "").utf8)
+            address: json[field: "address"].text ?? "", principal: (json[field: "principal"].text ?? "").utf8)
         self.init(api: api, name: Array(prefix.utf8), revision: Int64(revision), limit: limit, client: client)
-        (previewedRevision, restoresOnlyDeleted) = (Int64(previewed), json["deletedOnly"].isTrue)
-        (isExactKey, isSingleRevision) = (json["exactKey"].isTrue, json["singleRevision"].isTrue)
+        (previewedRevision, restoresOnlyDeleted) = (Int64(previewed), json[field: "deletedOnly"].isTrue)
+        (isExactKey, isSingleRevision) = (
+            json[field: "exactKey"].isTrue, json[field: "singleRevision"].isTrue
+        )
         // A viewer who is no administrator reaches Chubby only while no API is secured, and has no principal there.
-        if json["restricted"].isTrue {
+        if json[field: "restricted"].isTrue {
             viewer = Viewer(account: nil, origin: client, isClusterSecured: false)
         }
     }

@@ -1,3 +1,5 @@
+import TextForms
+
 // The responses that list and undo changes.
 
 /// The response to `history`.
@@ -52,7 +54,7 @@ package struct AdminUndoPreview: AdminMessage {
             self = try (try? Refusal(from: decoder)).map(Self.refused) ?? .planned(AdminUndo(from: decoder))
         }
 
-        package var json: AdminJSON {
+        package var json: JSONValue {
             switch self {
             case .planned(let plan): plan.json
             case .refused(let refusal): refusal.json

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// What `synod migrate check` is to look at.
 package struct MigrationCheckRequest: Sendable {
@@ -12,7 +13,7 @@ package struct MigrationCheckRequest: Sendable {
 }
 
 extension AdminServer {
-    func checkMigration(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func checkMigration(_ arguments: AdminArguments) async throws -> JSONValue {
         let isNamed: Bool = MigrationSource.parameters.contains { arguments[$0] != nil }
         let named: MigrationSource? = isNamed ? try namedSource(arguments) : nil
         try await catchUp()

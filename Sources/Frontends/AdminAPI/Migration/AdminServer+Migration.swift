@@ -1,5 +1,6 @@
 import Coordination
 import Endpoints
+import TextForms
 
 // The operator's side of a migration. The follower on the leader finds each request in the replicated record.
 extension AdminServer {
@@ -30,7 +31,7 @@ extension AdminServer {
         return try MigrationSource { arguments[$0] }
     }
 
-    func startMigration(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func startMigration(_ arguments: AdminArguments) async throws -> JSONValue {
         var command = MigrationCommand(.start)
         command.record.id = .random(in: 1 << 16 ... .max)
         command.record.source = try namedSource(arguments)
@@ -71,7 +72,7 @@ extension AdminServer {
         return Set(names).sorted()
     }
 
-    func requestOfMigration(_ arguments: AdminArguments, isCutover: Bool) async throws -> AdminJSON {
+    func requestOfMigration(_ arguments: AdminArguments, isCutover: Bool) async throws -> JSONValue {
         var command = MigrationCommand(.request)
         let record: MigrationRecord? = try service.read { try MigrationRecord.read(from: $0) }
         let kind: SourceKind? = record.flatMap { SourceKind(rawValue: $0.source.kind) }
@@ -89,13 +90,13 @@ extension AdminServer {
         return AcceptedMigrationRequest(request: Int(try await propose(command))).json
     }
 
-    func retireSource() async throws -> AdminJSON {
+    func retireSource() async throws -> JSONValue {
         try await propose(MigrationCommand(.retire))
         return try migrationStatus().message.json
     }
 
     /// On a primary, it detaches the standby.
-    func abortMigration() async throws -> AdminJSON {
+    func abortMigration() async throws -> JSONValue {
         try await catchUp()
         var command = MigrationCommand(.abort)
         if let slot: StandbySlot = try service.read({ try StandbySlot.read(from: $0) }) {

@@ -30,7 +30,7 @@ extension AdminServer {
         return slot
     }
 
-    func attachStandby(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func attachStandby(_ arguments: AdminArguments) async throws -> JSONValue {
         var command = MigrationCommand(.attach)
         command.slot.secret = (0..<4).map { _ in String(UInt64.random(in: 1 << 60 ... .max), radix: 16) }
             .joined()
@@ -43,7 +43,7 @@ extension AdminServer {
     }
 
     func changeStandby(_ action: MigrationCommand.Action, _ arguments: AdminArguments) async throws
-        -> AdminJSON
+        -> JSONValue
     {
         var command = MigrationCommand(
             action, number: UInt64(try arguments.integer("number", in: 0...Int.max) ?? 0))
@@ -51,7 +51,7 @@ extension AdminServer {
         return ["last": Int(try await propose(command))]
     }
 
-    func standbyLog(_ arguments: AdminArguments) async throws -> AdminJSON {
+    func standbyLog(_ arguments: AdminArguments) async throws -> JSONValue {
         let after = UInt64(try arguments.integer("after", in: 0...Int.max) ?? 0)
         for _ in 0..<(try arguments.flag("wait") ? 10 : 0) {
             try await Task.sleep(for: Self.pollInterval)
@@ -80,12 +80,12 @@ extension AdminServer {
         }
     }
 
-    func standbyDigests() async throws -> AdminJSON {
+    func standbyDigests() async throws -> JSONValue {
         try await catchUp()
         return try await scan { [self] (reader: any OrderedReader) in
             [
                 "last": Int(try attachedSlot(in: reader).last),
-                "digests": AdminJSON.object(
+                "digests": JSONValue.members(
                     try StandbySlot.digests(of: reader).map { .init(name: $0.name, value: .text($0.hash)) }),
             ]
         }

@@ -2,6 +2,7 @@ import Endpoints
 import HTTP
 import NIOCore
 import NIOHTTP1
+import TextForms
 
 /// Serves the requests of one connection to the admin API. Used on its event loop only.
 final class AdminConnection: HTTPRequests {
@@ -12,7 +13,7 @@ final class AdminConnection: HTTPRequests {
     private var body: [UInt8] = []
     private var download: BackupDownload?
     /// Unlike other operations, it stops when its client has gone.
-    private var undo: Task<AdminJSON?, any Error>?
+    private var undo: Task<JSONValue?, any Error>?
 
     init(
         _ server: AdminServer, _ connection: HTTPConnection, _ client: AdminClient,
@@ -38,12 +39,12 @@ final class AdminConnection: HTTPRequests {
     func onBody(_ bytes: ByteBuffer) { body += bytes.readableBytesView }
 
     func onEnd(of head: HTTPRequestHead) {
-        let work: Task<AdminJSON?, any Error> = Task { [server, client, body] in
+        let work: Task<JSONValue?, any Error> = Task { [server, client, body] in
             try await server.serve(head, body: body, from: client)
         }
         if (try? AdminRoute.find(head))?.operation == .undo { undo = work }
         eventLoop.makeFutureWithTask { try await work.value }
-            .assumeIsolated().whenComplete { [self] (result: Result<AdminJSON?, any Error>) in
+            .assumeIsolated().whenComplete { [self] (result: Result<JSONValue?, any Error>) in
                 switch result {
                 case .success(let response?): respond(200, response)
                 case .success(nil): beginBackup(uri: head.uri)
@@ -68,9 +69,9 @@ final class AdminConnection: HTTPRequests {
         download?.begin(uri: uri)
     }
 
-    private func respond(_ status: Int, _ response: AdminJSON) {
+    private func respond(_ status: Int, _ response: JSONValue) {
         connection.respond(
-            HTTPResponseStatus(statusCode: status), Array((response.encoded + "\n").utf8),
+            HTTPResponseStatus(statusCode: status), Array((response.adminEncoded + "\n").utf8),
             type: "application/json")
     }
 }

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// Why a request of the admin API failed, with its HTTP status.
 package struct AdminFailure: Error, Equatable, Sendable {
@@ -22,15 +23,16 @@ package struct AdminFailure: Error, Equatable, Sendable {
     }
 
     /// Nil unless the response describes a failure.
-    package init?(response: AdminJSON) {
-        guard let message: String = response["error"].text, let status: Int = response["status"].integer
+    package init?(response: JSONValue) {
+        guard let message: String = response[field: "error"].text,
+            let status: Int = response[field: "status"].integer
         else {
             return nil
         }
         self.init(status: (400...599).contains(status) ? status : 500, message)
     }
 
-    var response: AdminJSON { ["error": message, "status": status] }
+    var response: JSONValue { ["error": message, "status": status] }
 
     private static func reason(_ error: ServiceError) -> String {
         switch error {

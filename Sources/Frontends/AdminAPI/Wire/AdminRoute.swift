@@ -1,10 +1,11 @@
 import Coordination
 import Endpoints
 import NIOHTTP1
+import TextForms
 
 /// One route of the admin API. `all` is the only list of them, and every row is authorized and logged in the same way.
 struct AdminRoute: Sendable {
-    typealias Handler = @Sendable (AdminServer, AdminArguments) async throws -> AdminJSON
+    typealias Handler = @Sendable (AdminServer, AdminArguments) async throws -> JSONValue
 
     static let prefix: String = "/admin/v1/"
 

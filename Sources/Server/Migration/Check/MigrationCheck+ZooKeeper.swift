@@ -2,6 +2,7 @@ import AdminAPI
 import CommandSupport
 import Coordination
 import NIOCore
+import TextForms
 import ZooKeeperDialect
 
 extension MigrationCheck {
@@ -28,7 +29,8 @@ extension MigrationCheck {
             for entry in node.access {
                 let scheme = String(decoding: entry.identity.scheme, as: UTF8.self)
                 let isKerberos: Bool = scheme == "sasl" && entry.identity.id.contains(UInt8(ascii: "@"))
-                schemes[isKerberos ? "Kerberos" : scheme] = AdminJSON(key: Array(path.prefix(200))).encoded
+                schemes[isKerberos ? "Kerberos" : scheme] =
+                    JSONValue(key: Array(path.prefix(200))).adminEncoded
             }
         }
         // The follower has the tree in memory, and a verification has a snapshot and a second tree.

@@ -4,6 +4,7 @@ import ConsulDialect
 import Coordination
 import Listening
 import Runtime
+import TextForms
 import ZooKeeperDialect
 
 /// `synod migrate check`: asks the source, and compares it with this member's settings. It changes nothing on either side.
@@ -91,7 +92,7 @@ package struct MigrationCheck {
                 bytes + name.count + valueBytes + 100, count + 1, max(largest, requestBytes)
             )
             if requestBytes > limit, oversized.count < 10_000 {
-                oversized.append(AdminJSON(key: Array(name.prefix(200))).encoded)
+                oversized.append(JSONValue(key: Array(name.prefix(200))).adminEncoded)
             }
         }
     }

@@ -1,6 +1,7 @@
 import AdminAPI
 import CommandSupport
 import ScheduledBackups
+import TextForms
 
 /// `synod backup verify` for a directory or a bucket.
 struct DestinationVerification {
@@ -17,7 +18,7 @@ struct DestinationVerification {
     /// Throws after it has printed the result, if that has a problem.
     func report(asJSON: Bool) throws(UsageError) {
         if asJSON {
-            print((["timelines": timelines.map(Self.json)] as AdminJSON).encoded)
+            print((["timelines": timelines.map(Self.json)] as JSONValue).adminEncoded)
         } else {
             for timeline in timelines { print(Self.lines(timeline).joined(separator: "\n  ")) }
         }
@@ -48,12 +49,12 @@ struct DestinationVerification {
         return lines + result.problems.map { "problem:  \($0)" }
     }
 
-    private static func json(_ result: ArchiveVerification) -> AdminJSON {
+    private static func json(_ result: ArchiveVerification) -> JSONValue {
         [
             "timeline": result.timeline.description, "backups": result.intactBackups.map(\.name),
             "segments": result.intactSegments, "time": result.lastUnixMilliseconds.map(utcTime),
             "revisions": result.coverage.map {
-                ["first": Int($0.lowerBound), "last": Int($0.upperBound)] as AdminJSON
+                ["first": Int($0.lowerBound), "last": Int($0.upperBound)] as JSONValue
             },
             "problems": result.problems,
         ]

@@ -53,11 +53,11 @@ extension FileCommand {
             (StorageUsage.apiName(of: $0), usage[$0])
         }
         if values.isTrue("json") {
-            let result: AdminJSON = [
+            let result: JSONValue = [
                 "revision": revision, "entries": Int(clamping: stream.contents.rows), "bytes": bytes,
-                "apis": apis.map { ["api": $0.name, "bytes": $0.bytes] as AdminJSON },
+                "apis": apis.map { ["api": $0.name, "bytes": $0.bytes] as JSONValue },
             ]
-            return print(result.encoded)
+            return print(result.adminEncoded)
         }
         print("\(file) is an intact backup of revision \(revision), \(byteSize(bytes))")
         for api in apis {
@@ -77,7 +77,7 @@ extension FileCommand {
             throw UsageError(message: "\(file) is a damaged archive segment: \(error)")
         }
         let last: AppliedCommands.Item? = commands.items.last
-        let result: AdminJSON = [
+        let result: JSONValue = [
             "firstSlot": Int(clamping: commands.slots.lowerBound),
             "lastSlot": Int(clamping: commands.slots.upperBound),
             "commands": commands.items.count, "revision": last.map { Int($0.revision) },
@@ -88,7 +88,7 @@ extension FileCommand {
             last.map { ", up to revision \($0.revision) of \(utcTime($0.unixMilliseconds))" } ?? ""
         print(
             asJSON
-                ? result.encoded
+                ? result.adminEncoded
                 : "\(file) is an intact archive segment with \(commands.items.count) commands\(end)")
     }
 

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// Pages of Consul's catalog, with what fails first. Each takes one pass over the catalog's rows.
 struct CatalogPages {
@@ -16,7 +17,7 @@ struct CatalogPages {
         }
 
         var worst: Status { Status(rawValue: counts.firstIndex { $0 > 0 } ?? 2) ?? .passing }
-        var json: AdminJSON { ["critical": counts[0], "warning": counts[1], "passing": counts[2]] }
+        var json: JSONValue { ["critical": counts[0], "warning": counts[1], "passing": counts[2]] }
     }
 
     static let pageSize: Int = 50
@@ -35,7 +36,7 @@ struct CatalogPages {
     let offset: Int
 
     /// With a search, only the matching instances are counted.
-    @Sendable static func services(_ pages: CatalogPages) throws -> AdminJSON {
+    @Sendable static func services(_ pages: CatalogPages) throws -> JSONValue {
         var tallies: [String: Tally] = [:]
         let health = try CatalogHealth(pages.reader, for: pages.viewer)
         try health.visitInstances { key, service, status in
@@ -50,7 +51,7 @@ struct CatalogPages {
         }
     }
 
-    @Sendable static func nodes(_ pages: CatalogPages) throws -> AdminJSON {
+    @Sendable static func nodes(_ pages: CatalogPages) throws -> JSONValue {
         let health = try CatalogHealth(pages.reader, for: pages.viewer)
         var tallies: [[UInt8]: Tally] = [:]
         try health.visitInstances { key, _, status in
@@ -71,7 +72,7 @@ struct CatalogPages {
     }
 
     /// The instances of one service. As in Consul's API, the case of its name does not matter.
-    @Sendable static func instances(_ pages: CatalogPages) throws -> AdminJSON {
+    @Sendable static func instances(_ pages: CatalogPages) throws -> JSONValue {
         let wanted: [UInt8] = CatalogNames.identity(of: pages.name)
         var identity: [UInt8] = []
         return try list(pages) { _, service in
@@ -82,12 +83,12 @@ struct CatalogPages {
     }
 
     /// One node with its service instances.
-    @Sendable static func node(_ pages: CatalogPages) throws -> AdminJSON {
+    @Sendable static func node(_ pages: CatalogPages) throws -> JSONValue {
         guard let node: CatalogNode = try pages.reader.node(pages.name),
             pages.viewer.consulAllows({ $0.mayRead(node: Array(node.name.utf8)) })
-        else { return pages.page([AdminJSON]()) { $0 } }
+        else { return pages.page([JSONValue]()) { $0 } }
         let prefix: [UInt8] = CatalogNames.identity(of: node.name)
-        let details: AdminJSON = [
+        let details: JSONValue = [
             "id": node.id, "address": node.address, "addresses": json(node.taggedAddresses),
             "meta": json(node.meta),
         ]
@@ -97,7 +98,7 @@ struct CatalogPages {
     /// Service instances, with their checks and those of their nodes.
     private static func list(
         _ pages: CatalogPages, where isWanted: (_ key: UnsafeRawBufferPointer, ServiceRow) -> Bool
-    ) throws -> AdminJSON {
+    ) throws -> JSONValue {
         let health = try CatalogHealth(pages.reader, for: pages.viewer)
         var instances: [(status: Status, key: [UInt8])] = []
         try health.visitInstances { key, service, status in
@@ -125,11 +126,11 @@ struct CatalogPages {
     }
 
     /// The checks of one node.
-    @Sendable static func checks(_ pages: CatalogPages) throws -> AdminJSON {
+    @Sendable static func checks(_ pages: CatalogPages) throws -> JSONValue {
         guard let node: CatalogNode = try pages.reader.node(pages.name),
             pages.viewer.consulAllows({ $0.mayRead(node: Array(node.name.utf8)) })
         else {
-            return pages.page([AdminJSON]()) { $0 }
+            return pages.page([JSONValue]()) { $0 }
         }
         var rows: [(check: CatalogCheck, service: String?)] = []
         for check in try pages.checks(
@@ -152,12 +153,12 @@ struct CatalogPages {
         ])
     }
 
-    private func details(on node: CatalogNode) throws -> AdminJSON? {
+    private func details(on node: CatalogNode) throws -> JSONValue? {
         guard let instance,
             let service: CatalogService = try reader.registeredService(instance, on: node.name),
             viewer.consulAllows({ $0.mayRead(service: Array(service.name.utf8)) })
         else { return nil }
-        let addresses: [AdminJSON] = (service.taggedAddresses ?? []).map {
+        let addresses: [JSONValue] = (service.taggedAddresses ?? []).map {
             ["name": $0.name, "address": $0.address, "port": Int($0.port)]
         }
         return Self.json(service, node: node.name, at: node.address).merging([
@@ -166,7 +167,7 @@ struct CatalogPages {
         ])
     }
 
-    private static func json(_ service: CatalogService, node: String, at address: String) -> AdminJSON {
+    private static func json(_ service: CatalogService, node: String, at address: String) -> JSONValue {
         [
             "id": service.id, "service": service.name, "node": node,
             "address": service.address.isEmpty ? address : service.address,
@@ -174,7 +175,7 @@ struct CatalogPages {
         ]
     }
 
-    private static func json(_ pairs: [CatalogPair]?) -> [AdminJSON] {
+    private static func json(_ pairs: [CatalogPair]?) -> [JSONValue] {
         (pairs ?? []).map { ["name": $0.name, "value": $0.value] }
     }
 
@@ -188,7 +189,7 @@ struct CatalogPages {
         return checks.sorted { Status($0.status.utf8) < Status($1.status.utf8) }
     }
 
-    private static func json(_ check: CatalogCheck, service: String?) -> AdminJSON {
+    private static func json(_ check: CatalogCheck, service: String?) -> JSONValue {
         func cut(_ text: String) -> String { String(decoding: text.utf8.prefix(maxTextBytes), as: UTF8.self) }
         return [
             "name": cut(check.name.isEmpty ? check.id : check.name), "status": "\(Status(check.status.utf8))",
@@ -197,7 +198,7 @@ struct CatalogPages {
         ]
     }
 
-    private func page<Item>(_ items: [Item], _ json: (Item) throws -> AdminJSON) rethrows -> AdminJSON {
+    private func page<Item>(_ items: [Item], _ json: (Item) throws -> JSONValue) rethrows -> JSONValue {
         [
             "rows": try items.dropFirst(offset).prefix(Self.pageSize).map(json), "total": items.count,
             "pageSize": Self.pageSize,
@@ -209,7 +210,7 @@ extension ConsoleCall {
     static let catalogParameters: [String] = ["name", "instance", "q", "offset", "index"]
 
     /// A page that sends the `index` of its last response gets no rows while the catalog is unchanged.
-    func catalog(_ page: @escaping @Sendable (CatalogPages) throws -> AdminJSON) async throws -> AdminJSON {
+    func catalog(_ page: @escaping @Sendable (CatalogPages) throws -> JSONValue) async throws -> JSONValue {
         guard viewer.mayUse(.consul) else {
             throw AdminFailure.denied("your login gives no access to consul")
         }

@@ -1,9 +1,10 @@
 import Coordination
 import Endpoints
+import TextForms
 
 // Consul's tokens, policies and roles. No list holds a secret.
 extension ConsoleCall {
-    func accessDocuments() async throws -> AdminJSON {
+    func accessDocuments() async throws -> JSONValue {
         guard viewer.consulAllows(\.mayReadACLs) else {
             throw AdminFailure.denied("this needs a token with acl = \"read\"")
         }
@@ -15,14 +16,14 @@ extension ConsoleCall {
         return try await read { (view: any OrderedReader) in
             let reader = CatalogReader(view)
             let documents: [CatalogDocument] = try reader.documents(kind)
-            let rows: [AdminJSON] = try documents.dropFirst(offset).prefix(CatalogPages.pageSize).map {
+            let rows: [JSONValue] = try documents.dropFirst(offset).prefix(CatalogPages.pageSize).map {
                 try Self.json($0, reader)
             }
             return ["rows": rows, "total": documents.count, "pageSize": CatalogPages.pageSize]
         }
     }
 
-    func tokenSecret() async throws -> AdminJSON {
+    func tokenSecret() async throws -> JSONValue {
         guard viewer.isAdministrator else {
             throw AdminFailure.denied("this needs an administrator of a secured API")
         }
@@ -39,26 +40,30 @@ extension ConsoleCall {
         }
     }
 
-    private static func json(_ document: CatalogDocument, _ reader: CatalogReader) throws -> AdminJSON {
-        func fields(_ document: CatalogDocument?) -> AdminJSON {
-            document.flatMap { AdminJSON(decoding: Array($0.text.utf8)) } ?? .null
+    private static func json(_ document: CatalogDocument, _ reader: CatalogReader) throws -> JSONValue {
+        func fields(_ document: CatalogDocument?) -> JSONValue {
+            document.flatMap { JSONValue(decoding: Array($0.text.utf8)) } ?? .null
         }
-        let own: AdminJSON = fields(document)
+        let own: JSONValue = fields(document)
         func links(_ field: String, _ kind: CatalogDocument.Kind) throws -> [String] {
-            try own[field].list.prefix(50).compactMap {
-                fields(try reader.document(kind, $0["ID"].text ?? ""))["Name"].text
+            try own[field: field].list.prefix(50).compactMap {
+                fields(try reader.document(kind, $0[field: "ID"].text ?? ""))[field: "Name"].text
             }.map { "\(kind) \($0)" }
         }
         let identities: [String] =
-            own["ServiceIdentities"].list.compactMap(\.["ServiceName"].text).map { "service \($0)" }
-            + own["NodeIdentities"].list.compactMap(\.["NodeName"].text).map { "node \($0)" }
-            + own["TemplatedPolicies"].list.compactMap(\.["TemplateName"].text).map { "template \($0)" }
+            own[field: "ServiceIdentities"].list.compactMap(\.[field: "ServiceName"].text).map {
+                "service \($0)"
+            }
+            + own[field: "NodeIdentities"].list.compactMap(\.[field: "NodeName"].text).map { "node \($0)" }
+            + own[field: "TemplatedPolicies"].list.compactMap(\.[field: "TemplateName"].text).map {
+                "template \($0)"
+            }
         return [
-            "id": document.name, "name": own["Name"],
-            "description": own["Description"].text.map { String($0.prefix(1000)) },
-            "rules": own["Rules"].text.map { String($0.prefix(64 << 10)) },
+            "id": document.name, "name": own[field: "Name"],
+            "description": own[field: "Description"].text.map { String($0.prefix(1000)) },
+            "rules": own[field: "Rules"].text.map { String($0.prefix(64 << 10)) },
             "grants": try links("Policies", .policy) + links("Roles", .role) + identities.prefix(50),
-            "expires": own["Expires"].integer.flatMap {
+            "expires": own[field: "Expires"].integer.flatMap {
                 $0 > 0 ? utcTime(Int64(min($0, 1 << 40)) * 1000) : nil
             },
         ]

@@ -160,27 +160,27 @@ struct CellWrites: Equatable, Sendable {
     let writes: [CellRestoration]
     let client: ClientLabel
 
-    var json: AdminJSON {
+    var json: JSONValue {
         ["address": client.address, "principal": client.principal, "writes": writes.map(Self.json)]
     }
 
-    private static func json(_ write: CellRestoration) -> AdminJSON {
-        let node: AdminJSON = ["path": write.path.description, "instance": Int(write.instance)]
+    private static func json(_ write: CellRestoration) -> JSONValue {
+        let node: JSONValue = ["path": write.path.description, "instance": Int(write.instance)]
         return switch write.change {
         // These have names of their own, so that a leader of an older release refuses them instead of dropping the ACL.
         case .create(let isDirectory, _, let contents, let access?):
             node.merging([
                 "change": isDirectory ? "mkdir-with-acl" : "create-with-acl",
-                "contents": AdminJSON(base64: contents),
+                "contents": JSONValue(base64: contents),
                 "acl": [access.read, access.write, access.change],
             ])
         case .create(let isDirectory, _, let contents, _):
             node.merging([
-                "change": isDirectory ? "mkdir" : "create", "contents": AdminJSON(base64: contents),
+                "change": isDirectory ? "mkdir" : "create", "contents": JSONValue(base64: contents),
             ])
         case .setContents(let contents, let generation):
             node.merging([
-                "change": "set", "contents": AdminJSON(base64: contents), "generation": Int(generation),
+                "change": "set", "contents": JSONValue(base64: contents), "generation": Int(generation),
             ])
         case .delete:
             node.merging(["change": "delete", "generation": write.contentGeneration.map { Int($0) }])
@@ -193,7 +193,7 @@ struct CellWrites: Equatable, Sendable {
         }
     }
 
-    func perform(on host: any AdminHost) async throws(AdminFailure) -> AdminJSON {
+    func perform(on host: any AdminHost) async throws(AdminFailure) -> JSONValue {
         guard let refusal: CellRefusal = await host.restore(writes, for: client).compactMap(\.self).first
         else { return [:] }
         throw refusal.kind == .unavailable
@@ -203,28 +203,31 @@ struct CellWrites: Equatable, Sendable {
 }
 
 extension CellWrites {
-    init?(_ json: AdminJSON) {
+    init?(_ json: JSONValue) {
         var writes: [CellRestoration] = []
-        for item in json["writes"].list {
-            guard let path: String = item["path"].text, let instance: Int = item["instance"].integer,
-                let contents: [UInt8] = try? Base64.decode(item["contents"].text ?? "")
+        for item in json[field: "writes"].list {
+            guard let path: String = item[field: "path"].text,
+                let instance: Int = item[field: "instance"].integer,
+                let contents: [UInt8] = try? Base64.decode(item[field: "contents"].text ?? "")
             else { return nil }
             let change: NodeWrite.Change
-            switch item["change"].text {
+            switch item[field: "change"].text {
             case "mkdir", "create":
                 change = .create(
-                    isDirectory: item["change"].text == "mkdir", isEphemeral: false, contents: contents,
+                    isDirectory: item[field: "change"].text == "mkdir", isEphemeral: false,
+                    contents: contents,
                     access: nil)
             case "mkdir-with-acl", "create-with-acl":
-                guard let access: AccessNames = Self.access(item["acl"]) else { return nil }
+                guard let access: AccessNames = Self.access(item[field: "acl"]) else { return nil }
                 change = .create(
-                    isDirectory: item["change"].text == "mkdir-with-acl", isEphemeral: false,
+                    isDirectory: item[field: "change"].text == "mkdir-with-acl", isEphemeral: false,
                     contents: contents,
                     access: access)
             case "set-acl":
-                guard let access: AccessNames = Self.access(item["acl"]) else { return nil }
-                change = .setAccess(access, generation: Int64(item["generation"].integer ?? 0))
-            case "set": change = .setContents(contents, generation: Int64(item["generation"].integer ?? 0))
+                guard let access: AccessNames = Self.access(item[field: "acl"]) else { return nil }
+                change = .setAccess(access, generation: Int64(item[field: "generation"].integer ?? 0))
+            case "set":
+                change = .setContents(contents, generation: Int64(item[field: "generation"].integer ?? 0))
             case "delete": change = .delete
             default: return nil
             }
@@ -232,16 +235,19 @@ extension CellWrites {
                 CellRestoration(
                     path: CellPath(bytes: Array(path.utf8)), instance: Int64(instance), change: change))
             if change == .delete {
-                writes[writes.count - 1].contentGeneration = item["generation"].integer.map { Int64($0) }
+                writes[writes.count - 1].contentGeneration = item[field: "generation"].integer.map {
+                    Int64($0)
+                }
             }
         }
         self.init(
             writes: writes,
             client: ClientLabel(
-                address: json["address"].text ?? "", principal: (json["principal"].text ?? "").utf8))
+                address: json[field: "address"].text ?? "",
+                principal: (json[field: "principal"].text ?? "").utf8))
     }
 
-    private static func access(_ json: AdminJSON) -> AccessNames? {
+    private static func access(_ json: JSONValue) -> AccessNames? {
         let names: [String] = json.list.compactMap(\.text)
         return names.count == 3 ? AccessNames(read: names[0], write: names[1], change: names[2]) : nil
     }

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 // The routes that read keys. They read this member's store, so they work without a quorum.
 extension ConsoleCall {
@@ -6,7 +7,7 @@ extension ConsoleCall {
     static let maxExportEntries: Int = 100_000
     static let maxExportBytes: Int = 32 << 20
 
-    func keys() async throws -> AdminJSON {
+    func keys() async throws -> JSONValue {
         let (api, directory, after): (DataAPI, [UInt8], [UInt8]) = (
             try api, try directory(), try bytes("after")
         )
@@ -22,7 +23,7 @@ extension ConsoleCall {
     }
 
     /// The first keys below the directory whose names contain the text, in any case of ASCII letters.
-    func search() async throws -> AdminJSON {
+    func search() async throws -> JSONValue {
         @Sendable func lowercased(_ byte: UInt8) -> UInt8 {
             (0x41...0x5A).contains(byte) ? byte | 0x20 : byte
         }
@@ -45,23 +46,23 @@ extension ConsoleCall {
     }
 
     /// How many entries the deletion of the directory would remove.
-    func count() async throws -> AdminJSON {
+    func count() async throws -> JSONValue {
         let (api, directory): (DataAPI, [UInt8]) = (try api, try directory())
         return ["count": try await server.scan { try api.count(in: directory, for: viewer, in: $0) }]
     }
 
-    func export() async throws -> AdminJSON {
+    func export() async throws -> JSONValue {
         let (api, directory): (DataAPI, [UInt8]) = (try api, try directory())
         return try await server.scan { (view: any OrderedReader) in
             let browser: any KeyBrowser = try api.browser(for: viewer, in: view)
-            var (entries, bytes, unreadable): ([AdminJSON], Int, Int) = ([], 0, 0)
+            var (entries, bytes, unreadable): ([JSONValue], Int, Int) = ([], 0, 0)
             func add(_ key: [UInt8]) throws -> Bool {
                 guard !api.isManaged(key) else { return true }
                 do {
                     guard let entry: KeyEntry = try browser.entry(key) else { return true }
                     bytes += key.count + entry.value.count
                     entries.append([
-                        "key": AdminJSON(base64: key), "value": AdminJSON(base64: entry.value),
+                        "key": JSONValue(base64: key), "value": JSONValue(base64: entry.value),
                         "isDirectory": entry.isDirectory, "flags": "\(entry.flags)", "acl": entry.acl,
                     ])
                 } catch let failure as AdminFailure where failure.status == 403 { unreadable += 1 }
@@ -79,7 +80,7 @@ extension ConsoleCall {
     }
 
     /// A page that sends the version which it has as `known` gets no value while the key is unchanged.
-    func key() async throws -> AdminJSON {
+    func key() async throws -> JSONValue {
         let (api, key): (DataAPI, [UInt8]) = (try api, try bytes("key"))
         let known: Int? = try arguments.integer("known", in: 0...Int.max)
         return try await read { (view: any OrderedReader) in
@@ -88,10 +89,10 @@ extension ConsoleCall {
             }
             guard Int(entry.version) != known else { return ["exists": true, "version": known] }
             return [
-                "hasOwner": entry.hasOwner, "exists": true, "value": AdminJSON(base64: entry.value),
+                "hasOwner": entry.hasOwner, "exists": true, "value": JSONValue(base64: entry.value),
                 "version": Int(entry.version),
                 "isDirectory": entry.isDirectory,
-                "details": entry.details.map { ["name": $0.name, "value": $0.value] as AdminJSON },
+                "details": entry.details.map { ["name": $0.name, "value": $0.value] as JSONValue },
             ]
         }
     }

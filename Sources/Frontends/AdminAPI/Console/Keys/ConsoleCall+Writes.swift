@@ -1,5 +1,6 @@
 import Coordination
 import Endpoints
+import TextForms
 
 /// Writes the keys of one API with the rights of a viewer. Every write fails with status 412 if the key's version differs.
 protocol KeyWriter {
@@ -13,7 +14,7 @@ protocol KeyWriter {
 
 extension ConsoleCall {
     /// The value is the body of the request.
-    func put() async throws -> AdminJSON {
+    func put() async throws -> JSONValue {
         let key: [UInt8] = try bytes("key")
         guard let flags = UInt64(arguments["flags"] ?? "0") else {
             throw AdminFailure.invalid("flags must be an unsigned number")
@@ -28,7 +29,7 @@ extension ConsoleCall {
     }
 
     /// Copies or renames one key. It never overwrites another.
-    func copy() async throws -> AdminJSON {
+    func copy() async throws -> JSONValue {
         let (api, key, target): (DataAPI, [UInt8], [UInt8]) = (try api, try bytes("key"), try bytes("to"))
         let (version, isRename): (Int64, Bool) = (try version(from: 1), try arguments.flag("rename"))
         guard !api.isManaged(key) else { throw AdminFailure.invalid("the server manages /zookeeper") }
@@ -60,14 +61,14 @@ extension ConsoleCall {
         }
     }
 
-    func delete() async throws -> AdminJSON {
+    func delete() async throws -> JSONValue {
         let key: [UInt8] = try bytes("key")
         try await writer(of: key).delete(key, version: try version(from: 1))
         return [:]
     }
 
     /// It deletes nothing unless the tree still has the number of entries that the viewer has confirmed.
-    func deleteTree() async throws -> AdminJSON {
+    func deleteTree() async throws -> JSONValue {
         let (api, directory): (DataAPI, [UInt8]) = (try api, try directory())
         _ = try arguments.required("count")
         let confirmed: Int? = try arguments.integer("count", in: 0...Int.max)

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// The keys of one API in one view, as far as a viewer may see them.
 ///
@@ -23,7 +24,7 @@ struct ListedKey: Sendable {
     let hasChildren: Bool
     var bytes: Int?
 
-    var json: AdminJSON { ["key": AdminJSON(base64: key), "hasChildren": hasChildren, "bytes": bytes] }
+    var json: JSONValue { ["key": JSONValue(base64: key), "hasChildren": hasChildren, "bytes": bytes] }
 }
 
 struct KeyEntry: Sendable {

@@ -1,5 +1,6 @@
 import ChubbyProtocol
 import Coordination
+import TextForms
 
 /// The ACL of a node in an export and in an import, which must not leave the node more open than it was.
 enum NodeACL: Sendable {
@@ -28,12 +29,12 @@ enum NodeACL: Sendable {
     }
 
     init(parsing text: String, for api: DataAPI) throws(AdminFailure) {
-        let json = AdminJSON(decoding: Array(text.utf8)) ?? .null
+        let json = JSONValue(decoding: Array(text.utf8)) ?? .null
         let entries: [AccessEntry] = json.list.compactMap(Self.entry)
         if api == .zookeeper, !entries.isEmpty, entries.count == json.list.count {
             self = .znode(entries)
-        } else if api == .chubby, let read = json["read"].text, let write = json["write"].text,
-            let change = json["change"].text
+        } else if api == .chubby, let read = json[field: "read"].text, let write = json[field: "write"].text,
+            let change = json[field: "change"].text
         {
             self = .chubby(AccessNames(read: read, write: write, change: change))
         } else {
@@ -42,9 +43,9 @@ enum NodeACL: Sendable {
         }
     }
 
-    private static func entry(_ json: AdminJSON) -> AccessEntry? {
-        guard let scheme = json["scheme"].text, let id = json["id"].text,
-            let letters = json["permissions"].text
+    private static func entry(_ json: JSONValue) -> AccessEntry? {
+        guard let scheme = json[field: "scheme"].text, let id = json[field: "id"].text,
+            let letters = json[field: "permissions"].text
         else { return nil }
         let granted: [Permissions] = permissionLetters.filter { letters.contains($0.letter) }.map(
             \.permission)
@@ -57,13 +58,13 @@ enum NodeACL: Sendable {
     }
 }
 
-extension NodeACL: AdminJSONConvertible {
-    var json: AdminJSON {
+extension NodeACL: JSONConvertible {
+    var json: JSONValue {
         switch self {
         case .chubby(let names): ["read": names.read, "write": names.write, "change": names.change]
         case .znode(let entries):
             .list(
-                entries.map { (entry: AccessEntry) -> AdminJSON in
+                entries.map { (entry: AccessEntry) -> JSONValue in
                     [
                         "scheme": String(decoding: entry.identity.scheme, as: UTF8.self),
                         "id": String(decoding: entry.identity.id, as: UTF8.self),

@@ -7,12 +7,12 @@ import TextForms
 extension ConsoleCall {
     private static let maxIdentifierBytes: Int = 100
 
-    func json(of sessions: [ClientSession], in view: any OrderedReader) throws -> [AdminJSON] {
+    func json(of sessions: [ClientSession], in view: any OrderedReader) throws -> [JSONValue] {
         let revisions: [Int64?] = try sessions.map { try $0.revisionOfOwnWrite(in: view) }
         let authors: [Int64: ClientLabel] = try console.authors.authors(
             of: revisions.compactMap { $0 }, in: view)
-        return try zip(sessions, revisions).map { (session: ClientSession, revision: Int64?) -> AdminJSON in
-            let fields: AdminJSON = [
+        return try zip(sessions, revisions).map { (session: ClientSession, revision: Int64?) -> JSONValue in
+            let fields: JSONValue = [
                 "name": session.name, "client": try session.storedClient(in: view),
                 "timeoutSeconds": try session.timeoutSeconds(in: view),
             ]
@@ -21,9 +21,9 @@ extension ConsoleCall {
     }
 
     func json(of contender: LockTable.Contender, _ authors: [Int64: ClientLabel], in view: any OrderedReader)
-        throws -> AdminJSON
+        throws -> JSONValue
     {
-        let fields: AdminJSON = [
+        let fields: JSONValue = [
             "owner": contender.session?.name ?? (viewer.mayAdminister ? contender.owner : nil),
             "isShared": contender.isShared, "fencingToken": contender.isHolder ? contender.token : nil,
         ]
@@ -40,7 +40,7 @@ extension ConsoleCall {
             json(of: session, author: contender.creation.flatMap { authors[$0] }))
     }
 
-    private func json(of session: ClientSession, author: ClientLabel?) -> AdminJSON {
+    private func json(of session: ClientSession, author: ClientLabel?) -> JSONValue {
         [
             "api": session.api.rawValue, "id": session.id, "principal": author?.principal,
             "address": viewer.mayAdminister ? author?.address : nil,

@@ -1,18 +1,19 @@
 import ChubbyProtocol
 import Coordination
 import Endpoints
+import TextForms
 
 extension ConsoleCall {
     private static let maxListedKeys: Int = 20
 
     /// What the end of a session would release or delete.
-    func previewSessionEnd() async throws -> AdminJSON {
+    func previewSessionEnd() async throws -> JSONValue {
         let session: ClientSession = try await chosenSession()
         return try await read { (view: any OrderedReader) in
             let keys: [[UInt8]] = try endableKeys(of: session, in: view)
             let consul: CatalogSession? = try session.consulRecord(in: view)
             return try json(of: [session], in: view)[0].merging([
-                "keys": keys.prefix(Self.maxListedKeys).map { AdminJSON(base64: $0) }, "keyCount": keys.count,
+                "keys": keys.prefix(Self.maxListedKeys).map { JSONValue(base64: $0) }, "keyCount": keys.count,
                 "deletesKeys": session.api != .chubby && consul?.behavior != .release,
                 "lockDelayMilliseconds": consul.map {
                     Int(min(60_000, $0.lockDelay.nanoseconds / 1_000_000))
@@ -22,7 +23,7 @@ extension ConsoleCall {
     }
 
     /// Lets the session expire; see `EndingSessions`. With `at-once` it is revoked while its client may still rely on it.
-    func endSession() async throws -> AdminJSON {
+    func endSession() async throws -> JSONValue {
         let isAtOnce: Bool = try arguments.flag("at-once")
         return try await audited("end-session" + arguments.summary) {
             let session: ClientSession = try await chosenSession()

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// The admin server's answers, with the keys that those of Apache's 3.8.0 have.
 struct AdminAnswer {
@@ -6,19 +7,19 @@ struct AdminAnswer {
     let settings: ZooKeeperSettings
     let desk: OperatorDesk
 
-    typealias Fields = [(name: String, value: AdminValue)]
+    typealias Fields = [(name: String, value: JSONValue)]
 
-    static func unknown(_ name: String) -> AdminValue {
+    static func unknown(_ name: String) -> JSONValue {
         failure(of: name, "Unknown command: \(name)")
     }
 
-    static func failure(of command: String, _ reason: String) -> AdminValue {
+    static func failure(of command: String, _ reason: String) -> JSONValue {
         .object([("command", .text(command)), ("error", .text(reason))])
     }
 
     /// `argument` looks up what stands behind the question mark.
-    func value(of command: AdminCommand, argument: (String) -> String?) -> AdminValue {
-        let name = AdminValue.text(command.rawValue)
+    func value(of command: AdminCommand, argument: (String) -> String?) -> JSONValue {
+        let name = JSONValue.text(command.rawValue)
         if command.needsService, !report.isServing {
             return .object([("command", name), ("error", .text(WordAnswer.notServing))])
         }
@@ -95,7 +96,7 @@ struct AdminAnswer {
         }
     }
 
-    private static func paths(_ paths: [[UInt8]]) -> AdminValue {
+    private static func paths(_ paths: [[UInt8]]) -> JSONValue {
         .list(paths.map { .text(String(decoding: $0, as: UTF8.self)) })
     }
 
@@ -133,7 +134,7 @@ struct AdminAnswer {
         ]
     }
 
-    private func connections(atLength: Bool, areEncrypted: Bool) -> AdminValue {
+    private func connections(atLength: Bool, areEncrypted: Bool) -> JSONValue {
         .list(
             report.clients.connections.filter { $0.isEncrypted == areEncrypted }.map { connection in
                 let counters = connection.counters
@@ -164,7 +165,7 @@ struct AdminAnswer {
 
     private var statistics: Fields {
         let (traffic, latency) = (report.clients.traffic, report.clients.traffic.latency)
-        func sizes(_ last: Int, _ least: Int, _ most: Int) -> AdminValue {
+        func sizes(_ last: Int, _ least: Int, _ most: Int) -> JSONValue {
             .object([
                 ("last_buffer_size", .number(Int64(last))), ("min_buffer_size", .number(Int64(least))),
                 ("max_buffer_size", .number(Int64(most))),

@@ -2,6 +2,7 @@ import Endpoints
 import HTTP
 import NIOCore
 import NIOHTTP1
+import TextForms
 
 /// What a listener for operators offers.
 package enum AdminOffer: Sendable {
@@ -88,7 +89,7 @@ extension ZooKeeperServer {
         }
     }
 
-    private static func json(_ value: AdminValue) -> Page {
-        Page(type: "application/json", text: value.json())
+    private static func json(_ value: JSONValue) -> Page {
+        Page(type: "application/json", text: value.apacheEncoded())
     }
 }

@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// What the admin server says of the members. There is one port between them, which stands for elections as well.
 struct QuorumView {
@@ -26,7 +27,7 @@ struct QuorumView {
     }
 
     /// Those to which this process is connected.
-    private var observers: [AdminValue] {
+    private var observers: [JSONValue] {
         members.all.filter { $0.member.isLearner && report.status.reachedMembers.contains($0.member.id) }.map
         {
             .object([
@@ -44,7 +45,7 @@ struct QuorumView {
         ]
     }
 
-    private static func text(_ address: (host: String, port: Int)) -> AdminValue {
+    private static func text(_ address: (host: String, port: Int)) -> JSONValue {
         .text("\(address.host):\(address.port)")
     }
 
@@ -70,7 +71,7 @@ struct QuorumView {
         let (host, port) = own.member.peerAddress
         let address = Self.text((host, port))
         // How Apache's servers show a list of addresses, of which there is one here.
-        let addresses = AdminValue.object([
+        let addresses = JSONValue.object([
             ("empty", .flag(false)), ("all_addresses", .list([address])),
             ("all_reachable_addresses", .list([address])),
             ("one", address), ("reachable_address", address),

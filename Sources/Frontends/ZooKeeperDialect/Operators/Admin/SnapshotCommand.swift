@@ -149,7 +149,7 @@ extension ZooKeeperServer {
     private static func failure(
         _ status: HTTPResponseStatus, of command: String = "snapshot", _ reason: String
     ) -> Page {
-        Page(status, type: "application/json", text: AdminAnswer.failure(of: command, reason).json())
+        Page(status, type: "application/json", text: AdminAnswer.failure(of: command, reason).apacheEncoded())
     }
 }
 

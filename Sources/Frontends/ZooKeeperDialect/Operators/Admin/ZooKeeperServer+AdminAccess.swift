@@ -38,7 +38,8 @@ extension ZooKeeperServer {
         let remedy: String = "send the header Authorization: digest NAME:PASSWORD or Bearer TOKEN"
         return Page(
             .forbidden, type: "application/json",
-            text: AdminAnswer.failure(of: command.rawValue, "permission denied: \(reason); \(remedy)").json())
+            text: AdminAnswer.failure(of: command.rawValue, "permission denied: \(reason); \(remedy)")
+                .apacheEncoded())
     }
 
     /// The credentials in an `Authorization` header of the AdminServer.

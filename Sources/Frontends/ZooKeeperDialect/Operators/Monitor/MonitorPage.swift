@@ -1,5 +1,6 @@
 import Coordination
 import Listening
+import TextForms
 
 /// All readings of a server, in the order of `mntr`. What Apache's server counts of its own inside is left out.
 struct MonitorPage {
@@ -12,12 +13,12 @@ struct MonitorPage {
             + report.metrics.compactMap(Self.reading)
     }
 
-    var fields: [(name: String, value: AdminValue)] { readings.flatMap(\.fields) }
+    var fields: [(name: String, value: JSONValue)] { readings.flatMap(\.fields) }
 
     /// Of `mntr`.
     var lines: [String] {
         fields.map { field in
-            let value = if case .text(let text) = field.value { text } else { field.value.json() }
+            let value = if case .text(let text) = field.value { text } else { field.value.apacheEncoded() }
             return "zk_\(field.name)\t\(value)"
         }
     }

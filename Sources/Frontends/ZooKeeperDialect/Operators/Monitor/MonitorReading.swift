@@ -1,4 +1,5 @@
 import Coordination
+import TextForms
 
 /// One of the numbers that ZooKeeper's dashboards and alerts read.
 struct MonitorReading {
@@ -28,13 +29,13 @@ struct MonitorReading {
     init(_ name: String, _ value: Value) { (self.name, self.value) = (name, value) }
 
     /// By the names that `mntr` has behind `zk_`, and the admin server alone.
-    var fields: [(name: String, value: AdminValue)] {
+    var fields: [(name: String, value: JSONValue)] {
         switch value {
         case .text(let text): return [(name, .text(text))]
         case .gauge(let number), .counter(let number): return [(name, .number(number))]
         case .ratio(let number): return [(name, .decimal(number))]
         case .summary(let summary):
-            var fields: [(name: String, value: AdminValue)] = []
+            var fields: [(name: String, value: JSONValue)] = []
             if let sum = summary.sum {
                 fields.append(("avg_\(name)", .decimal(summary.count == 0 ? 0 : sum / Double(summary.count))))
             }

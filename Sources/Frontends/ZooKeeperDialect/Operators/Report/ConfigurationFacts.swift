@@ -1,11 +1,12 @@
 import Coordination
+import TextForms
 
 /// With what the server runs, as operators know it from the file that Apache's servers are started with.
 struct ConfigurationFacts {
     /// By the names of that file, in the order in which `conf` has them.
     let words: [(name: String, value: String)]
     /// The same in part, for the admin server.
-    let fields: [(name: String, value: AdminValue)]
+    let fields: [(name: String, value: JSONValue)]
 
     init(_ report: ServerReport, _ settings: ZooKeeperSettings, _ desk: OperatorDesk) {
         let (installation, store) = (desk.installation, report.store)
