@@ -94,8 +94,6 @@ import Testing
             (["loopback", "loopback", "none"], true, ["warning m3"]),
             (["none", "network", "loopback"], true, ["error m1", "warning m3"]),
             (["none", "loopback", "loopback"], false, ["warning m1"]),
-            (["0.4", "network", "0.4"], true, []),
-            (["none", "0.4", "0.4"], true, []),
             (["network", "network", "learner"], true, []),
         ] as [([String], Bool, [String])])
     func chubbyListeners(kinds: [String], hasData: Bool, expected: [String]) {
@@ -105,12 +103,9 @@ import Testing
                 id: entry.member.id, name: entry.member.name, peerURLs: [], clientURLs: [],
                 isLearner: kind == "learner")
             var report = entry.report
-            report?.chubby =
-                kind == "0.4"
-                ? nil
-                : ChubbyReport(
-                    hasListener: ["loopback", "network"].contains(kind),
-                    acceptsRemoteClients: kind == "network", hasData: hasData)
+            report?.chubby = ChubbyReport(
+                hasListener: ["loopback", "network"].contains(kind),
+                acceptsRemoteClients: kind == "network", hasData: hasData)
             return ClusterSurvey.Member(member: member, report: report)
         }
         let found = ClusterSurvey(status: base.status, members: members).findings

@@ -13,7 +13,7 @@ struct MemberSummary: AdminMessage {
     let connectedMembers: [String]
     /// Whether this member counts itself as a voter without a vote.
     let lacksVote: Bool
-    let chubby: ChubbyReport
+    var chubby: ChubbyReport
 }
 
 /// How one member serves Chubby's clients.
