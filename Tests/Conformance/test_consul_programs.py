@@ -204,7 +204,6 @@ def served(kind: str) -> Iterator[Served]:
         with Consul(3) as cluster:
             yield Served(cluster.members[0].client, cluster.members[0].names_port, peace)
         return
-    # An agent asks all members for names at one port, so each has an address of its own.
     cluster, port, members_names_port = Agents(3), free_port(), free_port()
     hosts = [f"127.0.0.{number}" for number in (1, 2, 3)]
     for member, host in zip(cluster.members, hosts, strict=True):
@@ -214,7 +213,7 @@ def served(kind: str) -> Iterator[Served]:
         joined = ",".join(f"{host}:{port}" for host in hosts)
         agent = subprocess.Popen(
             [places.synod(), "agent", f"--join={joined}", "--node=here", f"--listen=127.0.0.1:{client.port}",
-             f"--listen-dns=127.0.0.1:{names_port}", f"--dns-port={members_names_port}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+             f"--listen-dns=127.0.0.1:{names_port}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         killing = threading.Thread(target=trouble, args=(cluster, over, peace))
         try:
             soon(30, lambda: client.get("catalog/node/here"), "the agent does not join")

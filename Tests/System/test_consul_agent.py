@@ -1,13 +1,17 @@
 """An agent without data: a machine's own services and checks, requests that go on when a member dies, and its own death."""
 
+import http.server
+import json
 import signal
 import threading
 import time
+from pathlib import Path
 from typing import Any
 
 import pytest
 from harness.consul import Agents, Client
 from harness.consul_agent import Agent
+from harness.consul_site import Site
 from harness.servers import until
 
 
@@ -55,14 +59,28 @@ def test_an_agent_runs_only_what_it_was_told(cluster: Agents, agent: Agent, memb
     for path in ("agent/check/register", "agent/leave", "agent/token/default"):
         status, answer, _ = stranger.ask("PUT", path, check)
         assert status == 403 and "upgrade the agent" in answer, f"a member serves a forwarded {path}: {status} {answer}"
-    theirs = {"CheckID": "theirs", "Name": "theirs", "Status": "passing"}
-    member.put("catalog/register", {"Node": agent.node, "SkipNodeUpdate": True, "Check": theirs})
+    probe = json.dumps({"Args": ["/bin/true"], "Interval": "1s"})
+    change = {"Checks": [{"CheckID": "theirs", "Type": "script", "Probe": probe, "Interval": "1s", "Status": "passing"}]}
+    stranger.put("internal/agent/change", change)
     until(20, lambda: all(each["CheckID"] != "theirs" for each in member.get(f"health/node/{agent.node}")),
           "it keeps what it was not told")
     assert "theirs" not in agent.client.get("agent/checks"), "it runs what it was not told"
     stranger.headers["X-Synod-Agent"] = cluster.members[1].name
     status, answer, _ = stranger.ask("PUT", "agent/check/register", check)
     assert status == 403 and "is a server" in answer, f"somebody speaks for a member: {status} {answer}"
+
+
+def test_an_agent_reports_a_server_without_the_agent_protocol(tmp_path: Path) -> None:
+    class NotFound(http.server.BaseHTTPRequestHandler):
+        def do_PUT(self) -> None:
+            self.rfile.read(int(self.headers["Content-Length"]))
+            self.send_error(404)
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), NotFound) as server, Site(tmp_path) as site:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        site.callback(server.shutdown)
+        client = site.client(retry_join=[f"http://127.0.0.1:{server.server_port}"]).start()
+        client.log.wait("cannot register with the server .* upgrade it to 0.5 or later")
 
 
 def test_an_agent_that_is_asked_to_leave_ends_alone(agent: Agent, member: Client) -> None:

@@ -6,8 +6,6 @@ package enum RemoteAgent {
     package static let nodeHeader = "X-Synod-Agent"
     /// By which token it may speak for the node.
     package static let tokenHeader = "X-Synod-Agent-Token"
-    /// Says `on` where the agent runs programs as checks.
-    package static let scriptsHeader = "X-Synod-Agent-Scripts"
     /// Shows that the agent knows the `encrypt` key, on a connection that uses certificates.
     package static let keyHeader: String = "X-Synod-Agent-Key"
     /// The hosts in the agent's `retry_join`, separated by commas, while it knows no cluster.

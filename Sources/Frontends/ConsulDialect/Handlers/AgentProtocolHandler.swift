@@ -199,9 +199,6 @@ struct AgentProtocolHandler: CallScoped {
 }
 
 extension CatalogCheck {
-    /// Stands in the unused definition of a `serfHealth` check, which the catalog never shows.
-    private static let owningAgentMark: String = "agent"
-
     /// The `serfHealth` check of a running client agent.
     ///
     /// - Parameter isTimed: false if the leader watches the agent's heartbeats.
@@ -212,17 +209,6 @@ extension CatalogCheck {
         )
         (check.probe, check.span) = (owningAgentMark, isTimed ? 10_000 : 0)
         return check
-    }
-
-    /// Of a `serfHealth` check: whether its node's agent owns its state, which those of release 0.3 do not.
-    var isOfOwningAgent: Bool { probe == Self.owningAgentMark }
-
-    /// Of a `serfHealth` check: whether its node has or had a client agent, which may be one of Consul's.
-    var isOfClientAgent: Bool { span > 0 || isOfOwningAgent || isFromGossip }
-
-    /// Of a `serfHealth` check: whether a client agent is sending heartbeats or gossip for its node.
-    var showsRunningAgent: Bool {
-        status != Self.critical && (isOfOwningAgent || isFromGossip || span > 0 && type == "ttl")
     }
 
     /// Whether the two differ at most in their status and output.

@@ -26,7 +26,7 @@ struct ClusterPin {
         roundsWithoutLeader += 1
     }
 
-    /// - Parameter formation: nil for a server of an earlier release, which is taken for one of the agent's cluster.
+    /// - Parameter formation: nil if the server knows none. It then counts as one of the agent's cluster.
     mutating func onResponse(from formation: ClusterFormation?, hasLeader: Bool) -> Verdict {
         var verdict: Verdict = .own
         if let formation, let nonce, formation.nonce != nonce {

@@ -16,8 +16,8 @@ struct AgentDescription {
         var meta: [CatalogPair]
         var aclPolicy: String
         var domain: String
-        /// Nil if a server describes a client agent of release 0.3. A listener that is off has -1.
-        var ports: (http: Int, https: Int, dns: Int)?
+        /// A listener that is off has -1.
+        var ports: (http: Int, https: Int, dns: Int)
         var leaderAddress: String
         var local: LocalState?
         /// Of a client agent: the servers that respond to it.
@@ -104,20 +104,12 @@ struct AgentDescription {
 
     /// The settings that Nomad and `consul debug` read.
     private func debugConfig(_ details: Details) -> JSONValue {
-        var fields: [(name: String, value: JSONValue)] = [
-            ("NodeName", .text(name)), ("Datacenter", .text(datacenter)),
-            ("ServerMode", .flag(serverPort != nil)),
-            ("ACLsEnabled", .flag(usesACLs)), ("ACLDefaultPolicy", .text(details.aclPolicy)),
-            ("DNSDomain", .text(details.domain)), ("ConnectEnabled", .flag(false)),
-            ("EnableDebug", .flag(false)),
-            ("GRPCPort", .number(-1)),
-        ]
-        if let ports = details.ports {
-            fields += [
-                ("HTTPPort", .number(ports.http)), ("HTTPSPort", .number(ports.https)),
-                ("DNSPort", .number(ports.dns)),
-            ]
-        }
-        return .members(fields.map { .init(name: $0.name, value: $0.value) })
+        .object([
+            "NodeName": .text(name), "Datacenter": .text(datacenter), "ServerMode": .flag(serverPort != nil),
+            "ACLsEnabled": .flag(usesACLs), "ACLDefaultPolicy": .text(details.aclPolicy),
+            "DNSDomain": .text(details.domain), "ConnectEnabled": .flag(false), "EnableDebug": .flag(false),
+            "GRPCPort": .number(-1), "HTTPPort": .number(details.ports.http),
+            "HTTPSPort": .number(details.ports.https), "DNSPort": .number(details.ports.dns),
+        ])
     }
 }

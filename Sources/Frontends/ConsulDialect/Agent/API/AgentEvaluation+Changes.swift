@@ -74,8 +74,7 @@ extension AgentEvaluation {
 
     func update(_ id: String, status: String, output: String) throws -> [NodeChange] {
         try demand(checkWithID: id)
-        guard let check: CatalogCheck = try check(exactly: id),
-            check.span > 0 || request.isFromCheckRunner && !check.probe.isEmpty
+        guard let check: CatalogCheck = try check(exactly: id), check.span > 0
         else { throw ConsulFault("CheckID \"\(id)\" does not have associated TTL") }
         return [.update(check: id, status: status, output: CatalogCheck.limited(output: output))]
     }

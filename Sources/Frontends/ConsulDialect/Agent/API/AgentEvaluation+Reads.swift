@@ -4,8 +4,6 @@ import Coordination
 extension AgentEvaluation {
     private typealias ShownCheck = (check: CatalogCheck, json: JSONValue)
 
-    /// With this query parameter, `agent/checks` returns the definitions that an agent needs to run the checks.
-    static let definitionsParameter: String = "probes"
     static let hashHeader: String = "X-Consul-ContentHash"
 
     func services() throws -> ConsulAnswer {
@@ -15,12 +13,9 @@ extension AgentEvaluation {
 
     func checks() throws -> ConsulAnswer {
         let filter: Filter? = try filter(of: FilterSchema.check)
-        let showsPlans: Bool = request.isFromCheckRunner && request.query.contains(Self.definitionsParameter)
-        if filter == nil, !showsPlans, !request.query.contains("pretty") { return try encodedChecks() }
+        if filter == nil, !request.query.contains("pretty") { return try encodedChecks() }
         return try select(
-            try shown(try records.checks()).map {
-                .init(name: $0.check.id, value: showsPlans ? $0.check.plan : $0.json)
-            }, by: filter)
+            try shown(try records.checks()).map { .init(name: $0.check.id, value: $0.json) }, by: filter)
     }
 
     private func encodedChecks() throws -> ConsulAnswer {

@@ -17,8 +17,6 @@ struct AgentRequest: Sendable {
     let datacenter: String
     var usesACLs: Bool = false
     var allowsScripts: Bool = false
-    /// Whether the request may set the status of a check that has no TTL, as the agent that runs the check does.
-    var isFromCheckRunner: Bool = false
 
     /// What to log about a registration that has been accepted. Consul accepts and ignores `Script`, so clients send it.
     var warning: String? {
