@@ -169,6 +169,7 @@ def is_free(port):
             return False
 
 
+@pytest.mark.release
 def test_synod_simulate_replays_a_seed():
     first, second = (run("simulate", "--seed", "7", timeout=120) for _ in range(2))
     assert first.returncode == 0, first.stdout + first.stderr

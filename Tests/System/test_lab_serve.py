@@ -67,6 +67,7 @@ def photograph(browser, name):
         browser.photograph(os.path.join(SCREENSHOTS, f"lab-{name}.png"))
 
 
+@pytest.mark.release
 def test_paxos_is_kept_undecided_and_then_decides(browser, lab):
     browser.open(lab.address + "/steer/paxos?ballots=2")
 
@@ -86,6 +87,7 @@ def test_paxos_is_kept_undecided_and_then_decides(browser, lab):
     assert colours[-1] == "one" and "open" in colours, colours
 
 
+@pytest.mark.release
 def test_quorums_that_do_not_intersect_break_agreement(browser, lab):
     browser.open(lab.address + "/steer/paxos?acceptors=4&quorum-size=2")
 
