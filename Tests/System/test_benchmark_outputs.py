@@ -1,6 +1,5 @@
 """What the benchmarks generate is current: the chart of the manual, and the order of the binary's functions."""
 
-import os
 import re
 import subprocess
 import sys
@@ -17,9 +16,8 @@ def run(*command):
     return subprocess.check_output(command, text=True, timeout=180)
 
 
+@pytest.mark.release
 def test_the_release_has_its_hot_functions_together():
-    if "/debug/" in os.path.realpath(places.synod()):
-        pytest.skip("only the release is linked in this order")
     listed = set((ROOT / "Packaging/function-order.txt").read_text().partition("# Start and load")[0].splitlines())
     rows = (line.split() for line in run("nm", "--defined-only", places.synod()).splitlines())
     # They span 2.5 MiB, with sections of libraries that the linker cannot split, and 13 MiB without the order.

@@ -20,7 +20,7 @@ from harness.certificates import Authority
 from harness.servers import Cluster, until
 from harness.terminal import Terminal
 
-TESTS = places.newest_built("synodPackageTests.xctest") or "synodPackageTests.xctest"
+TESTS = os.path.join(places.ROOT, ".build", "debug", "synodPackageTests.xctest")
 LEADER = os.path.join(places.ROOT, ".build-examples", "debug", "Leader")
 SECONDS = int(os.environ.get("SYNOD_TEST_SECONDS", "10"))
 
