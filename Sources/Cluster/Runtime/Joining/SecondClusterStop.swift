@@ -79,7 +79,7 @@ final class SecondClusterStop: Sendable {
         \(directory.path); save them with synod backup FILE --stale --data-dir=\(directory.path). To rejoin the older \
         cluster, move that directory and any --wal-dir aside, and start the server again. To keep this cluster \
         instead, stop the older one for good and delete \(directory.path(of: Self.markName)). See \
-        docs/operations/joining.md
+        docs/operations/membership.md
         """
     }
 }

@@ -4,7 +4,7 @@ import Testing
 
 @testable import ServerConfiguration
 
-@Suite("Typed accessors of flags") struct FlagSourceTests {
+@Suite("Typed accessors of flags") struct FlagAccessorTests {
     private func values(_ arguments: String...) throws -> FlagValues {
         try FlagValues(arguments: arguments, environment: [:], prefix: "SYNOD", read: nil)
     }
