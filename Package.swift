@@ -375,7 +375,7 @@ let tests: [Module] = [
         "HostingTests",
         uses: """
             Hosting HostingTLS Automata Multicast GlobalSnapshot GroupCommunication RollbackRecovery SpaceTime
-            Paxos PeerLinks NIOCore NIOPosix
+            Paxos PeerLinks CSockets NIOCore NIOPosix
             """),
     Module("LMDBStoreTests", uses: "LMDBStore LayeredStore Automata Coordination CLMDB Member Paxos"),
     Module(

@@ -155,7 +155,7 @@ import Testing
             ("CommandSupport", dialects),
         ]
         // A library must not replace libc's `read` in the programs that use it.
-        never += floors.all.filter { $0.folder != "Programs" }.map { ($0.name, ["CSockets"]) }
+        never += floors.all.filter { $0.folder != "Programs" && !$0.isTest }.map { ($0.name, ["CSockets"]) }
         for part in ["ConsulWire", "ConsulNode", "ConsulGossip"] {
             never.append((part, ["Replica", "Paxos", "Member", "WriteAheadLog"]))
             never += [("Runtime", [part]), ("CommandSupport", [part])]

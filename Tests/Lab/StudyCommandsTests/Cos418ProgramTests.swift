@@ -7,7 +7,7 @@ import Testing
     @Test("the command prints every snapshot, or one, and says what is wrong with its files")
     func command() throws {
         let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .appending(path: "SnapshotSimulationTests/Golden")
+            .deletingLastPathComponent().appending(path: "Simulators/SnapshotSimulationTests/Golden")
         let snapshots = try (0...1).map {
             try String(contentsOf: folder.appending(path: "2servers-concurrent\($0).snap"), encoding: .utf8)
         }

@@ -15,7 +15,9 @@ package struct ConsulAdministrators: AdministratorCheck {
 
     package var api: String { Self.name }
 
-    package func isSecured(in view: any OrderedReader) -> Bool { access.settings.isOn || requiresCertificates }
+    package func isSecured(in view: any OrderedReader) -> Bool {
+        access.settings.isOn || requiresCertificates
+    }
 
     package func administrator(with secret: String, in view: any OrderedReader) throws -> String? {
         guard access.settings.isOn, AccessToken.isCredential(secret) else { return nil }
