@@ -82,7 +82,7 @@ def test_a_znode_acl_alone_keeps_other_servers_out():
         assert pose_as_a_member() == UNCONFIRMED
         stranger = newcomer(cluster)
         assert_refused(stranger)
-        _, answer = cluster.ask("etcd", "POST", "/v3/cluster/member/add", {"peerURLs": [stranger.peer_url]})
+        answer = cluster.ask("etcd", "POST", "/v3/cluster/member/add", {"peerURLs": [stranger.peer_url]})[1]
         assert "an ACL restricts a znode" in str(answer)
         admin(first, "member", "add", stranger.name, stranger.peer_url)
         stranger.start()
