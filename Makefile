@@ -76,7 +76,7 @@ help: ## List these targets
 test: ## Lint, and run the Swift tests and the basic system tests in the development build
 	@scripts/test basic
 
-test-more: ## Run the remaining tests of the development build
+test-more: ## Run the remaining system tests on the development build
 	@scripts/test more
 
 test-release: ## Run the tests that need the release: sweeps, large model checks, deadlines and packages
@@ -250,7 +250,7 @@ build-tests: bootstrap
 build-all: programs build-tests
 
 # Package.swift says which Swift tests this profile has.
-build-release-tests: simulator
+build-release-tests: simulator build-all
 	@scripts/link-test-modules "$$(swift build -c release --show-bin-path)"
 	$(RELEASE_BUILD) --product synodPackageTests
 

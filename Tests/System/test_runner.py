@@ -35,11 +35,11 @@ def test_every_entry_has_a_file():
 
 def test_stage_names_are_distinct():
     names = stage_names()
-    names += set(re.findall(r"runner (?:make|stage)(?: --\w+ \d+)* (\w[\w-]*)", (stages.ROOT / "scripts/test").read_text()))
+    names += set(re.findall(r'(?:runner (?:make|stage)|compute\[@\]}") (\w[\w-]*)', (stages.ROOT / "scripts/test").read_text()))
     assert sorted(names) == sorted(set(names))
 
 
-def test_slow_swift_tests_exist_in_the_build_of_their_tier():
+def test_slow_swift_tests_exist_in_the_build_that_runs_them():
     listing = (table.TESTS / "System/runner/slow-swift-tests.txt").read_text()
     release_tests = re.search(r"let releaseTests: .*= \[([^]]*)", (stages.ROOT / "Package.swift").read_text())[1]
     for target, suite, function in re.findall(r"(?m)^(\w+)\.(\w+)/(\w+)$", listing):

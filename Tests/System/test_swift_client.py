@@ -70,6 +70,7 @@ def resident_megabytes(process: int) -> int:
         return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") >> 20
 
 
+@pytest.mark.release
 def test_watches_get_every_change_once_and_locks_have_one_holder_while_members_are_killed() -> None:
     draw, strikes, memory = random.Random(), 0, []
     with Cluster("synod", 3) as cluster, swift_tests("SynodClientTests.*/underKills", ENDPOINTS=cluster.endpoints, WATCH_SECONDS=str(SECONDS)) as tests:
