@@ -185,7 +185,7 @@ group-faults: release ## Partition groups for GROUP_SECONDS=60 each; needs root
 
 CLIENT_SEEDS ?= 1000
 CLIENT_SECONDS ?= 600
-client-tests: release build-tests bootstrap-test ## Test the Swift client's package, CLIENT_SEEDS=1000 and CLIENT_SECONDS=600
+client-tests: build-release-tests bootstrap-test ## Test the Swift client's package, CLIENT_SEEDS=1000 and CLIENT_SECONDS=600
 	SYNOD_LONG_TESTS=1 $(WITH_RELEASE) scripts/pytest -s Tests/System/test_client_package.py
 	SYNOD_CLIENT_SEEDS=$(CLIENT_SEEDS) $(SWIFT_TESTS) --filter RecipeFaultTests
 	SYNOD_TEST_SECONDS=$(CLIENT_SECONDS) $(WITH_RELEASE) scripts/pytest -s Tests/System/test_swift_client.py

@@ -487,11 +487,15 @@ let plugins: [Package.Dependency] =
     isSet("SYNOD_DOCS")
     ? [.package(url: "https://github.com/swiftlang/swift-docc-plugin", from: "1.5.0")] : []
 
-/// The release has only the tests with sweeps and large model checks. They may use the internals of the lab and the
+/// The release has only the tests with sweeps, large model checks or heavy load. They may use the internals of the lab and the
 /// simulators, but not those of the server, which would then be optimized less.
 let releaseTests: [String] = [
     "GroupSimulationTests", "LinearizabilityTests", "ModelsTests", "RunSolverTests", "SimulationTests",
-    "SnapshotSimulationTests",
+    "SnapshotSimulationTests", "SynodClientTests",
+]
+/// These files of those tests use the internals of a library, so the release leaves them out.
+let excludedFromRelease: [String: [String]] = [
+    "SynodClientTests": ["ReconnectionTests.swift", "SocketErrorHandlerTests.swift"]
 ]
 let builtTests: [Module] =
     isStudyOnly ? [] : tests.filter { profile != "release" || releaseTests.contains($0.name) }
@@ -525,7 +529,9 @@ let package = Package(
 // MARK: From rows to targets
 
 func target(_ module: Module) -> Target {
-    let (name, path, exclude) = (module.name, path(of: module), excluded[module.name] ?? [])
+    let (name, path) = (module.name, path(of: module))
+    let exclude: [String] =
+        excluded[name, default: []] + (profile == "release" ? excludedFromRelease[name, default: []] : [])
     let uses: [Target.Dependency] = module.uses.map(dependency)
     let settings: [SwiftSetting] = swiftSettings(of: module)
     if name == "FuzzTests", let fuzzRuntime {

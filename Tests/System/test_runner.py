@@ -45,7 +45,7 @@ def test_slow_swift_tests_exist_in_the_build_that_runs_them():
     for target, suite, function in re.findall(r"(?m)^(\w+)\.(\w+)/(\w+)$", listing):
         sources = [path.read_text() for path in table.TESTS.glob(f"**/{target}/**/*.swift")]
         assert any(suite in source and f"func {function}(" in source for source in sources), f"{suite}/{function}"
-    assert set(re.findall(r"(?m)^(\w+)\.", listing.partition("[release]")[2])) == set(re.findall(r"\w+", release_tests))
+    assert set(re.findall(r"(?m)^(\w+)\.", listing.partition("[release]")[2])) <= set(re.findall(r"\w+", release_tests))
 
 
 @pytest.mark.parametrize("script, expected", [

@@ -1,7 +1,7 @@
 """SynodClient against servers that run as processes: its own tests on a real etcd and over TLS with a user, its watches and locks while
 members are killed, and the program of the guide.
 
-It needs the Swift tests (`make build-tests`) and the example Leader built.
+It needs the Swift tests (`make build-tests`, and `make build-release-tests` for the soak test) and the example Leader built.
 SYNOD_TEST_SECONDS sets how long members are killed.
 """
 
@@ -20,7 +20,6 @@ from harness.certificates import Authority
 from harness.servers import Cluster, until
 from harness.terminal import Terminal
 
-TESTS = os.path.join(places.ROOT, ".build", "debug", "synodPackageTests.xctest")
 LEADER = os.path.join(places.ROOT, ".build-examples", "debug", "Leader")
 SECONDS = int(os.environ.get("SYNOD_TEST_SECONDS", "10"))
 
@@ -31,9 +30,10 @@ def built(path: str) -> str:
     return path
 
 
-def swift_tests(which: str, **variables: str) -> Terminal:
+def swift_tests(which: str, build: str = "debug", **variables: str) -> Terminal:
+    tests = os.path.join(places.ROOT, ".build", build, "synodPackageTests.xctest")
     named = [f"SYNOD_CLIENT_{name}={value}" for name, value in variables.items()]
-    return Terminal(None, "env", "NO_COLOR=1", *named, built(TESTS), "--testing-library", "swift-testing", "--filter", which)
+    return Terminal(None, "env", "NO_COLOR=1", *named, built(tests), "--testing-library", "swift-testing", "--filter", which)
 
 
 def passed(tests: Terminal) -> str:
@@ -70,10 +70,11 @@ def resident_megabytes(process: int) -> int:
         return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") >> 20
 
 
-@pytest.mark.release
-def test_watches_get_every_change_once_and_locks_have_one_holder_while_members_are_killed() -> None:
+@pytest.mark.parametrize("suite, build", [
+    ("ReconnectionTests", "debug"), pytest.param("SoakTests", "release", marks=pytest.mark.release)])
+def test_watches_get_every_change_once_and_locks_have_one_holder_while_members_are_killed(suite: str, build: str) -> None:
     draw, strikes, memory = random.Random(), 0, []
-    with Cluster("synod", 3) as cluster, swift_tests("SynodClientTests.*/underKills", ENDPOINTS=cluster.endpoints, WATCH_SECONDS=str(SECONDS)) as tests:
+    with Cluster("synod", 3) as cluster, swift_tests(f"{suite}/underKills", build, ENDPOINTS=cluster.endpoints, WATCH_SECONDS=str(SECONDS)) as tests:
         end = time.monotonic() + SECONDS
         while time.monotonic() < end and tests.process.poll() is None:
             time.sleep(draw.uniform(0.5, 2))
