@@ -20,7 +20,7 @@ import Testing
     /// A few of what `make simulate` runs; `Tests/System/test_simulation.py` runs more of them, built for speed.
     @Test(
         "with faults of every kind nothing goes wrong, and once they stop everything is well again",
-        arguments: [(3, 1, 6), (5, 1, 3)])
+        arguments: [(3, 1, 6), (5, 1, 12)])
     func sweep(processes: Int, firstSeed: UInt64, seeds: Int) {
         var options = MemberSweep.Options()
         (options.processes, options.firstSeed, options.seeds) = (processes, firstSeed, seeds)
