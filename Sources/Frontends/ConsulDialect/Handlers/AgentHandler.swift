@@ -175,7 +175,7 @@ struct AgentHandler: CallScoped {
             endpoint.server.settings, endpoint.service.status
         )
         let node: CatalogNode? = try seen.all.node(nodeName)
-        var own: AgentDescription = AgentDescription(
+        var own = AgentDescription(
             name: nodeName, address: node?.address ?? "", id: node?.id ?? "", datacenter: datacenter,
             serverPort: 0, usesACLs: settings.access.isOn)
         if let member: ServiceMember = status.members.first(where: { $0.id == status.memberID }) {

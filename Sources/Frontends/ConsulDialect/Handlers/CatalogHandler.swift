@@ -13,10 +13,10 @@ struct CatalogHandler: CallScoped {
             let nearness = queryRunner.nearness
             try queryRunner.find { reader, _ in
                 try reader.budget.expect(units: catalogIndex.estimatedNodeCount)
-                let list: ListResponse = ListResponse(within: reader.budget)
+                let list = ListResponse(within: reader.budget)
                 if nearness.node.isEmpty {
                     try reader.all.visitRows(of: .nodes) { _, stored in
-                        let node: NodeRow = try NodeRow(stored)
+                        let node = try NodeRow(stored)
                         if reader.rights.allowsReading(.node, node.name), try node.has(meta),
                             try filter.takes(.node(node.decoded(), in: datacenter), in: reader)
                         {
@@ -44,7 +44,7 @@ struct CatalogHandler: CallScoped {
             let (tags, isElsewhere) = (request.query.values("tag"), request.asksOtherCluster)
             let nearness = queryRunner.nearness
             try queryRunner.find(about: name) { reader in
-                let list: ListResponse = ListResponse(within: reader.budget)
+                let list = ListResponse(within: reader.budget)
                 try InstanceReader(of: name, in: reader, using: catalogIndex).visit(nearness) {
                     node, service in
                     guard !isElsewhere, try node.has(meta), service.has(tags: tags),

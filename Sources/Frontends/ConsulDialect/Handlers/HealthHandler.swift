@@ -22,8 +22,8 @@ struct HealthHandler: CallScoped {
         let (filter, meta) = (try queryRunner.filter(of: FilterSchema.check), request.nodeMeta)
         let (catalogIndex, isPretty): (CatalogIndex, Bool) = (endpoint.server.index, request.isPretty)
         try queryRunner.find(about: name) { reader in
-            let list: ListResponse = ListResponse(within: reader.budget)
-            let instances: InstanceReader = InstanceReader(of: name, in: reader, using: catalogIndex)
+            let list = ListResponse(within: reader.budget)
+            let instances = InstanceReader(of: name, in: reader, using: catalogIndex)
             try instances.visit { node, service in
                 guard try node.has(meta) else { return }
                 for check in try instances.checks(of: service) where !check.serviceID.isEmpty {
@@ -43,7 +43,7 @@ struct HealthHandler: CallScoped {
         let (filter, meta) = (try queryRunner.filter(of: FilterSchema.check), request.nodeMeta)
         let (catalogIndex, isPretty): (CatalogIndex, Bool) = (endpoint.server.index, request.isPretty)
         try queryRunner.find { reader, _ in
-            let list: ListResponse = ListResponse(within: reader.budget)
+            let list = ListResponse(within: reader.budget)
             let ownersIndex: Int64 = try catalogIndex.visitChecks(
                 withStatus: status, onNodesWith: meta, narrowedBy: filter.expression, in: reader
             ) {
@@ -87,8 +87,8 @@ struct HealthHandler: CallScoped {
         let nearness = queryRunner.nearness
         let (catalogIndex, isPretty): (CatalogIndex, Bool) = (endpoint.server.index, request.isPretty)
         try queryRunner.find(about: name) { reader in
-            let list: ListResponse = ListResponse(within: reader.budget)
-            let instances: InstanceReader = InstanceReader(of: name, in: reader, using: catalogIndex)
+            let list = ListResponse(within: reader.budget)
+            let instances = InstanceReader(of: name, in: reader, using: catalogIndex)
             try instances.visit(nearness) { node, service in
                 guard !isElsewhere, try node.has(meta), service.has(tags: tags) else { return }
                 let checks: [CheckRow] = try instances.checks(of: service)

@@ -53,7 +53,7 @@ struct KVReadHandler: CallScoped {
     private static func list(_ key: [UInt8], _ row: KeyRow, isPretty: Bool, in reader: SeenCatalog) throws
         -> ConsulAnswer
     {
-        let list: ListResponse = ListResponse(within: reader.budget)
+        let list = ListResponse(within: reader.budget)
         try key.withUnsafeBytes { try list.next().key($0, row) }
         return try list.answer(isPretty: isPretty)
     }
@@ -72,7 +72,7 @@ struct KVReadHandler: CallScoped {
     }
 
     private static func tree(_ prefix: [UInt8], isPretty: Bool, in reader: SeenCatalog) throws -> Finding {
-        let list: ListResponse = ListResponse(within: reader.budget)
+        let list = ListResponse(within: reader.budget)
         var latest: Int64 = 0
         try reader.visitRows(below: prefix, latest: &latest) { try list.next().key($0, $1) }
         return try finding(
@@ -123,8 +123,8 @@ struct KVReadHandler: CallScoped {
     private static func names(
         below prefix: [UInt8], _ separator: [UInt8], isBlocking: Bool, isPretty: Bool, in reader: SeenCatalog
     ) throws -> Finding {
-        let list: ListResponse = ListResponse(within: reader.budget)
-        var listing: KeyListing = KeyListing(prefix: prefix, separator: separator, readsEveryKey: isBlocking)
+        let list = ListResponse(within: reader.budget)
+        var listing = KeyListing(prefix: prefix, separator: separator, readsEveryKey: isBlocking)
         try listing.visitNames(in: reader) { try list.next().text($0) }
         let answer: ConsulAnswer =
             list.isEmpty && !prefix.isEmpty ? .nothingThere : try list.answer(isPretty: isPretty)

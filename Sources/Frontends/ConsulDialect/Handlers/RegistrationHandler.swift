@@ -119,7 +119,7 @@ struct RegistrationHandler: CallScoped {
         }
     }
 
-    /// Whoever may write a node may take away everything that stands on it.
+    /// Write permission on a node also permits deregistering its services and checks.
     private func demandDeregistering(
         _ node: String, _ service: String?, _ check: String?
     ) throws(ConsulFault) {
