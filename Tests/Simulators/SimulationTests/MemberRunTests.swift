@@ -35,24 +35,13 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         #expect(sweep.statistics[.answered] > 500)
         #expect(sweep.statistics.strikes(of: fault("crashes"))! > 0)
         #expect(sweep.statistics.points[.leaseExpired, default: 0] > 0)
-        #expect(sweep.statistics[.watchEvents] > 500)
-        for count in [RunCount.bootstraps, .joins, .leaves] {
-            #expect(sweep.statistics[count] > 0, "no \(count.rawValue)")
-        }
-        let ofWatches: [MemberPoint] = [
-            .watchCrossed, .watchResumed, .watchCompacted, .watchSlowed, .watchMissed, .watchToldUpTo,
-        ]
         let ofStores: [MemberPoint] = [
             .storeMadeAnew, .syncFailed, .pointWithoutRoom, .copyCaughtUp, .copiedWhileAway, .switchPutOff,
             .copyFailed,
         ]
-        let ofTrees: [MemberPoint] = [
-            .sessionExpired, .sessionResumed, .ephemeralsGone, .changeOutOfOrder, .multiRefused,
-            .renewalConfirmed,
-        ]
-        let ofCatalogs: [MemberPoint] = [.catalogSessionExpired, .delayPassed, .waitEnded]
+        let ofCatalogs: [MemberPoint] = [.catalogSessionExpired, .delayPassed]
         let others: [MemberPoint] = [.readFromCache, .transactionRolledBack, .permissionDenied]
-        for point in ofWatches + ofStores + ofTrees + ofCatalogs + others {
+        for point in ofStores + ofCatalogs + others {
             #expect(sweep.statistics.points[point, default: 0] > 0, "\(point.rawValue)")
         }
     }

@@ -68,8 +68,8 @@ extension MemberHost {
             for request in requests { whileNamed(.requested(request), &outputs) }
         case .requested(.capacity(let bytes)): store.leave(bytes)
         case .requested(.stop): outputs.append(.end)
-        case .start, .received, .timerFired, .durable, .filesTurn, .absent, .requested(.watchers),
-            .requested(.roster), .requested(.obstruct):
+        case .start, .received, .timerFired, .durable, .filesTurn, .absent, .requested(.roster),
+            .requested(.obstruct):
             break
         }
     }

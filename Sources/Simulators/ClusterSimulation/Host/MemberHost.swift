@@ -33,7 +33,6 @@ struct MemberHost: SimulatedProcess {
         /// Of a thousand batches, how many go to another thread.
         var awayPerMille: UInt64
         var flaw: MemberFlaw?
-        var watches = WatchPlan()
         var keeper = KeeperPlan()
         /// Members agree on their formation by `Founding`; otherwise each knows `first` as soon as it may.
         var founds = false
@@ -51,7 +50,6 @@ struct MemberHost: SimulatedProcess {
     let settings: Settings
     /// Nil when the process refused to start.
     var member: MemberCore?
-    var watchers: SimulatedWatchers?
     var store: SimulatedStore
     /// Of the store whose durable point is being made, which may no longer be that in use.
     var pointFile: SimulatedDataFile?
@@ -156,7 +154,6 @@ struct MemberHost: SimulatedProcess {
                 now: .zero)
         }
         member!.voteMemory = voteMemory
-        watchers = SimulatedWatchers(settings.watches, revision: member!.applier.ledger.revision)
     }
 
     // MARK: steps
@@ -171,8 +168,6 @@ struct MemberHost: SimulatedProcess {
         }
         guard !isRetired, !hasFailed else { return }
         now = time
-        // On a thread of their own.
-        if case .requested(.watchers(let request)) = input { return onWatchers(request, &outputs) }
         // No turn follows, so that a roster changes nothing else in a run.
         if case .requested(.roster(let roster)) = input { return watchPlace(.roster(roster), &outputs) }
         guard !identity.isBeingNamed else { return whileNamed(input, &outputs) }
@@ -272,7 +267,7 @@ struct MemberHost: SimulatedProcess {
             if member!.glance.leader == nil { pass(.heldForLeader, &outputs) }
             tell(.changeRequested(change, by: client), &outputs)
         case .together(let requests): for request in requests { onRequest(request, &outputs) }
-        case .watchers, .roster: break
+        case .roster: break
         case .capacity(let bytes): store.leave(bytes)
         case .obstruct(let obstructions): self.obstructions = obstructions
         case .stop: tell(.stop, &outputs)

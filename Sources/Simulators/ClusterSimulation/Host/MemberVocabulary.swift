@@ -142,7 +142,6 @@ enum MemberRequest: TraceValue {
     case change(ConfigurationChange, ClientToken)
     /// Requests that reach the member in one turn, so that it proposes them as one batch.
     case together([MemberRequest])
-    case watchers(WatchersRequest)
     /// Another member's answer to `MemberNews.asksForRoster`.
     case roster(Roster)
     /// The store takes no more than so many bytes; nil: any number.
@@ -159,7 +158,6 @@ enum MemberRequest: TraceValue {
             if case .command(let payload) = request { hash.combine(payload.bytes) }
         case .together(let requests): for request in requests { request.trace(into: &hash) }
         case .change(_, let token): hash.combine(token.token)
-        case .watchers(.turn(let holdsSlice)): hash.combine(holdsSlice ? 1 : 2)
         default: hash.combine(Array(traceText.utf8))
         }
     }
@@ -173,7 +171,6 @@ enum MemberRequest: TraceValue {
             "\(token.token): command \(payload.bytes.map { String($0, radix: 16) }.joined(separator: " "))"
         case .client(let request, let token): "\(token.token): \(request)"
         case .change(let change, let token): "\(token.token): changeMembers(\(change))"
-        case .watchers(let request): request.traceText
         case .capacity(let bytes): "capacity \(bytes.map { "\($0)" } ?? "unbounded")"
         case .roster(let roster): "roster of epoch \(roster.epoch)"
         case .obstruct(let next):
@@ -210,9 +207,6 @@ enum MemberNews: TraceValue {
     case installed(upTo: Slot, MemberDigest)
     /// Of a read also how far this member had applied, and what it saw.
     case answered(ClientToken, Result<ServiceAnswer, ServiceError>, at: Slot, seen: SeenState?)
-    /// These watches are told of everything past the revision.
-    case watching(port: UInt64, [WatcherID], head: Int64)
-    case delivered(port: UInt64, [ServiceDelivery])
     /// A message was let go although it rests on something that is not durable.
     case letGo(String)
     case retired
@@ -236,20 +230,7 @@ enum MemberNews: TraceValue {
         case .applied(let first, let entries, _, _): "applied \(first) and \(entries.count - 1) more"
         case .answered(let client, let result, let slot, let seen):
             "answered \(client.token) at \(slot): \(result)\(seen.map { ", saw revision \($0.revision)" } ?? "")"
-        case .watching(let port, let ids, let head):
-            "\(port): watches \(ids.map { "\($0.rawValue)" }.joined(separator: ", ")) from \(head + 1) on"
-        case .delivered(let port, let deliveries):
-            "\(port): \(deliveries.map(Self.text).joined(separator: ", "))"
         default: "\(self)"
         }
-    }
-
-    private static func text(_ delivery: ServiceDelivery) -> String {
-        guard case .events(let id, let batch) = delivery else { return "\(delivery)" }
-        let events = batch.events.map { event in
-            let key = String(decoding: event.key, as: UTF8.self)
-            return "\(event.kind == .put ? "" : "-")\(key)@\(event.revision)"
-        }
-        return "\(id.rawValue) up to \(batch.revision): \(events.joined(separator: " "))"
     }
 }

@@ -22,21 +22,19 @@ struct MemberJudge {
     private var granted: [LeaseID: Slot] = [:]
     private var ended: [LeaseID: Slot] = [:]
     /// Before that time the lease may not end by itself.
-    private(set) var notBefore: [LeaseID: (time: Instant, jumped: TimeSpan)] = [:]
+    private var notBefore: [LeaseID: (time: Instant, jumped: TimeSpan)] = [:]
     private let clockSkewPPM: UInt64
     /// By how much clocks have leapt ahead, all together.
     var jumped = TimeSpan.zero
     private(set) var membership: MembershipJudge
     var once: OnceJudge
-    var tree = TreeJudge()
     var catalog: CatalogJudge
     var cell: CellJudge
     var consul: ConsulChecker = ConsulChecker()
     var users: UserChecker = UserChecker()
 
-    /// Every change, and every revision that was compacted, in order.
+    /// Every change, in order.
     private(set) var history: [Change] = []
-    private(set) var compactions: [Int64] = []
 
     private var histories: [[UInt8]: [Operation<KeyValueCell>]] = [:]
 
@@ -124,7 +122,6 @@ struct MemberJudge {
         if case .configuration(_, let configuration) = entry { membership.append(configuration, at: slot) }
         stores.append(store)
         history += batch.consequences.changes
-        if compactRevision > compactions.last ?? -1 { compactions.append(compactRevision) }
         outcomes.append(batch.results.first?.outcome)
         for change in batch.consequences.leases {
             switch change {
@@ -137,12 +134,11 @@ struct MemberJudge {
                         < earliest.time
                 {
                     throw Violation(
-                        lease.space == .tree ? .session : .linearizability,
+                        .linearizability,
                         "lease \(lease.rawValue) ended \(earliest.time.since(now)) before its time was over")
                 }
             }
         }
-        try judgeTree(entry, batch, at: now)
         try judgeCatalog(entry, batch.results.first?.outcome, batch.consequences.changes, at: now)
         try checkUsers(entry, batch.results.first?.outcome)
         try judgeCell(entry, batch.results.first?.outcome, at: now)
@@ -286,7 +282,6 @@ extension SpaceOutcome {
     fileprivate var isWantOfRoom: Bool {
         if case .refused(.ledger(.noSpace), _)? = self as? KeyValueOutcome { return true }
         if case .refused(.noSpace, _)? = self as? LedgerOutcome { return true }
-        if case .refused(.ledger(.noSpace), _, _)? = self as? TreeOutcome { return true }
         if case .refused(.noSpace, _)? = self as? CatalogOutcome { return true }
         return false
     }

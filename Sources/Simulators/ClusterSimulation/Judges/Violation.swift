@@ -13,9 +13,7 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case atMostOnce
         /// A read missed something that was known before it began, or a write came before it.
         case linearizability
-        /// A watch was told out of order, twice, in part or not at all, or of progress that it has not made.
-        case watch
-        /// A session ended too early, took a change out of order, or showed its client an older state.
+        /// A session or a lock has broken a promise to its client.
         case session
         /// The state that a process shows contradicts itself.
         case invariant

@@ -82,7 +82,6 @@ package struct MemberFault: Hashable, @unchecked Sendable {
                 hit: { run throws(Violation) in try run.onShelterTime() })),
         MemberFault(name: "handovers", remove: { $0.protocolStress?.handoversPerMille = 0 }),
         MemberFault(name: "hung-transfers", remove: { $0.host.transfers?.hangsPerMille = 0 }),
-        MemberFault(name: "tree-clients", remove: { $0.tree.clients = 0 }),
         MemberFault(name: "cell-clients", remove: { $0.cell.clients = 0 }),
         MemberFault(
             name: "divergent-stores", remove: { $0.divergence?.gap = nil },
@@ -93,7 +92,6 @@ package struct MemberFault: Hashable, @unchecked Sendable {
                     return nil
                 })),
         MemberFault(name: "trial-starts", remove: { $0.makesTrialStarts = false }),
-        MemberFault(name: "joins", remove: { $0.simulatesJoins = false }),
         MemberFault(
             name: "rollbacks", remove: { $0.rollbacks = nil },
             strike: Strike(gap: { $0.rollbacks?.gap }, hit: { $0.rollBack() })),

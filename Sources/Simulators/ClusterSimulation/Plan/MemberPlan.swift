@@ -26,9 +26,6 @@ struct MemberPlan {
     var rollbacks: RollbackPlan?
     /// Whether the run makes a `TrialStart` now and then.
     var makesTrialStarts: Bool
-    /// Whether the seed also runs a `JoinScenario`.
-    var simulatesJoins: Bool
-    var tree: TreePlan
     var catalog: CatalogPlan
     var cell: CellPlan
     var keeper: KeeperPlan
@@ -43,8 +40,6 @@ struct MemberPlan {
         divergence?.adjust(&troubles)
         rollbacks = RollbackPlan(options, voters: count, troubles, isDivergent: divergence != nil)
         makesTrialStarts = options.processes == nil
-        simulatesJoins = options.processes == nil
-        tree = TreePlan(seed: options.seed)
         catalog = CatalogPlan(seed: options.seed)
         cell = CellPlan(seed: options.seed)
         keeper = KeeperPlan(seed: options.seed)

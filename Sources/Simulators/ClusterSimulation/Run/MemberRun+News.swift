@@ -86,8 +86,6 @@ extension MemberRun {
                 try judge.onApplied(process, first, entries, results, digest, at: cluster.now)
                 noteCaughtUp(process)
                 noteChanges(by: process)
-            case .answered(let client, let result, _, let seen) where client.port == TreeClients.port:
-                try trees.onAnswer(client.token, result, revision: seen?.revision, &judge)
             case .answered(let client, let result, _, _) where client.port == CatalogClients.port:
                 try places.onAnswer(client.token, result, &judge)
             case .answered(let client, let result, _, _) where client.port == CellClients.port:
@@ -102,11 +100,6 @@ extension MemberRun {
                 if case .success(.ready) = result { noteRead(at: process) }
                 try judge.onAnswer(
                     operation, result, at: slot, seen: seen, place: clients.place())
-            case .watching(let port, let ids, let head): watches.onWatching(process, port, ids, head: head)
-            case .delivered(let port, let deliveries):
-                try watches.onDelivered(process, port, deliveries, judge)
-                try trees.onDelivered(process, port, deliveries, judge)
-                try places.onDelivered(process, port, deliveries, judge)
             case .letGo(let complaint): throw Violation(.durability, "\(process) sent \(complaint)")
             case .asksForRoster(let links): answerWithRoster(process, from: links)
             case .toldRemoved:

@@ -7,7 +7,7 @@ import Simulation
 extension MemberRun {
     /// No client waits longer, by the clock of the member that it asked, and then hears within the next beats.
     static let requestTimeout = TimeSpan.seconds(3)
-    /// A watcher that reads a long history event by event may take more than a minute.
+    /// How long the cluster may take to recover, including the removal of compacted history.
     static let patience = TimeSpan.seconds(120)
 
     /// Of the configuration in force, ascending.
@@ -48,8 +48,6 @@ extension MemberRun {
         cluster.wake(Wake.probe, after: .milliseconds(500))
         while let occurrence = cluster.advance() {
             try onOccurrence(occurrence)
-            if occurrence == .woke(Wake.watch) { try watch(isSettling: true) }
-            if occurrence == .woke(Wake.tree) { try settleTree(since: healed) }
             if occurrence == .woke(Wake.catalog) { try settleCatalog(since: healed) }
             if occurrence == .woke(Wake.cell) { try useCell(isCalm: true) }
             guard occurrence == .woke(Wake.probe) else { continue }
@@ -64,7 +62,7 @@ extension MemberRun {
             }
             let isServed = try plan.protocolStress == nil ? true : probe(servants)
             if isServed, members.allSatisfy({ probed.contains($0) }), awaited.isEmpty, isConverged,
-                watches.areTold(judge), trees.areDone(judge), places.areDone(judge), cells.areDone(judge)
+                places.areDone(judge), cells.areDone(judge)
             {
                 return
             }
@@ -111,6 +109,6 @@ extension MemberRun {
         return
             "\(Self.patience) after faults stopped, of \(judge.last): \(states.joined(separator: "; ")); "
             + "\(judge.membership.configuration), \(probed) probed, \(clients.pending.count) unanswered, \(judge.leaseCount) leases, \(judge.alarms); "
-            + "not told: \(watches.complaint(judge)); \(trees.complaint(judge)); \(places.complaint(judge)); \(cells.complaint)"
+            + "\(places.complaint(judge)); \(cells.complaint)"
     }
 }

@@ -14,8 +14,8 @@ import Simulation
 /// are the rows of `MemberFault.all`; lost disks and damaged logs never take more than a quorum can spare.
 ///
 /// A run stresses one of two things:
-/// - Clients and stores (`simulate members`): one to five voters; leases, watches, compaction and quota; the
-///   tree, the catalog and the cell; stores that get full, fail to sync and are copied; members that stop in
+/// - Clients and stores (`simulate members`): one to five voters; leases, compaction and quota;
+///   Consul and Chubby clients; stores that get full, fail to sync and are copied; members that stop in
 ///   order; machines that sleep, clocks that leap, slow disks.
 /// - The protocol (`simulate --processes N`, `ProtocolPlan`): founding, flexible, weighted and grid quorums,
 ///   tight limits, checkpoints in pieces that may hang, slow links, quorums that are spared amid faults.
@@ -26,15 +26,13 @@ import Simulation
 /// - each store, outcome and read by one log, each key by a search for an order that knows no slot, and each
 ///   lease by its time (`MemberJudge`); each proposal is chosen at most once (`OnceJudge`);
 /// - removed members, which neither lead nor answer linearizable reads (`MembershipJudge`);
-/// - the promises to the clients that it has (`WatchJudge`, `TreeJudge`, `CatalogJudge`, `CellJudge`);
+/// - the promises to the clients that it has (`CatalogJudge`, `CellJudge`);
 /// - starts: a member refuses a log that has lost something durable (`LogDamage`), or knows which votes it has lost
 ///   (`VoteJudge`), and finds damage in its store only if there is some (`DamagedStores`);
 /// - starts on damaged copies of a disk (`TrialStart`), hash comparisons (`WitnessJudge`, `LineageChecker`),
 ///   bootstraps (`FormationChecker`) and promotions (`PromotionChecker`);
 /// - the end: every request is answered once and in time, all members hold the same and serve a write and a
 ///   read, and no store keeps what compaction has given up.
-///
-/// A run that stresses clients and stores begins with a `JoinScenario`, which has servers and checks of their own.
 ///
 /// A run that stresses the protocol also demands progress of a spared quorum within 30 election timeouts,
 /// 20 delays of applying and 3 s, and that a leader keeps its lead while its links are full.
@@ -74,8 +72,6 @@ package struct MemberRun {
         static let press: UInt64 = 4
         static let heal: UInt64 = 5
         static let damagePromise: UInt64 = 6
-        static let watch: UInt64 = 7
-        static let tree: UInt64 = 8
         static let catalog: UInt64 = 9
         static let cell: UInt64 = 10
         static let mountLostDisk: UInt64 = 50
@@ -88,8 +84,6 @@ package struct MemberRun {
     let plan: MemberPlan
     var cluster: SimulatedCluster<MemberHost>
     var clients: MemberClients
-    var watches: MemberWatches
-    var trees: TreeClients
     var places: CatalogClients
     var cells: CellClients
     var judge: MemberJudge
@@ -127,7 +121,6 @@ package struct MemberRun {
     /// A disk that is lost when those who are away come back, and they are.
     var comingLoss: (process: ProcessID, part: LostPart, away: [ProcessID])?
     var operations = 0
-    var reign: Reign?
     /// Requests that have failed while nothing was wrong; nil while something may be.
     var unserved: [String]?
     /// The quorum that is spared while faults go on.
@@ -143,9 +136,7 @@ package struct MemberRun {
         var violation: Violation?
         var run: MemberRun
         do { run = try MemberRun(options) } catch { preconditionFailure("\(error)") }
-        var scenarioTrace: [String] = []
         do {
-            try run.runScenarios(options, trace: &scenarioTrace)
             try run.strike()
             try run.recover()
             if run.isWaitingForIntactCopy {
@@ -167,9 +158,7 @@ package struct MemberRun {
         }
         run.statistics[.chosen] = Int(run.judge.last.rawValue)
         run.statistics[.reconfigurations] = run.judge.membership.changes
-        run.statistics.note(run.watches)
-        run.statistics.note(run.trees, run.judge.tree)
-        run.statistics.note(run.places, run.judge.catalog)
+        run.statistics.points.merge(run.judge.catalog.points, uniquingKeysWith: +)
         run.statistics.note(run.cells, run.judge.cell)
         run.statistics.points.merge(run.judge.consul.model.points, uniquingKeysWith: +)
         run.statistics.points.merge(run.judge.users.points, uniquingKeysWith: +)
@@ -177,16 +166,13 @@ package struct MemberRun {
             violation: violation, hash: run.cluster.trace.hash, statistics: run.statistics,
             operations: run.operations, strikes: run.cluster.counts.strikes,
             milliseconds: Int(run.struck.nanoseconds / 1_000_000) + 1,
-            trace: scenarioTrace + run.cluster.trace.lines)
+            trace: run.cluster.trace.lines)
     }
 
     init(_ options: Options) throws {
         var random = SeededRandom(seed: options.seed)
-        let watches = MemberWatches(seed: options.seed)
-        self.watches = watches
         let plan = MemberPlan(options, from: &random)
         self.plan = plan
-        trees = TreeClients(plan.tree, seed: options.seed)
         places = CatalogClients(plan.catalog, seed: options.seed)
         cells = CellClients(plan.cell, seed: options.seed)
         clients = MemberClients(random: random.fork(), defragmentations: plan.keeper.defragmentations)
@@ -215,7 +201,6 @@ package struct MemberRun {
             settings.replica.incarnationFloor = names.incarnationFloor(of: process)
             settings.drawnDisk = names.disk(of: process)
             settings.startTime = clock.next(after: names.incarnationFloor(of: process))
-            settings.watches = watches.plan
             settings.keeper = plan.keeper
             settings.origins = origins
             settings.voteFiles = voteFiles
@@ -245,8 +230,6 @@ package struct MemberRun {
             guard let gap = fault.strike?.gap(plan) else { continue }
             cluster.wake(Wake.firstFault + UInt64(row), after: clients.gap(gap))
         }
-        if plan.protocolStress == nil { cluster.wake(Wake.watch, after: watches.gap()) }
-        if plan.tree.clients > 0 { cluster.wake(Wake.tree, after: trees.gap()) }
         if plan.catalog.clients > 0 { cluster.wake(Wake.catalog, after: places.gap()) }
         if plan.cell.clients > 0 { cluster.wake(Wake.cell, after: cells.gap()) }
         let end = cluster.now + plan.faultySpan
@@ -271,8 +254,6 @@ package struct MemberRun {
             case .woke(Wake.mountReplacement): mountReplacement()
             case .woke(Wake.corruptLearner): corruptLearnerAndRestart()
             case .woke(Wake.damagePromise): try damagePromise()
-            case .woke(Wake.watch): try watch(isSettling: false)
-            case .woke(Wake.tree): try useTree()
             case .woke(Wake.catalog): try useCatalog()
             case .woke(Wake.cell): try useCell(isCalm: false)
             default: break
@@ -289,27 +270,6 @@ package struct MemberRun {
             }
             try onOccurrence(occurrence)
         }
-    }
-
-    /// What those do that watch, and the watch threads.
-    mutating func watch(isSettling: Bool) throws(Violation) {
-        var up = up
-        if isSettling {
-            // Whoever is no member is told of nothing that comes.
-            let members = members
-            for process in up where !members.contains(process) { watches.lose(process) }
-            up = up.filter { members.contains($0) }
-        }
-        let busy = up.filter { process in
-            cluster.inspect(process) { $0.watchers?.hasWork == true } ?? false
-        }
-        let asked =
-            isSettling
-            ? watches.settle(at: up, busy: busy, judge) : watches.act(at: up, busy: busy, judge)
-        for (process, request) in asked {
-            if cluster.submit(request, to: process) { try onNews() } else { watches.lose(process) }
-        }
-        cluster.wake(Wake.watch, after: isSettling ? .milliseconds(20) : watches.gap())
     }
 
     var up: [ProcessID] {
@@ -375,8 +335,6 @@ package struct MemberRun {
     /// The member is down, or hears nobody, as its clients notice.
     mutating func lose(_ process: ProcessID) {
         for operation in clients.forget(process) { judge.leaveOpen(operation) }
-        watches.lose(process)
-        trees.lose(process)
         places.lose(process)
         cells.lose(process)
     }

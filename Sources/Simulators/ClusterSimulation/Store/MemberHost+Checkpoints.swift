@@ -119,7 +119,6 @@ extension MemberHost {
             }
             spot(with: spotter)
             carryOutAll(&outputs)
-            watchers!.storeReplaced(revision: member!.applier.ledger.revision)
         } catch { preconditionFailure("\(error)") }
         end(arrival, true, &outputs)
     }

@@ -142,8 +142,5 @@ extension MemberHost {
         let isLookedAt = member!.applier.applied.rawValue % 4 == 0
         outputs.append(
             .report(.applied(first: first, entries, batch.results, isLookedAt ? digest : nil)))
-        watchers!.publish(
-            AppliedEvents(
-                batch.consequences, after: batch.revisionBefore, through: member!.applier.ledger.revision))
     }
 }

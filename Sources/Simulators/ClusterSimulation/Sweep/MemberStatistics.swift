@@ -27,7 +27,6 @@ package enum RunCount: String, Hashable, Sendable, CaseIterable {
     case pressed = "leaders kept while links were full"
     case unsent = "messages without room or connection"
     case tornLogs = "torn or damaged logs"
-    case watchEvents = "events told to watches"
     case failedSyncs = "failed syncs of a log"
     case waitsForIntactCopy = "runs that end waiting for an intact copy"
     case tornSectors = "torn sectors"
@@ -40,9 +39,6 @@ package enum RunCount: String, Hashable, Sendable, CaseIterable {
     case flippedStoreBits = "bits flipped in stores"
     case misdirectedStoreWrites = "writes misdirected in stores"
     case lostStoreWrites = "writes lost in stores"
-    case bootstraps = "clusters bootstrapped in scenarios"
-    case joins = "servers admitted in scenarios"
-    case leaves = "members that left in scenarios"
 }
 
 /// How much has happened in one run of members or in many.

@@ -18,7 +18,7 @@ struct CatalogDoor {
 }
 
 /// The clients of the catalog in a run, and what members do for them: sessions that contend for locks, write under the number that
-/// they got, fall silent and end; reads that wait for one key; and at whoever leads the time by which all this is counted.
+/// they got, fall silent and end; and at whoever leads the time by which all this is counted.
 struct CatalogClients {
     typealias Asked = (process: ProcessID, request: MemberRequest)
 
@@ -57,8 +57,6 @@ struct CatalogClients {
     private var clients: [Client] = []
     private var clocks: [ProcessID: CatalogClock] = [:]
     private(set) var pending: [UInt64: Question] = [:]
-    private var waits: [CatalogWait] = []
-    private(set) var points: [MemberPoint: Int] = [:]
     private var lastNumber: UInt64 = 0
     private var isOver = false
 
@@ -102,7 +100,6 @@ struct CatalogClients {
     mutating func lose(_ process: ProcessID) {
         pending = pending.filter { $0.value.process != process }
         clocks[process] = nil
-        waits.removeAll { $0.process == process }
     }
 
     // MARK: what is done
@@ -201,13 +198,7 @@ struct CatalogClients {
             return [unlocked, deletion].map { request(.key($0, fence: nil)) }
         case ..<730: return [request(.key(.delete(key, index: nil), fence: nil))]
         case ..<750: return [request(.endSession(id))]
-        case ..<850:
-            let revision = try read(door) { try $0.keysIndex() } ?? 0
-            let wait = CatalogWait(
-                at: door.process, port: CatalogWait.firstPort + number(), for: key, after: revision)
-            waits.append(wait)
-            return [wait.begin()]
-        case ..<(850 + plan.silences):
+        case ..<(750 + plan.silences):
             clients[place].silentUntil = now + TimeSpan(nanoseconds: random.below(4 * plan.span.nanoseconds))
             return []
         default: return []
@@ -237,19 +228,6 @@ struct CatalogClients {
         }
     }
 
-    mutating func onDelivered(
-        _ process: ProcessID, _ port: UInt64, _ deliveries: [ServiceDelivery], _ judge: MemberJudge
-    ) throws(Violation) {
-        guard let place = waits.firstIndex(where: { $0.port == port && $0.process == process }) else {
-            return
-        }
-        for delivery in deliveries where try waits[place].isEnded(by: delivery, judge.history) {
-            waits.remove(at: place)
-            points[.waitEnded, default: 0] += 1
-            return
-        }
-    }
-
     // MARK: once faults have stopped
 
     /// Clients go on for a while, and then all fall silent, and every session has to end.
@@ -257,18 +235,15 @@ struct CatalogClients {
         at doors: [CatalogDoor], isOver: Bool, _ judge: MemberJudge, _ now: Instant
     ) throws(Violation) -> [Asked] {
         self.isOver = isOver
-        waits.removeAll { wait in !doors.contains { $0.serves && $0.process == wait.process } }
         return try act(at: doors, mayAsk: !isOver, judge, now)
     }
 
     func areDone(_ judge: MemberJudge) -> Bool {
         plan.clients == 0
             || isOver && pending.isEmpty && judge.catalog.sessions.isEmpty
-                && waits.allSatisfy { !$0.isDue(judge.history) }
     }
 
     func complaint(_ judge: MemberJudge) -> String {
-        "\(judge.catalog.sessions.count) sessions of the catalog, \(pending.count) questions of its clients, "
-            + "\(waits.filter { $0.isDue(judge.history) }.count) waits that nobody has ended"
+        "\(judge.catalog.sessions.count) sessions of the catalog, \(pending.count) questions of its clients"
     }
 }

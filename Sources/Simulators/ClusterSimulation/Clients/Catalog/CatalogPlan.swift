@@ -3,7 +3,7 @@ import Coordination
 import Simulation
 
 /// What the clients of the catalog are like in one run. It is drawn for itself, so that what the seed draws elsewhere stays;
-/// some runs have none, some have no others, and some have those of the tree beside them.
+/// some runs have none.
 struct CatalogPlan {
     /// How many there are at once.
     var clients = 0

@@ -42,10 +42,3 @@ extension MemberRun {
         } ?? nil
     }
 }
-
-extension MemberStatistics {
-    mutating func note(_ places: CatalogClients, _ judge: CatalogJudge) {
-        points.merge(places.points, uniquingKeysWith: +)
-        points.merge(judge.points, uniquingKeysWith: +)
-    }
-}

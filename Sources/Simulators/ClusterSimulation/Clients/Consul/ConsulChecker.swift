@@ -137,3 +137,11 @@ struct ConsulChecker {
         try require(missing == 0, "\(missing) changes wake no blocking query")
     }
 }
+
+extension Change {
+    /// Whether a change of the catalog names this one thing, or a deleted tree that holds it. The first byte of a
+    /// tree's name is part of the storage format.
+    fileprivate func isAbout(_ name: [UInt8]) -> Bool {
+        key == name || key.first == 0x80 && name.starts(with: [CatalogKind.key.rawValue] + key.dropFirst())
+    }
+}
