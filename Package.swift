@@ -306,7 +306,7 @@ let tests: [Module] = [
         "GroupCommunicationTests", part: .core,
         uses: "GroupCommunication Multicast Paxos Automata Simulation"),
     Module("LogicalTimeTests", part: .core, uses: "LogicalTime Automata"),
-    Module("MemberTests", part: .core, uses: "Member Replica Paxos Coordination Automata"),
+    Module("MemberTests", part: .core, uses: "Member Replica Paxos Coordination Automata Simulation"),
     Module("ModelCheckingTests", part: .core, uses: "ModelChecking Automata"),
     Module("MulticastTests", part: .core, uses: "Multicast Automata Simulation ModelChecking"),
     Module("PaxosTests", part: .core, uses: "ModelChecking Simulation Paxos Automata"),

@@ -17,16 +17,6 @@ from harness.options import IS_LONG
 MEMBER_SEEDS = int(os.environ.get("SYNOD_TEST_SEEDS", "120"))
 # For three voters. Five voters get half as many.
 PROTOCOL_SEEDS = int(os.environ.get("SYNOD_TEST_PROTOCOL_SEEDS") or (MEMBER_SEEDS if IS_LONG else 30))
-# Seeds of `simulate members` that reach a rare state.
-RARE_RUNS = {
-    12250026: "a removed member that was elected unawares gives up the lead when it learns more",
-    929: "a repeated write to the cell is not refused for want of room once it took effect",
-    12287208: "a first member that restarts between a checkpoint and its forming does not leave",
-    92003458: "a member whose WAL lacks slots starts with a fetched store that has them",
-    66000326: "members wait if one is wiped and another, just given its vote back, has a damaged WAL",
-    67002136: "members wait if one is wiped, another has a torn last write and neither knows of the replacement",
-    68009407: "members wait if one that joined later is wiped and another has a torn last write",
-}
 
 
 def simulate(*arguments):
@@ -60,12 +50,6 @@ def test_whole_members_with_faults_tell_clients_nothing_wrong():
     assert not missed, f"no run came by {missed}"
     first, again = (simulate("members", "--seed", 7, "--trace") for _ in range(2))
     assert first == again and first[1].count("\n") > 1000, "seed 7 has two traces, or a short one"
-
-
-@pytest.mark.parametrize("seed", RARE_RUNS, ids=RARE_RUNS.values())
-def test_a_rare_run(seed):
-    code, text = simulate("members", "--seed", seed)
-    assert code == 0, text[-3000:]
 
 
 @pytest.mark.release

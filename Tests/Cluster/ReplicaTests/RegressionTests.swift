@@ -112,4 +112,44 @@ import Testing
         peer.noteStall(confirmed: Slot(5))
         #expect(peer.unanswered.isEmpty && peer.unansweredBytes == 0)
     }
+
+    @Test("a removed member that was elected unawares hands over once it learns that the others have gone on")
+    func removedLeader() {
+        let p4 = ProcessID(4)
+        var cluster = Cluster([p1, p2, p3, p4], bootstrap: Configuration(voters: [p1, p2, p3]))
+        cluster.startAll()
+        cluster.settle()
+        elect(p1, &cluster)
+
+        // p2 accepts the replacement of p3, but only p1 and p4 learn that it is chosen, and choose more.
+        cluster.step(.reconfigurationRequested(.init(process: p1, number: 1), .replace(p3, with: p4)), at: p1)
+        cluster.deliverAll(1, 2)
+        cluster.sync(p2)
+        cluster.separate([1, 4], [2, 3])
+        cluster.deliverAll(2, 1)
+        cluster.run(.milliseconds(500), among: [p1, p4])
+        cluster.network = []
+
+        elect(p3, &cluster)
+        #expect(cluster.replica(3).isLeader && !cluster.replica(3).configuration.isMember(p3))
+        #expect(cluster.replica(3).chosenUpTo < cluster.replica(1).chosenUpTo)
+
+        // A promise tells p3 what the others have chosen. Nothing that p3 proposes reaches them.
+        cluster.cut = []
+        for _ in 0..<2 { cluster.fire(.resend, at: p3) }
+        cluster.deliverAll(3, 1)
+        cluster.sync(p1)
+        cluster.deliverAll(1, 3)
+        #expect(!cluster.replica(3).isLeader && cluster.violations.isEmpty)
+    }
+
+    @Test("an initial member that restarts with a checkpoint and without a configuration does not retire")
+    func checkpointBeforeFormation() {
+        var cluster = Cluster([p1], bootstrap: .unknown)
+        cluster[1].stored = [.noop, .noop]
+        cluster[1].segments[0].records = [.started(incarnation: 1, isMember: true)]
+        cluster.start(p1)
+        cluster.settle()
+        #expect(cluster.replica(1).chosenUpTo == Slot(2) && !cluster[1].isRetired)
+    }
 }

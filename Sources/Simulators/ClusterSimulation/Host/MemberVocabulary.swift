@@ -183,7 +183,7 @@ enum MemberRequest: TraceValue {
 
 /// What a member tells the harness.
 enum MemberNews: TraceValue {
-    case recovered(upTo: Slot, MemberDigest)
+    case recovered(upTo: Slot, StoreDigest)
     /// These records were found in the log.
     case found([ReplicaRecord], storedUpTo: Slot)
     case foundStoreDamaged(String)
@@ -203,8 +203,8 @@ enum MemberNews: TraceValue {
     /// The member leads, and this process knows a slot to be chosen that no quorum can have chosen.
     case contradicted(by: ProcessID, at: Slot)
     /// The digest now and then, at the same slots on all members.
-    case applied(first: Slot, [Entry], [AppliedBatch.Result], MemberDigest?)
-    case installed(upTo: Slot, MemberDigest)
+    case applied(first: Slot, [Entry], [AppliedBatch.Result], StoreDigest?)
+    case installed(upTo: Slot, StoreDigest)
     /// Of a read also how far this member had applied, and what it saw.
     case answered(ClientToken, Result<ServiceAnswer, ServiceError>, at: Slot, seen: SeenState?)
     /// A message was let go although it rests on something that is not durable.

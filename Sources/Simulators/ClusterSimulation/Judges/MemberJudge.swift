@@ -13,7 +13,7 @@ struct MemberJudge {
     private(set) var stores = [MemoryStore()]
     private var outcomes: [(any SpaceOutcome)?] = [nil]
     /// The digests of the slots at which a member has reported its own.
-    private var digests: [Slot: MemberDigest] = [:]
+    private var digests: [Slot: StoreDigest] = [:]
     private var applier: Applier
     private var applied: [ProcessID: Slot] = [:]
 
@@ -59,7 +59,7 @@ struct MemberJudge {
     // MARK: what members do
 
     mutating func onRecovered(
-        _ process: ProcessID, upTo slot: Slot, _ digest: MemberDigest?, by what: String, at now: Instant
+        _ process: ProcessID, upTo slot: Slot, _ digest: StoreDigest?, by what: String, at now: Instant
     ) throws(Violation) {
         applied[process] = slot
         membership.note(process, at: slot, now)
@@ -68,7 +68,7 @@ struct MemberJudge {
         }
         guard let digest else { return }
         if digests[slot] == nil {
-            do { digests[slot] = try store(at: slot).read { try MemberDigest(of: $0) } } catch {
+            do { digests[slot] = try store(at: slot).read { try StoreDigest(of: $0) } } catch {
                 throw Violation(.state, "the store at \(slot) cannot be read: \(error)")
             }
         }
@@ -79,7 +79,7 @@ struct MemberJudge {
 
     mutating func onApplied(
         _ process: ProcessID, _ first: Slot, _ more: [Entry], _ results: [AppliedBatch.Result],
-        _ digest: MemberDigest?, at now: Instant
+        _ digest: StoreDigest?, at now: Instant
     ) throws(Violation) {
         guard first == applied(at: process).next else {
             throw Violation(.agreement, "\(process) applied \(first) after \(applied(at: process))")
@@ -234,7 +234,7 @@ struct MemberJudge {
         keep(lease, .seconds(UInt64(seconds)), since: operation.invoked, operation.jumped)
     }
 
-    mutating func keep(_ lease: LeaseID, _ span: TimeSpan, since begun: Instant, _ jumped: TimeSpan) {
+    private mutating func keep(_ lease: LeaseID, _ span: TimeSpan, since begun: Instant, _ jumped: TimeSpan) {
         let lost = span.nanoseconds / 1_000_000 * clockSkewPPM
         let until = begun + TimeSpan(nanoseconds: span.nanoseconds - min(lost, span.nanoseconds))
         if let before = notBefore[lease], until < before.time { return }

@@ -95,7 +95,7 @@ struct ProtocolPlan {
 extension MemberPlan {
     /// Takes out all that may rightly keep a healthy quorum from serving its clients.
     fileprivate mutating func calmStoresAndMachines() {
-        (tree.clients, catalog.clients, cell.clients) = (0, 0, 0)
+        (catalog.clients, cell.clients) = (0, 0)
         (fillsStores, stopsMembers, hasQuota) = (false, false, false)
         (mix.suspensions, mix.clockJumps, mix.slowDisks) = (nil, nil, nil)
         host.member = MemberCore.Settings(electionTimeout: host.replica.electionTimeout, firstNumber: 1)

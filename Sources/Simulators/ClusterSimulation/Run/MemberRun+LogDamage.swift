@@ -159,28 +159,19 @@ extension MemberRun {
         return state != nil
     }
 
-    /// Whether the members are right to wait although all faults have stopped, because an acknowledged write may have
-    /// no intact copy. Damage at one member, or torn last writes at all of them, never justify that.
+    /// Whether the members are right to wait although all faults have stopped.
     var mayLackIntactCopy: Bool {
         guard !members.contains(where: stores.awaited.contains) else { return false }
-        // An election runs in the latest configuration that a member knows to be chosen, even if a later one is chosen.
-        let configuration: Configuration =
-            members.compactMap { cluster[$0]?.member?.replica.configuration }.max { $0.epoch < $1.epoch }
-            ?? witness.configuration
-        let voting: [ProcessID] = configuration.voters.filter {
-            // A member may not know yet that a chosen configuration has given it its vote back.
-            let isRestored: Bool = configuration.epoch > 1 && configuration.disk(of: $0) == disks.disk(of: $0)
-            // A wiped member that had joined later starts as a newcomer, and does not know that it has lost a vote.
-            let isWiped: Bool = configuration.epoch > 1 && configuration.disk(of: $0) != nil && !isRestored
-            return roster.present.contains($0) && !isWiped
-                && cluster[$0]?.member.map { isRestored || !$0.replica.hasLostItsVote } == true
-        }
-        let lost: [LostVotes] = voting.compactMap { cluster[$0]?.member?.replica.lostVotes }
-        guard !lost.isEmpty, !configuration.isPhase1Quorum(voting.filter { !needsLogRepair($0) }) else {
-            return false
-        }
-        return voting.count < configuration.voters.count
-            || lost.count > 1 && lost.contains { $0.upTo > .zero }
+        return IntactCopyCheck.justifiesWaiting(
+            roster.present.compactMap { process in
+                guard let replica: Replica = cluster[process]?.member?.replica else { return nil }
+                // A removed process tells nobody of the configuration that it knows.
+                let known: Configuration = members.contains(process) ? replica.configuration : .unknown
+                var member = IntactCopyCheck.Member(process, on: disks.disk(of: process), in: known)
+                member.hasLostItsVote = replica.hasLostItsVote
+                member.lostVotesUpTo = replica.lostVotes?.upTo
+                return member
+            })
     }
 }
 

@@ -28,7 +28,7 @@ extension MemberHost {
         guard !keeper.isSuspended else { return }
         pass(.storesCompared, &outputs)
         outputs.append(.report(.compared(.hashed(slot, source: unhashedCopySource.take()))))
-        var taken: StoreDigest = digest.shared
+        var taken: StoreDigest = digest
         if let origins: StoreOrigins = settings.origins {
             let isWrong: Bool = origins.wrong.contains(settings.replica.process)
             if isWrong { taken = StoreDigest(value: taken.value ^ settings.replica.process.rawValue) }

@@ -7,9 +7,9 @@ import Simulation
 
 // The store: what is written to it, on this thread or another.
 extension MemberHost {
-    var digest: MemberDigest {
+    var digest: StoreDigest {
         do {
-            return try store.file.checksums.unverified { try store.layers.read { try MemberDigest(of: $0) } }
+            return try store.file.checksums.unverified { try store.layers.read { try StoreDigest(of: $0) } }
         } catch {
             preconditionFailure("\(error)")
         }

@@ -102,8 +102,8 @@ struct TrialStart {
         guard let store: SimulatedStore = try? SimulatedStore.found(on: copy, settings.keeper),
             let slot: Slot = try? store.durableSlot()
         else { return }
-        let found: MemberDigest? = try? store.layers.read { try MemberDigest(of: $0) }
-        guard slot <= judge.last, found == (try? judge.store(at: slot).read { try MemberDigest(of: $0) })
+        let found: StoreDigest? = try? store.layers.read { try StoreDigest(of: $0) }
+        guard slot <= judge.last, found == (try? judge.store(at: slot).read { try StoreDigest(of: $0) })
         else {
             throw Violation(.state, "\(process) finds another state at \(slot) than the log gives")
         }
