@@ -134,7 +134,8 @@ private struct RandomWatchRun {
     private mutating func requestProgress(of ids: [Int], upTo revision: Int64?) throws {
         let (watchers, token) = (ids.map { WatcherID(UInt64($0)) }, UInt64(progressRequests.count))
         progressRequests.append(ids)
-        try request(revision.map { .toldUpTo($0, watchers, token: token) } ?? .progress(watchers, token: token))
+        try request(
+            revision.map { .toldUpTo($0, watchers, token: token) } ?? .progress(watchers, token: token))
     }
 
     private mutating func request(_ request: WatchRequest) throws {

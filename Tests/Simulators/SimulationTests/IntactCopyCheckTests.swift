@@ -8,7 +8,9 @@ import Testing
     private var members: [IntactCopyCheck.Member] {
         let disks: [Configuration.MemberDisk] = [1, 2, 3].map { .init(ProcessID($0), DiskID($0)) }
         let configuration = Configuration(epoch: 2, voters: disks.map(\.process), disks: disks)
-        var members: [IntactCopyCheck.Member] = disks.map { .init($0.process, on: $0.disk, in: configuration) }
+        var members: [IntactCopyCheck.Member] = disks.map {
+            .init($0.process, on: $0.disk, in: configuration)
+        }
         members[0].lostVotesUpTo = .zero
         return members
     }
