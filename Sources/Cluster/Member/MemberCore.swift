@@ -94,7 +94,8 @@ public struct MemberCore: Automaton, Sendable {
     var isStoreSuspended = false
     /// Who can be reached, ascending.
     var reached: [ProcessID] = []
-    var vocabulary = Vocabulary()
+    var handshakes: [MemberVersions] = []
+    var versionProposal: UInt64?
     public internal(set) var isStopping = false
     private var persisted: UInt64 = 0
     private var lastPublished = Instant.zero
@@ -177,7 +178,7 @@ public struct MemberCore: Automaton, Sendable {
             onReached(processes, &outputs)
             reportVotes(&outputs)
         case .absent(let process): step(.absent(process), &outputs)
-        case .understood(let versions): vocabulary.learn(versions)
+        case .understood(let versions): handshakes = versions
         case .durable(let record): onDurable(record, &outputs)
         case .logFull(let isFull): onLogFull(isFull, &outputs)
         case .logSpaceLow(let isLow): onLogSpaceLow(isLow, &outputs)
@@ -279,6 +280,7 @@ public struct MemberCore: Automaton, Sendable {
         if let reading { measure(reading, &outputs) }
         supervise(&outputs)
         publishOwnAddresses()
+        maintainVersionRecord()
         proposeToFinishLogRepair()
         keepVotePromises(&outputs)
         compactOnItsOwn(&outputs)

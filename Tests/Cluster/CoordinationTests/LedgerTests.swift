@@ -24,17 +24,6 @@ import Testing
         try harness.store.read { try registry.holder(of: bytes(name), in: $0) }
     }
 
-    @Test("a family whose commands have been applied is known to all, also after a restart")
-    func applied() throws {
-        #expect(!harness.ledger.hasApplied(version: 1, of: .registry))
-        _ = try apply(.register(bytes("n"), session: session))
-        let again = try harness.store.read { try Ledger(Self.families, from: $0) }
-        for ledger in [harness.ledger, again] {
-            #expect(ledger.hasApplied(version: 1, of: .registry))
-            #expect(!ledger.hasApplied(version: 2, of: .registry))
-        }
-    }
-
     @Test("changes of both stand in one order of revisions")
     func oneOrder() throws {
         try harness.put("k", "1")

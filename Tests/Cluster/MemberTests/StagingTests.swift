@@ -124,11 +124,11 @@ import Testing
         #expect(succeeded(desk) == [1])
     }
 
-    @Test("stages nothing beside an older member, up or down", arguments: [true, false])
-    func unsupported(isReached: Bool) throws {
-        var desk = try leader(learner: .base, isReached: isReached)
+    @Test("stages beside a member of release 0.5")
+    func olderMember() throws {
+        var desk = try leader(learner: .base)
         try delete(token: 1, at: &desk)
-        #expect(succeeded(desk) == [1])
+        #expect(succeeded(desk).isEmpty && desk.member.glance.stagingAttempt != nil)
     }
 
     @Test("stages beside a member that is down, and does not wait for it")

@@ -26,6 +26,8 @@ public enum NewBeginning {
             try transaction.remove(MetaKey.member.bytes(of: known.id), in: .meta)
             try transaction.remove(MetaKey.member.bytes(of: ~known.id), in: .meta)
         }
+        // A member of the new cluster may have a former member's ID, and run another release.
+        try ClusterSettings.remove(.commandVersions, in: transaction)
         var state = try LedgerState(from: transaction)
         state.alarms = []
         try state.write(to: transaction)

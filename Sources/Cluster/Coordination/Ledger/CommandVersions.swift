@@ -16,8 +16,11 @@ public struct CommandVersions: Hashable, Sendable {
             .sorted { $0.space.rawValue < $1.space.rawValue }
     }
 
-    /// What members understand that say nothing of it.
-    public static let base = CommandVersions([Entry(space: .unmarked, latest: 1)])
+    /// Those of release 0.5. Every member understands them, because the handshake refuses older releases.
+    public static let base = CommandVersions([
+        Entry(space: .ledger, latest: 6), Entry(space: .unmarked, latest: 1), Entry(space: .tree, latest: 2),
+        Entry(space: .users, latest: 1), Entry(space: .catalog, latest: 3), Entry(space: .cell, latest: 1),
+    ])
 
     private init(_ entries: [Entry]) { self.entries = entries }
 
@@ -26,6 +29,11 @@ public struct CommandVersions: Hashable, Sendable {
 
     public func understands(version: UInt8, of space: SpaceID) -> Bool {
         latest(of: space).map { version <= $0 } ?? false
+    }
+
+    /// Whether these versions include all of the other ones.
+    package func includes(_ other: CommandVersions) -> Bool {
+        other.entries.allSatisfy { understands(version: $0.latest, of: $0.space) }
     }
 
     // MARK: On the wire: how many, then of each the space's id and its latest version, a byte each

@@ -13,8 +13,6 @@ public struct Ledger: Sendable {
     private let ids: [SpaceID]
     /// Those that have a say in what clients may do; see `Space.refusal`.
     private let judges: [Int]
-    /// The latest version of the commands of each that has been applied, as far as the store tells; 0 for none.
-    var applied: [UInt8]
     private var isSettled = false
     package internal(set) var migration: MigrationState
     /// See `JumpRecord.termBase`.
@@ -35,7 +33,6 @@ public struct Ledger: Sendable {
         spaces = try families.map { try $0.init(from: reader) }
         ids = families.map { $0.id }
         judges = families.indices.filter { families[$0].judges }
-        applied = try families.map { try FamilyTable.holdsAny(of: $0.id, in: reader) ? 1 : 0 }
     }
 
     /// Below it clients can read the past no more; -1 while nothing has been compacted.
@@ -159,10 +156,6 @@ public struct Ledger: Sendable {
             }
             let index: Int = try index(of: item.spaceID, 0)
             try spaces[index].applyCopy(payload, in: &turn)
-            // As after a restart, where the stored rows tell.
-            if try FamilyTable.holdsAny(of: item.spaceID, in: turn.transaction) {
-                applied[index] = max(applied[index], 1)
-            }
         }
     }
 
@@ -195,7 +188,6 @@ public struct Ledger: Sendable {
         } else {
             let index = try index(of: space, version)
             outcome = try spaces[index].execute(payload, version: version, in: &turn)
-            applied[index] = max(applied[index], version)
         }
         revision = turn.revision
         state = turn.state
@@ -211,12 +203,6 @@ public struct Ledger: Sendable {
         swap(&turn.consequences, &consequences)
         defer { swap(&turn.consequences, &consequences) }
         return try apply(command, in: &turn)
-    }
-
-    /// Whether such a command has been applied: then every member understands it, as it would have stopped there.
-    public func hasApplied(version: UInt8, of space: SpaceID) -> Bool {
-        if space == .ledger { return version <= migration.appliedVersion }
-        return ids.firstIndex(of: space).map { version <= applied[$0] } ?? false
     }
 
     /// Whether the command may make the store grow; one that is unknown may.
@@ -306,7 +292,6 @@ public struct Ledger: Sendable {
         let index: Int = try index(of: inner.space, inner.version)
         turn.state.alarms.removeAll { $0.kind == .noSpace }
         defer { turn.state.alarms = alarms }
-        applied[index] = max(applied[index], inner.version)
         return try inner.payload.withUnsafeBytes {
             try spaces[index].execute($0, version: inner.version, in: &turn)
         }

@@ -12,7 +12,7 @@ package struct MigrationState: Sendable {
     /// Whether a command may be refused, or must be kept for a standby.
     let affectsCommands: Bool
     /// The latest version of `MigrationCommand` that every member has applied, or will; 0 for none.
-    let appliedVersion: UInt8
+    package let appliedVersion: UInt8
     package internal(set) var standby: StandbySlot?
     package let heldLeases: LeaseHold
 

@@ -14,6 +14,9 @@ package struct ClusterSettings: Hashable, Sendable {
         case soleBootstrappers
         /// The sessions that an administrator has ended, until they have expired. The leader maintains it.
         case endingSessions
+        /// The command versions that the members are known to understand; see `VersionRecord`. Unlike the others, it
+        /// does not survive a restore.
+        case commandVersions
 
         /// What an operator calls the setting; nil if only the members change it.
         package var name: String? {
@@ -23,7 +26,7 @@ package struct ClusterSettings: Hashable, Sendable {
             case .rateLimits: "client-rate-limits"
             case .clusterSize: "cluster-size"
             case .leaderPriorities: "leader-priorities"
-            case .establishedSize, .soleBootstrappers, .endingSessions: nil
+            case .establishedSize, .soleBootstrappers, .endingSessions, .commandVersions: nil
             }
         }
 
@@ -40,6 +43,11 @@ package struct ClusterSettings: Hashable, Sendable {
     }
 
     package subscript(key: Key) -> String? { values[Int(key.rawValue)] }
+
+    /// Removes a setting outside the log, from a store with which a new cluster begins.
+    static func remove(_ key: Key, in transaction: any OrderedTransaction) throws {
+        try transaction.remove(MetaKey.member.bytes(of: key.rowID), in: .meta)
+    }
 
     /// A write that changes no setting and no data.
     package static var emptyCommand: LedgerCommand { .promiseVote(to: ~(Key.apiQuotas.rowID - 1)) }

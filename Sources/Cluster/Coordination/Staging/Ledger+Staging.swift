@@ -42,7 +42,6 @@ extension Ledger {
         else { return false }
         for index: Int in spaces.indices where families[index].account == prepared.account {
             spaces[index] = prepared.ledger.spaces[index]
-            applied[index] = max(applied[index], prepared.ledger.applied[index])
         }
         revision = prepared.revision
         turn.consequences = prepared.consequences

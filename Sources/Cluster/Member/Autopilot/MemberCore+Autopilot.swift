@@ -35,8 +35,7 @@ extension MemberCore {
     }
 
     private var observations: [Autopilot.Observation] {
-        (replica.configuration.voters + replica.configuration.learners).filter { $0 != me }.map {
-            (id: ProcessID) in
+        otherMembers.map { (id: ProcessID) in
             let progress: (round: UInt64, durable: Slot) = replica.progress(of: id) ?? (0, .zero)
             return Autopilot.Observation(
                 id: id, isVoter: replica.configuration.isVoter(id), isAvailable: isAvailable(id),

@@ -26,7 +26,7 @@ public enum MemberInput: Sendable {
     case reached([ProcessID])
     /// This member's machine has answered that nobody listens there.
     case absent(ProcessID)
-    /// What other members have said about the commands that they understand, all that is known of it.
+    /// The command versions in the last handshake of each member that this process has reached since its start.
     case understood([MemberVersions])
 
     // The log.

@@ -74,11 +74,7 @@ extension MemberCore {
             // They are due again as soon as the staged command has been proposed.
             leases.postponeExpiry(at: now, by: TimeSpan(nanoseconds: 1)) { $0.space == held }
         }
-        // A member without the lease's state machine would exit, or would keep the data that ends with the
-        // lease. The lease stays due, and expires once that member is upgraded or removed.
-        let expired = leases.takeExpired(leaseLeader, now: now).filter {
-            !vocabulary.isKnownToBeUnsupported(version: 1, of: $0.space, in: replica.configuration)
-        }
+        let expired: [LeaseID] = leases.takeExpired(leaseLeader, now: now)
         if settings.countsExpiringKeys {
             for lease: LeaseID in expired where !stagingQueue.isExpiring(lease) { expiries.add(lease) }
             expiries.isDue = !expiries.isEmpty

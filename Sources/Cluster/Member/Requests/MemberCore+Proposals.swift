@@ -94,32 +94,6 @@ extension MemberCore {
         unlistedBytes = 0
     }
 
-    func isUnderstoodByAll(_ payload: Payload) -> Bool {
-        (try? EntryPayload.withCommand(in: payload) { _, version, space in
-            // Nearly all are.
-            if CommandVersions.base.understands(version: version, of: space) { return true }
-            if vocabulary.isKnownToBeUnsupported(version: version, of: space, in: replica.configuration) {
-                return false
-            }
-            // A member that has been away since this one started is not asked again.
-            if applier.ledger.hasApplied(version: version, of: space) { return true }
-            // Every supported release has the first version of all commands, so a minority that is down does not
-            // block the first use of an API.
-            if version == 1, vocabulary.hasHeardMajority(of: replica.configuration.voters, including: me) {
-                return true
-            }
-            // A learner without a name has never started, so no command can stop it. One that is joining gets its
-            // name before it starts, and may never do so.
-            let learners: [ProcessID] = replica.configuration.learners.filter { learner in
-                guard let known: ServiceMember = applier.members.first(where: { $0.id == learner.rawValue })
-                else { return true }
-                return !known.name.isEmpty && !(known.awaitsVote && known.clientURLs.isEmpty)
-            }
-            let others = (replica.configuration.voters + learners).filter { $0 != me }
-            return vocabulary.isUnderstood(version: version, of: space, by: others)
-        }) ?? true
-    }
-
     func takesRoom(_ payload: Payload) -> Bool {
         (try? EntryPayload.withCommand(in: payload) { applier.ledger.takesRoom($0, version: $1, of: $2) })
             ?? true

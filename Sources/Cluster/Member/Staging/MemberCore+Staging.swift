@@ -11,10 +11,6 @@ extension MemberCore {
 
     private var isServing: Bool { canReachLeader && !isStopping && !hasLogConflict && participation == .full }
 
-    private var peers: [ProcessID] {
-        (replica.configuration.voters + replica.configuration.learners).filter { $0 != me }
-    }
-
     mutating func onLargeCommand(_ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]) {
         guard isWithinPendingLimits(payload), announcement(of: payload) != nil else {
             return step(.requested(.command(payload), by: client), at: now, into: &outputs)
@@ -28,7 +24,7 @@ extension MemberCore {
         applier.onPrepared(result, attempt: attempt)
         stagingProgress?.finish(at: now)
         if stagingProgress?.id.process != me, isServing {
-            proposeIfUnderstood(.ready(attempt: attempt.rawValue))
+            propose(StagingCommand.ready(attempt: attempt.rawValue), .staging)
         }
         advanceStaging(&outputs)
     }
@@ -75,14 +71,14 @@ extension MemberCore {
         else { return applier.forgetStaged() }
         stagingProgress = progress
         guard isOwnStaged, progress.isFinished,
-            peers.filter(reached.contains).allSatisfy(staged.ready.contains)
+            otherMembers.filter(reached.contains).allSatisfy(staged.ready.contains)
                 || progress.hasWaited(settings.electionTimeout, at: now)
         else { return }
         stagingProgress?.isProposed = true
         // The two proposals travel together, so that no other command takes the revision between them.
         proposeGathered(&outputs)
         if applier.prepared != nil, staged.revision > applier.ledger.revision + 1 {
-            proposeIfUnderstood(.skip(to: staged.revision - 1))
+            propose(StagingCommand.skip(to: staged.revision - 1), .staging)
         }
         submit(stagingQueue.takeFirstLarge(), &outputs)
         proposeGathered(&outputs)
@@ -108,12 +104,7 @@ extension MemberCore {
         guard isServing, applier.ledger.allowsStaging,
             !(room.isWanting && takesRoom(payload)), payload.count <= settings.limits.commandBytes / 2
         else { return nil }
-        let command: Command = StagingCommand.announce(payload.withUnsafeBytes { [UInt8]($0) }).command
-        return isUnderstoodByAll(EntryPayload.encode(command)) ? command : nil
-    }
-
-    private mutating func proposeIfUnderstood(_ command: StagingCommand) {
-        if isUnderstoodByAll(EntryPayload.encode(command.command)) { propose(command, .staging) }
+        return StagingCommand.announce(payload.withUnsafeBytes { [UInt8]($0) }).command
     }
 
     private mutating func submit(_ request: StagingQueue.Request, _ outputs: inout [MemberOutput]) {
@@ -127,7 +118,7 @@ extension MemberCore {
             onAdmittedCommand(payload, client, &outputs)
         case .expiry(let lease) where mayExpire(lease):
             propose(LedgerCommand.expiries(of: [lease])[0], .expireLeases)
-        case .expiry: if applier.staged?.id.process == me { proposeIfUnderstood(.announce([])) }
+        case .expiry: if applier.staged?.id.process == me { propose(StagingCommand.announce([]), .staging) }
         }
     }
 }

@@ -39,11 +39,8 @@ extension MemberCore {
         if applier.lineage.inheritedAlarms.contains(me.rawValue), comparison.alarmIsDue(at: now) {
             propose(LedgerCommand.setAlarm(ownDivergenceAlarm, raised: false), .raiseAlarm)
         }
-        let others = (replica.configuration.voters + replica.configuration.learners).filter { $0 != me }
-        guard !others.isEmpty,
-            vocabulary.isUnderstood(
-                version: ComparisonCommand.currentVersion, of: ComparisonCommand.space, by: others)
-        else { return }
+        let others: [ProcessID] = otherMembers
+        guard !others.isEmpty else { return }
         let running: [ProcessID] = [me] + others.filter(reached.contains)
         let isCoordinator: Bool = leader == me
         let isCopy: Bool = !applier.lineage.isIndependent

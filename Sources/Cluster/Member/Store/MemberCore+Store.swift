@@ -172,9 +172,7 @@ extension MemberCore {
         guard isNearQuota && backlogBytes > quota / 32 || isDiskNeeded && backlogBytes > 1 << 20,
             leader != nil, !isStopping, room.alarmIsDue(at: now)
         else { return }
-        let command: Command = MigrationCommand(.dropBacklog).command
-        guard isUnderstoodByAll(EntryPayload.encode(command)) else { return }
-        propose(command, .raiseAlarm)
+        propose(MigrationCommand(.dropBacklog).command, .raiseAlarm)
     }
 
     mutating func raiseNoSpaceAlarm(_ outputs: inout [MemberOutput]) {

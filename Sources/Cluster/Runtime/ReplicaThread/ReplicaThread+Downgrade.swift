@@ -10,7 +10,7 @@ extension ReplicaThread {
     /// migration leaves in the store: it would not know which APIs are read-only, or which leases must not expire.
     /// After an error, such as a full disk, the next beat tries again.
     func preventUnsafeDowngrade() {
-        guard member.applier.ledger.hasApplied(version: Self.migrationVersion, of: .ledger) else { return }
+        guard member.applier.ledger.migration.appliedVersion >= Self.migrationVersion else { return }
         try? directory.excludeEarlierReleases()
     }
 }

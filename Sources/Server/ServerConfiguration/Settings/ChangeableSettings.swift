@@ -52,7 +52,7 @@ package struct ChangeableSettings: Sendable {
             rateLimits = limits
         case .clusterSize: autopilot.clusterSize = try AutopilotSettings.clusterSize(text)
         case .leaderPriorities: autopilot.priorities = try AutopilotSettings.priorities(text)
-        case .establishedSize, .soleBootstrappers, .endingSessions: break
+        case .establishedSize, .soleBootstrappers, .endingSessions, .commandVersions: break
         }
     }
 }

@@ -114,7 +114,6 @@ import Testing
         _ = try enable()
         let again = try SpaceHarness(store: harness.store)
         #expect(try again.apply(put("b")) == .refused(.ledger(.userMissing), revision: 1))
-        #expect(again.ledger.hasApplied(version: 1, of: .users))
     }
 
     @Test("with the rules enabled nobody can take away who may change them")

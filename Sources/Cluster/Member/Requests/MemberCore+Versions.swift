@@ -1,0 +1,78 @@
+import Automata
+import Coordination
+import Paxos
+import Replica
+
+// Decides which commands may be proposed. A member exits at a log entry that it does not understand, so:
+//
+// 1. Every member understands `CommandVersions.base`.
+// 2. A connected member understands what its handshake says.
+// 3. Any other member understands what the `VersionRecord` says, unless its last handshake said less.
+// 4. The leader adds the connected members to the record. A member stays in it while it is down.
+// 5. As soon as one member is seen to run an older release, the whole record is deleted. A rolling downgrade thus leaves
+//    no entry behind, although no member of this release remains to see the last one restart.
+extension MemberCore {
+    var otherMembers: [ProcessID] {
+        (replica.configuration.voters + replica.configuration.learners).filter { $0 != me }
+    }
+
+    private var versionRecord: VersionRecord? { VersionRecord(text: applier.settings[.commandVersions]) }
+
+    func isUnderstoodByAll(_ payload: Payload) -> Bool {
+        (try? EntryPayload.withCommand(in: payload) { _, version, space in
+            // Nearly all commands end here.
+            CommandVersions.base.understands(version: version, of: space)
+                || otherMembers.allSatisfy { isUnderstood(version: version, of: space, by: $0) }
+        }) ?? true
+    }
+
+    private func isUnderstood(version: UInt8, of space: SpaceID, by member: ProcessID) -> Bool {
+        if let said: CommandVersions = lastHandshake(of: member) {
+            guard said.understands(version: version, of: space) else { return false }
+            if reached.contains(member) { return true }
+        }
+        if hasNeverStarted(member) { return true }
+        guard let record: VersionRecord = versionRecord else { return false }
+        return record.members.contains(member) && record.commands.understands(version: version, of: space)
+    }
+
+    private func lastHandshake(of member: ProcessID) -> CommandVersions? {
+        handshakes.first { $0.process == member }?.commands
+    }
+
+    /// No command can stop such a learner. One that is joining gets its name before it starts, and may never start.
+    private func hasNeverStarted(_ member: ProcessID) -> Bool {
+        guard replica.configuration.isLearner(member),
+            let known: ServiceMember = applier.members.first(where: { $0.id == member.rawValue })
+        else { return false }
+        return known.name.isEmpty || known.awaitsVote && known.clientURLs.isEmpty
+    }
+
+    private func runsOlderRelease(_ member: ProcessID) -> Bool {
+        lastHandshake(of: member)?.includes(Self.ownVersions) == false
+    }
+
+    private static let ownVersions = CommandVersions()
+
+    /// Call this with every beat. An older leader does not maintain the record, so its followers delete it.
+    mutating func maintainVersionRecord() {
+        guard let leader, canReachLeader, !isStopping, !hasLogConflict,
+            isLeading ? replica.hasAppliedInherited : runsOlderRelease(leader),
+            versionProposal.flatMap({ proposals[$0] }) == nil
+        else { return }
+        let wanted: String? = wantedVersionRecord?.text
+        guard wanted != applier.settings[.commandVersions] else { return }
+        versionProposal = proposals.numbers.upperBound
+        propose(ClusterSettings.command(setting: .commandVersions, to: wanted), .autopilot)
+    }
+
+    private var wantedVersionRecord: VersionRecord? {
+        let others: [ProcessID] = otherMembers
+        guard !others.contains(where: runsOlderRelease) else { return nil }
+        let kept: [ProcessID] = versionRecord.flatMap { $0.commands == Self.ownVersions ? $0.members : nil } ?? []
+        let known: [ProcessID] = others.filter {
+            kept.contains($0) || reached.contains($0) && lastHandshake(of: $0) != nil
+        }
+        return known.isEmpty ? nil : VersionRecord(commands: Self.ownVersions, members: (known + [me]).sorted())
+    }
+}

@@ -1,0 +1,42 @@
+import Automata
+import Coordination
+import Paxos
+
+/// What one member has said about the commands that it understands.
+public struct MemberVersions: Hashable, Sendable {
+    public var process: ProcessID
+    public var commands: CommandVersions
+
+    public init(_ process: ProcessID, _ commands: CommandVersions) {
+        self.process = process
+        self.commands = commands
+    }
+}
+
+/// The replicated record of which members understand which command versions, like etcd's cluster version.
+///
+/// It is stored as `ClusterSettings.Key.commandVersions`, which release 0.5 keeps without reading it.
+struct VersionRecord: Hashable, Sendable {
+    let commands: CommandVersions
+    /// In ascending order.
+    let members: [ProcessID]
+
+    /// The encoded versions and the member IDs, as two lists of decimal numbers, such as `1,4,5;11,12,13`.
+    var text: String {
+        [commands.encoded.map { "\($0)" }, members.map { "\($0.rawValue)" }]
+            .map { $0.joined(separator: ",") }.joined(separator: ";")
+    }
+}
+
+extension VersionRecord {
+    /// Nil if there is no record, or if the text is not one.
+    init?(text: String?) {
+        guard let lists: [Substring] = text?.split(separator: ";"), lists.count == 2 else { return nil }
+        let bytes: [UInt8] = lists[0].split(separator: ",").compactMap { UInt8($0) }
+        guard let commands = try? bytes.withUnsafeBytes({ try CommandVersions(decoding: $0) }) else {
+            return nil
+        }
+        let ids: [UInt64] = lists[1].split(separator: ",").compactMap { UInt64($0) }
+        self.init(commands: commands, members: ids.map { ProcessID($0) })
+    }
+}
