@@ -13,7 +13,7 @@ struct MemberJudge {
     private(set) var stores = [MemoryStore()]
     private var outcomes: [(any SpaceOutcome)?] = [nil]
     /// The digests of the slots at which a member has reported its own.
-    private var digests: [Slot: MemberDigest] = [:]
+    private var digests: [Slot: StoreDigest] = [:]
     private var applier: Applier
     private var applied: [ProcessID: Slot] = [:]
 
@@ -22,21 +22,19 @@ struct MemberJudge {
     private var granted: [LeaseID: Slot] = [:]
     private var ended: [LeaseID: Slot] = [:]
     /// Before that time the lease may not end by itself.
-    private(set) var notBefore: [LeaseID: (time: Instant, jumped: TimeSpan)] = [:]
+    private var notBefore: [LeaseID: (time: Instant, jumped: TimeSpan)] = [:]
     private let clockSkewPPM: UInt64
     /// By how much clocks have leapt ahead, all together.
     var jumped = TimeSpan.zero
     private(set) var membership: MembershipJudge
     var once: OnceJudge
-    var tree = TreeJudge()
     var catalog: CatalogJudge
     var cell: CellJudge
     var consul: ConsulChecker = ConsulChecker()
     var users: UserChecker = UserChecker()
 
-    /// Every change, and every revision that was compacted, in order.
+    /// Every change, in order.
     private(set) var history: [Change] = []
-    private(set) var compactions: [Int64] = []
 
     private var histories: [[UInt8]: [Operation<KeyValueCell>]] = [:]
 
@@ -61,7 +59,7 @@ struct MemberJudge {
     // MARK: what members do
 
     mutating func onRecovered(
-        _ process: ProcessID, upTo slot: Slot, _ digest: MemberDigest?, by what: String, at now: Instant
+        _ process: ProcessID, upTo slot: Slot, _ digest: StoreDigest?, by what: String, at now: Instant
     ) throws(Violation) {
         applied[process] = slot
         membership.note(process, at: slot, now)
@@ -70,7 +68,7 @@ struct MemberJudge {
         }
         guard let digest else { return }
         if digests[slot] == nil {
-            do { digests[slot] = try store(at: slot).read { try MemberDigest(of: $0) } } catch {
+            do { digests[slot] = try store(at: slot).read { try StoreDigest(of: $0) } } catch {
                 throw Violation(.state, "the store at \(slot) cannot be read: \(error)")
             }
         }
@@ -81,7 +79,7 @@ struct MemberJudge {
 
     mutating func onApplied(
         _ process: ProcessID, _ first: Slot, _ more: [Entry], _ results: [AppliedBatch.Result],
-        _ digest: MemberDigest?, at now: Instant
+        _ digest: StoreDigest?, at now: Instant
     ) throws(Violation) {
         guard first == applied(at: process).next else {
             throw Violation(.agreement, "\(process) applied \(first) after \(applied(at: process))")
@@ -124,7 +122,6 @@ struct MemberJudge {
         if case .configuration(_, let configuration) = entry { membership.append(configuration, at: slot) }
         stores.append(store)
         history += batch.consequences.changes
-        if compactRevision > compactions.last ?? -1 { compactions.append(compactRevision) }
         outcomes.append(batch.results.first?.outcome)
         for change in batch.consequences.leases {
             switch change {
@@ -137,12 +134,11 @@ struct MemberJudge {
                         < earliest.time
                 {
                     throw Violation(
-                        lease.space == .tree ? .session : .linearizability,
+                        .linearizability,
                         "lease \(lease.rawValue) ended \(earliest.time.since(now)) before its time was over")
                 }
             }
         }
-        try judgeTree(entry, batch, at: now)
         try judgeCatalog(entry, batch.results.first?.outcome, batch.consequences.changes, at: now)
         try checkUsers(entry, batch.results.first?.outcome)
         try judgeCell(entry, batch.results.first?.outcome, at: now)
@@ -238,7 +234,7 @@ struct MemberJudge {
         keep(lease, .seconds(UInt64(seconds)), since: operation.invoked, operation.jumped)
     }
 
-    mutating func keep(_ lease: LeaseID, _ span: TimeSpan, since begun: Instant, _ jumped: TimeSpan) {
+    private mutating func keep(_ lease: LeaseID, _ span: TimeSpan, since begun: Instant, _ jumped: TimeSpan) {
         let lost = span.nanoseconds / 1_000_000 * clockSkewPPM
         let until = begun + TimeSpan(nanoseconds: span.nanoseconds - min(lost, span.nanoseconds))
         if let before = notBefore[lease], until < before.time { return }
@@ -286,7 +282,6 @@ extension SpaceOutcome {
     fileprivate var isWantOfRoom: Bool {
         if case .refused(.ledger(.noSpace), _)? = self as? KeyValueOutcome { return true }
         if case .refused(.noSpace, _)? = self as? LedgerOutcome { return true }
-        if case .refused(.ledger(.noSpace), _, _)? = self as? TreeOutcome { return true }
         if case .refused(.noSpace, _)? = self as? CatalogOutcome { return true }
         return false
     }

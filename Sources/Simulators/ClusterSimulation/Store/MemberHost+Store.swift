@@ -7,9 +7,9 @@ import Simulation
 
 // The store: what is written to it, on this thread or another.
 extension MemberHost {
-    var digest: MemberDigest {
+    var digest: StoreDigest {
         do {
-            return try store.file.checksums.unverified { try store.layers.read { try MemberDigest(of: $0) } }
+            return try store.file.checksums.unverified { try store.layers.read { try StoreDigest(of: $0) } }
         } catch {
             preconditionFailure("\(error)")
         }
@@ -142,8 +142,5 @@ extension MemberHost {
         let isLookedAt = member!.applier.applied.rawValue % 4 == 0
         outputs.append(
             .report(.applied(first: first, entries, batch.results, isLookedAt ? digest : nil)))
-        watchers!.publish(
-            AppliedEvents(
-                batch.consequences, after: batch.revisionBefore, through: member!.applier.ledger.revision))
     }
 }
